@@ -70,3 +70,18 @@ test('a pass says what it tested', () => {
     'page        results/campaigns/b/index.html',
   ])
 })
+
+const remedy = `the audit of messages was limited, because no entry had a term. ${'Add this line. '.repeat(10)}Done`
+const blindSpots = [{ note: `${remedy}. It did not check ${many(14, () => 'a-long-rule').join(', ')}`, runs: 2 }]
+
+test('a finding does not hide why rules of the audit were off, nor the remedy', () => {
+  const lines = linesOf({ findings: [finding(1)], blindSpots }, 80)
+  expect(lines).toContainEqual(expect.stringContaining(`not audited In 2 runs, ${remedy}`))
+  expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / 80) || 1), 0)).toBeLessThanOrEqual(25)
+})
+
+test.each([0, 1])('with %i findings, no line in a pipe is shortened', (length) => {
+  const facts = { findings: many(length, finding), blindSpots, notSimulated: 'why\n'.repeat(90) }
+  expect(linesOf(facts, 200).join()).toContain('…')
+  expect(linesOf(facts, Number.POSITIVE_INFINITY).join()).not.toContain('…')
+})

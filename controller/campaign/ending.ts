@@ -43,13 +43,19 @@ interface Line {
 
 const maxLines = 25
 const maxHints = 3
+const maxBlindSpots = 3
 const maxClosed = 3
-/** The width to which lists are shortened in a log. */
-const logColumns = 160
-/** The longest description of a failure. */
+/** The width to which lists are shortened in a wide terminal. */
+const maxColumns = 160
+/** The longest description of a failure in a terminal. */
 const detailsLength = 400
+/** Enough for the reason why rules of the audit were off, and for the remedy. */
+const blindSpotLength = 320
 
-/** Lines that the terminal wraps count as several. Commands, paths and the names of findings are never shortened. */
+/**
+ * Lines that the terminal wraps count as several. Commands, paths and the names of findings are never shortened. A pipe
+ * or a file has infinitely many columns, and gets every line whole.
+ */
 export function endingText(ending: Ending, columns = process.stdout.columns || Number.POSITIVE_INFINITY): string {
   const { summary, root } = ending
   const { findings = [] } = summary
@@ -86,10 +92,12 @@ function mostThatFit(total: number, fits: (count: number) => boolean): number {
 }
 
 class Layout {
+  readonly isTerminal: boolean
   readonly #columns: number
   readonly #statusWidth: number
 
   constructor(columns: number, findings: readonly FindingRow[]) {
+    this.isTerminal = Number.isFinite(columns)
     this.#columns = columns
     this.#statusWidth = Math.max('not seen'.length, ...findings.map(({ status }) => statusWord(status).length))
   }
@@ -99,7 +107,13 @@ class Layout {
   }
 
   oneLine(text: string, minLength = 0): string {
-    return shortened(visible(text.replaceAll('\n', ' ')), Math.max(minLength, Math.min(this.#columns, logColumns)))
+    return this.cut(text, Math.max(minLength, Math.min(this.#columns, maxColumns)))
+  }
+
+  /** Joins the lines, and shortens the result for a terminal. */
+  cut(text: string, length: number): string {
+    const line = visible(text.replaceAll('\n', ' '))
+    return this.isTerminal ? shortened(line, length) : line
   }
 
   paragraph(text: string): Line[] {
@@ -139,16 +153,19 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
   ]
 }
 
-/** A pass is worth only as much as it has tested. Beside open findings, one line is enough. */
+/**
+ * A pass is worth only as much as it has tested. Beside open findings, the totals are enough, and the rules of the audit
+ * that were off: they might have named the cause.
+ */
 function testedLines(summary: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
   const { hints = [], blindSpots } = summary
   const rows = briefRows(summary).map(([label, text]) => ({ text: layout.oneLine(labelled(label, text)) }))
-  if (hasOpen) return rows.slice(0, 1)
+  const unaudited = firstOf('not audited', blindSpotLines(blindSpots), layout.isTerminal ? 1 : maxBlindSpots)
   const notes = [
-    ...firstOf('not audited', blindSpotLines(blindSpots), 1),
-    ...firstOf('hints', hints.map(hintText), maxHints),
+    ...unaudited.map((text) => layout.oneLine(text, blindSpotLength)),
+    ...(hasOpen ? [] : firstOf('hints', hints.map(hintText), maxHints).map((text) => layout.oneLine(text))),
   ]
-  return [...rows, ...notes.map((text) => ({ text: layout.oneLine(text), colour: pc.yellow }))]
+  return [...(hasOpen ? rows.slice(0, 1) : rows), ...notes.map((text) => ({ text, colour: pc.yellow }))]
 }
 
 function firstOf(label: string, texts: readonly string[], most: number): string[] {
@@ -166,7 +183,7 @@ function detailLines(row: FindingRow, layout: Layout): Line[] {
   })
   return [
     findingTitle(row),
-    shortened(detailsOf(row).replaceAll('\n', ' '), detailsLength),
+    layout.cut(detailsOf(row), detailsLength),
     ...facts.flatMap(([label, text]) => (text ? labelled(label, text) : [])),
   ].flatMap((text) => layout.paragraph(`  ${text}`))
 }

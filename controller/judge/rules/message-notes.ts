@@ -25,14 +25,16 @@ export function auditNotes({ switchedOff, understood, unseenRoles }: MessageAudi
   return [...(understood > 0 ? unseen : []), ...switchedOff.map((spot) => textOf(spot, when(spot)))]
 }
 
+/** The reason and the remedy come before the names of the rules, as a terminal may cut off that long list. */
 function textOf({ advice, rules, weakened, why }: BlindSpot, when: string): string {
+  const reason = `because ${why}${advice ? `. ${advice}` : ''}`
+  if (rules.length === messageRules.length)
+    return masked(`${when}the audit of messages did not check any rule, ${reason}`)
   const effects = [
-    rules.length === 0 ? [] : `did not check ${rules.length === messageRules.length ? 'any rule' : rules.join(', ')}`,
+    rules.length === 0 ? [] : `did not check ${rules.join(', ')}`,
     weakened.length === 0
       ? []
       : `checked only a part of ${weakened.length === messageRules.length ? 'each rule' : weakened.join(', ')}`,
   ]
-  return masked(
-    `${when}the audit of messages ${effects.flat().join(', and ')}, because ${why}${advice ? `. ${advice}` : ''}`,
-  )
+  return masked(`${when}the audit of messages was limited, ${reason}. The audit ${effects.flat().join(', and ')}`)
 }
