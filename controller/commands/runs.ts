@@ -27,7 +27,7 @@ interface RunsOptions extends Omit<RunFilter, 'outcomes' | 'text' | 'isAscending
 
 /** The default limit of the table. JSON has no default limit. */
 const tableLimit = 40
-/** Longer texts in its columns are shortened. */
+/** In a terminal, longer texts in its columns are shortened. */
 const widest = 36
 const names = [...Object.keys(outcomes), 'open', 'damaged']
 
@@ -92,9 +92,10 @@ function since(text: string): string {
 /** The table ends with a line break. Control characters from the files of a run are made visible. */
 function runsTable({ rows, total }: Listing): string {
   if (rows.length === 0) return 'no runs\n'
+  const width = process.stdout.isTTY ? widest : Number.POSITIVE_INFINITY
   const cells = rows.map((row) => [
     outcomeText(row),
-    ...Object.values(columns).map((textOf) => shortened(visible(textOf(row) ?? ''), widest)),
+    ...Object.values(columns).map((textOf) => shortened(visible(textOf(row) ?? ''), width)),
     visible(row.name),
   ])
   const table = [['outcome', ...Object.keys(columns), 'name'], ...cells]
