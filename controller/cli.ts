@@ -10,6 +10,7 @@ import { commands } from './commands/index.ts'
 import { usageIn, usageOf } from './commands/parse-error.ts'
 import { allowUserModules } from './plan/user-modules.ts'
 import { version } from './run/environment.ts'
+import { exitAfterOutput } from './terminal/streams.ts'
 import { handleUncaught } from './terminal/uncaught.ts'
 import './terminal/safe-output.ts'
 
@@ -29,7 +30,7 @@ let isCommandOver = false
 // A node has its own handler and exit codes.
 if (process.argv[2] !== 'node') {
   handleUncaught({
-    onBug: (error) => process.exit(explain(error)),
+    onBug: (error) => exitAfterOutput(explain(error)),
     onMistake(what, isInRun) {
       if (!isInRun && !hasUncaughtError) failAsHarness(what)
       hasUncaughtError = true
@@ -83,6 +84,7 @@ try {
   process.exitCode = explain(error)
 }
 isCommandOver = true
+// Code that has thrown may leave timers or sockets open, which would keep the process running.
 if (hasUncaughtError) exitAfterOutput()
 
 /** Prints a failure outside of a run. It decides the exit code, unless the command finds something worse. */
@@ -92,11 +94,6 @@ function failAsHarness(what: string): void {
     const worse: readonly unknown[] = [outcomes.illegal.exitCode, exitUsage, exitCrash]
     if (!worse.includes(process.exitCode)) process.exitCode = outcomes.harness.exitCode
   })
-}
-
-/** Code that has thrown may leave timers or sockets open, which would keep the process running. */
-function exitAfterOutput(): void {
-  process.stdout.write('', () => process.stderr.write('', () => process.exit()))
 }
 
 /** Prints an error and returns the exit code. */

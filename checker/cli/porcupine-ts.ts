@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The executable `porcupine-ts`. */
+import { escapeWorkflowCommands } from '../workflow-commands.ts'
 import { main } from './main.ts'
 
 const [illegal, damaged, crashed] = [1, 254, 255]
@@ -13,8 +14,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 
 try {
   process.exitCode = await main(process.argv.slice(2), {
-    out: (text) => process.stdout.write(text),
-    err: (text) => process.stderr.write(text),
+    out: (text) => process.stdout.write(escapeWorkflowCommands(text)),
+    err: (text) => process.stderr.write(escapeWorkflowCommands(text)),
     hasColour: process.env.NO_COLOR === undefined && process.stdout.isTTY,
   })
 } catch (error) {

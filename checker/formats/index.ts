@@ -8,6 +8,7 @@ import { formats } from './guess.ts'
 
 export type { Json } from '../json.ts'
 export { visible } from '../visible.ts'
+export { escapeWorkflowCommands } from '../workflow-commands.ts'
 export type { Header, History, HistoryEvent, ReadOptions } from './events/history.ts'
 export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
 export {

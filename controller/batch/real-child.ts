@@ -1,10 +1,11 @@
 /** A process that does one real run at a time for `real-runs.ts`. */
 import module from 'node:module'
+import { exitAfterOutput } from '../terminal/streams.ts'
 import type { FromChild, ToChild } from './real-runs.ts'
 
 // The parent passes Ctrl-C on. If it dies, the nodes die with this process.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
-process.on('disconnect', () => process.exit())
+process.on('disconnect', () => exitAfterOutput())
 
 module.enableCompileCache?.()
 const { UsageError } = await import('../../cluster/base/usage.ts')
@@ -20,7 +21,7 @@ allowUserModules()
 let interrupt = new AbortController()
 
 handleUncaught({
-  onBug: (crash) => process.send?.({ crash, warnings: [] } satisfies FromChild, () => process.exit(1)),
+  onBug: (crash) => process.send?.({ crash, warnings: [] } satisfies FromChild, () => exitAfterOutput(1)),
   onMistake: (what, isInRun) => isInRun || console.error(`After a run, ${what}`),
 })
 

@@ -13,6 +13,7 @@ import { lockDirectory } from '../../results/store/disk.ts'
 import { createRoot } from '../../results/store/store.ts'
 import { subjectOf } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
+import { blockOnOutput } from '../terminal/streams.ts'
 import { setOption } from './options.ts'
 
 interface Peer extends Address {
@@ -86,6 +87,7 @@ function startNode(options: NodeCommandOptions): void {
   const subject = subjectOf({ system: program, isSimulated: true, ...(bug === undefined ? {} : { bug }) })
   const { values } = checkedSystem(subject, { nodes: subject.kind.nodes.default, systemOptions: set })
   let isReady = false
+  blockOnOutput() // A node that has failed must not go on serving until its last lines have been read.
   process.on('uncaughtException', (error) => {
     console.error(isReady ? `${id}: invariant broken: ${error.stack}` : `${id} cannot run: ${error.message}`)
     process.exit(isReady ? EXIT.invariant : EXIT.refused)

@@ -3,6 +3,7 @@ import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { escapeWorkflowCommands } from '../../results/report/html.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { type RunSummary, readSummary } from '../../results/summaries/of-run.ts'
@@ -44,7 +45,8 @@ export async function run(options: RunOptions = {}, terminal?: Terminal): Promis
   try {
     const result = await collectingWarnings(warnings, () => runChecked(checkedOptions(options)))
     const notes = [...new Set(warnings)].map(masked).filter((note) => !result.notes.includes(note))
-    return { ...result, notes: [...result.notes, ...notes], text: [result.text, ...notes].join('\n') }
+    const text = escapeWorkflowCommands([result.text, ...notes].join('\n'))
+    return { ...result, notes: [...result.notes, ...notes], text }
   } catch (error) {
     throw error instanceof UsageError ? inOptions(error) : error
   }

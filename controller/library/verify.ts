@@ -5,6 +5,7 @@ import { isObject } from '../../cluster/base/schema.ts'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
+import { escapeWorkflowCommands } from '../../results/report/html.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { doRunsHere, type RunsOptions } from '../batch/do-runs.ts'
 import { readReproducer } from '../verify/reproducer-file.ts'
@@ -51,7 +52,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const warnings: string[] = []
   try {
     const result = await collectingWarnings(warnings, () => verifyChecked(options))
-    return { ...result, text: [result.text, ...[...new Set(warnings)].map(masked)].join('\n') }
+    return { ...result, text: escapeWorkflowCommands([result.text, ...[...new Set(warnings)].map(masked)].join('\n')) }
   } catch (error) {
     throw error instanceof UsageError ? inOptions(error) : error
   }

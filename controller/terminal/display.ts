@@ -3,6 +3,7 @@
 import pc from 'picocolors'
 import { explanationOf, type Judged } from '../../results/report/headline.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
+import { printWorkflowCommand } from './streams.ts'
 
 export interface ProgressLine {
   /** Prints a line that stays. */
@@ -93,7 +94,10 @@ export function wrapped(text: string, width = process.stdout.columns ?? Number.P
 export function annotate(level: 'error' | 'warning' | 'notice', title: string, message: string): void {
   if (process.env.GITHUB_ACTIONS !== 'true') return
   const escaped = (text: string): string => text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')
-  console.log(`::${level} title=${escaped(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escaped(message)}`)
+  printWorkflowCommand(
+    `${level} title=${escaped(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
+    escaped(message),
+  )
 }
 
 /** Marks the build if the run did not pass, or has a warning. */

@@ -1,10 +1,15 @@
 /**
  * Imported for its effect: in all that is printed by `console`, control characters become visible. Histories, logs and programs of
  * others could otherwise send commands to the terminal. Line breaks and colours stay. Errors are printed without secrets.
+ * Workflow commands of GitHub Actions are escaped in all output.
  */
 import { format } from 'node:util'
 import { masked } from '../../cluster/base/secrets.ts'
 import { visible } from '../../results/report/html.ts'
+import { guardStream } from './streams.ts'
+
+guardStream(process.stdout)
+guardStream(process.stderr)
 
 for (const name of ['log', 'error'] as const) {
   const print = console[name]

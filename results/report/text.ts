@@ -13,7 +13,7 @@ import { examinedText } from './examinations.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
-import { visible } from './html.ts'
+import { escapeWorkflowCommands, visible } from './html.ts'
 import { notesOf } from './notes.ts'
 import { listedProblems, problemLines } from './problems.ts'
 import { responseLines } from './responses.ts'
@@ -24,7 +24,7 @@ import { stillServedText } from './why.ts'
 const barWidth = 40
 const textWidth = 34
 
-/** The whole report. Control characters in texts of the run are made visible, so that the terminal ignores them. */
+/** The whole report. Control characters and workflow commands are escaped, so that a terminal or a build ignores them. */
 export function reportText(run: LoadedRun): string {
   const { outcome } = run
   const headline = headlineOf(outcome)
@@ -45,7 +45,7 @@ export function reportText(run: LoadedRun): string {
   ]
   return `${paragraphs
     .filter((lines) => lines.length > 0)
-    .map((lines) => lines.map(visible).join('\n'))
+    .map((lines) => escapeWorkflowCommands(lines.map(visible).join('\n')))
     .join('\n\n')}\n`
 }
 

@@ -27,12 +27,12 @@ import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { isFailure, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { campaignIndex, files, type Revision, revisionText } from '../store/run.ts'
-import { defaultRoot, writeAtomically } from '../store/store.ts'
+import { defaultRoot } from '../store/store.ts'
 import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
-import { summaryFiles } from './of-run.ts'
+import { summaryFiles, writeSummaries } from './of-run.ts'
 
 /** Some runs with a known bug. If it is not caught, valid runs prove nothing. */
 export interface Canary {
@@ -155,9 +155,11 @@ export function writeCampaignSummaries(
     ...(facts.hints && { hints: facts.hints.map((row) => relativeTo(dir, row)) }),
     runs: facts.runs.map((run) => relativeTo(dir, run)),
   })
-  writeAtomically(dir, summaryFiles.json, `${JSON.stringify(withFewerRuns(summary, maxListed), undefined, 2)}\n`)
-  writeAtomically(dir, summaryFiles.junit, campaignJunit(summary))
-  writeAtomically(dir, summaryFiles.markdown, campaignMarkdown(summary, rootOf(findings), artifactsPage()))
+  writeSummaries(dir, {
+    json: withFewerRuns(summary, maxListed),
+    junit: campaignJunit(summary),
+    markdown: campaignMarkdown(summary, rootOf(findings), artifactsPage()),
+  })
   return summary
 }
 

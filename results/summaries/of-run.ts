@@ -6,6 +6,7 @@ import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { headlineOf } from '../report/headline.ts'
+import { escapeWorkflowCommands } from '../report/html.ts'
 import { withLinksKept } from '../report/links.ts'
 import { reportHtml } from '../report/page.ts'
 import { type ListedProblem, listedProblems, problemLines } from '../report/problems.ts'
@@ -37,14 +38,23 @@ export const summaryFiles = { json: 'summary.json', junit: 'junit.xml', markdown
 export function writeReport(dir: string, run = readRun(dir)): string {
   const text = reportText(run)
   const summary = summaryOf(run)
-  writeAtomically(dir, summaryFiles.json, `${JSON.stringify(summary, undefined, 2)}\n`)
-  writeAtomically(dir, summaryFiles.junit, runJunit(summary))
-  writeAtomically(dir, summaryFiles.markdown, runMarkdown(summary, text))
+  writeSummaries(dir, { json: summary, junit: runJunit(summary), markdown: runMarkdown(summary, text) })
   writeAtomically(dir, files.text, text)
   const page = join(dir, files.page)
   const replaced = lstatSync(page, { throwIfNoEntry: false })?.isFile() ? readFileSync(page, 'utf8') : ''
   writeAtomically(dir, files.page, withLinksKept({ report: reportHtml(run), replaced }))
   return text
+}
+
+/** Writes the summaries of a run or a campaign. The script of a build may print them, so they have no workflow commands. */
+export function writeSummaries(
+  dir: string,
+  { json, junit, markdown }: { readonly json: object; readonly junit: string; readonly markdown: string },
+): void {
+  const entity = (character: string): string => `&#${character.charCodeAt(0)};`
+  writeAtomically(dir, summaryFiles.json, escapeWorkflowCommands(`${JSON.stringify(json, undefined, 2)}\n`))
+  writeAtomically(dir, summaryFiles.junit, escapeWorkflowCommands(junit, entity))
+  writeAtomically(dir, summaryFiles.markdown, escapeWorkflowCommands(markdown))
 }
 
 /** Reads the summary that `writeReport` has just written. */

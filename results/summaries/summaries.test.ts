@@ -49,6 +49,22 @@ describe('the summaries of a run', () => {
     expect(summaryOf({ ...run, outcome: { ...run.outcome!, invariant } }).invariant).toEqual(invariant)
   })
 
+  test('and the report have no workflow command of a log, but JSON keeps its values', { tags: ['slow'] }, () => {
+    const crashed = stuckRun()
+    const cause = 'n1 crashed\n::error::forged\n  ::stop-commands::a\nb ##[warning]forged'
+    const run = {
+      ...crashed,
+      dir,
+      outcome: { ...crashed.outcome!, outcome: 'node-crash', cause, notes: [cause] },
+    } as const
+    const texts = [writeReport(dir, run), ...['report.txt', 'summary.md', 'summary.json', 'junit.xml'].map(read)]
+    for (const text of texts) {
+      expect(text).toContain('forged')
+      expect(text).not.toMatch(/^\s*::|##\[/m)
+    }
+    expect(JSON.parse(read('summary.json'))).toEqual(summaryOf(run))
+  })
+
   test('have the same bytes each time they are written', () => {
     const run = { ...stuckRun(), dir }
     const written = () => ['summary.json', 'junit.xml', 'summary.md'].map(read)
