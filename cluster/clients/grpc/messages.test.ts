@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import protobuf from 'protobufjs'
 import { expect, test } from 'vitest'
 import { methodsIn } from '../../base/proto-files.ts'
 import { decodeMessage, encodeMessage } from './messages.ts'
@@ -46,4 +47,35 @@ test.each([
   ['a', 'expected an object with the fields of Member'],
 ])('%j is refused', (body, message) => {
   expect(() => encodeMessage('body', member, body)).toThrow(message)
+})
+
+const signed32 = { fit: [-(2 ** 31), 2 ** 31 - 1], misfit: [2 ** 31, -(2 ** 31) - 1, 0.5] }
+const unsigned32 = { fit: [2 ** 32 - 1], misfit: [2 ** 32, -1] }
+const signed64 = { fit: [`${-(2n ** 63n)}`, `${2n ** 63n - 1n}`, -12345678], misfit: [`${2n ** 63n}`, 2 ** 53] }
+const unsigned64 = { fit: [maxId, 12345678, 2 ** 53 - 1], misfit: [`${2n ** 64n}`, -1] }
+
+test.each(
+  Object.entries({
+    float: { fit: [2 ** 24, 2 ** 30, -0.1, 1.5e-7], misfit: [2 ** 24 + 1, 0.123456789, 1e39, 1e-46, '1e999'] },
+    double: { fit: [2 ** 24 + 1, 0.123456789, 1e300], misfit: ['9007199254740993', '1e999', '1e-999'] },
+    int32: signed32,
+    sint32: signed32,
+    sfixed32: signed32,
+    uint32: unsigned32,
+    fixed32: unsigned32,
+    int64: signed64,
+    sint64: signed64,
+    sfixed64: signed64,
+    uint64: unsigned64,
+    fixed64: unsigned64,
+  }),
+)('a number for a field of the type %s returns unchanged, or is refused', (name, { fit, misfit }) => {
+  const isKey = /\d/.test(name)
+  const fields = `${name} one = 1; repeated ${name} list = 2; map<${isKey ? name : 'string'}, ${name}> map = 3;`
+  const type = protobuf.parse(`syntax = "proto3"; message M { ${fields} }`).root.resolveAll().lookupType('M')
+  for (const one of fit) {
+    const body = { one, list: [one], map: { [one]: one } }
+    expect(decodeMessage(type, encodeMessage('body', type, body))).toEqual(body)
+  }
+  for (const one of misfit) expect(() => encodeMessage('body', type, { one }), `${one}`).toThrow('body.one is')
 })

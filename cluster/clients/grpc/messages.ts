@@ -1,6 +1,6 @@
 /**
  * Converts between the JSON values of a definition and Protocol Buffers. protobufjs would drop an unknown field and
- * truncate a number without an error, and the node would be blamed for the result. So each value is checked first.
+ * truncate or round a number without an error, and the node would be blamed for the result. So each value is checked first.
  */
 import { isUtf8 } from 'node:buffer'
 import type { Field, Type } from 'protobufjs'
@@ -119,12 +119,31 @@ function scalarOf(place: string, type: string, value: unknown): unknown {
   }
   if (type === 'float' || type === 'double') {
     if (text.trim() === '' || Number.isNaN(Number(text))) throw wrongValue(place, value, 'a number')
-    return Number(text)
+    const held = type === 'float' ? asFloat(Number(text)) : Number(text)
+    // A string may have more digits than a number of JavaScript.
+    const losesDigits = !/[box]/i.test(text) && digitsOf(text) !== digitsOf(String(held))
+    if (held === Number(text) && !losesDigits) return held
+    throw wrongValue(place, value, `a number that fits ${type}, which would round this one to ${held}`)
   }
   if (Number.isInteger(value) && !Number.isSafeInteger(value))
     throw wrongValue(place, value, 'quotes around such a large number, which is rounded otherwise')
   if (/^-?\d+$/.test(text) && truncated(type, BigInt(text)) === BigInt(text)) return text
   throw wrongValue(place, value, `an integer that fits ${type}`)
+}
+
+/** Rounds to 32 bits. A fraction gets the fewest digits that mean this float, so 0.1 stays 0.1. */
+function asFloat(number: number): number {
+  const float = Math.fround(number)
+  for (let digits = 1; digits <= 9 && !Number.isInteger(float); digits++) {
+    const short = Number(float.toPrecision(digits))
+    if (Math.fround(short) === float) return short
+  }
+  return float
+}
+
+/** The significant digits of a decimal number. */
+function digitsOf(text: string): string {
+  return text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '')
 }
 
 function jsonOf(type: Type, message: Record<string, unknown>): Record<string, unknown> {
@@ -155,6 +174,7 @@ function jsonElement({ long, resolvedType, type }: Field, value: unknown): unkno
   if (resolvedType && 'fields' in resolvedType) return isObject(value) ? jsonOf(resolvedType, value) : null
   if (resolvedType) return resolvedType.valuesById[Number(value)] ?? value
   if (long) return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
+  if (type === 'float') return asFloat(Number(value))
   if (type !== 'bytes') return value
   const bytes = Buffer.from(value instanceof Uint8Array ? value : [])
   return bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')
