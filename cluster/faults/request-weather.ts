@@ -15,6 +15,7 @@ import { messagesIn } from '../messages/decode/bodies.ts'
 import { Framing } from '../messages/decode/framing.ts'
 import type { Frame } from '../messages/decode/reading/frame.ts'
 import { Undecodable } from '../messages/decode/reading/input.ts'
+import type { DecoderMemory } from '../messages/decode/reading/memory.ts'
 import type { RaftReader } from '../messages/raft/reader.ts'
 import type { LinkWeather } from '../system/controls.ts'
 import type { RequestCounts } from '../system/system-event.ts'
@@ -54,12 +55,14 @@ export class RequestWeather {
   #frames = 0
   #action: RequestAction = { holdMs: 0, copies: [] }
 
-  constructor(link: RequestLink, reader: RaftReader, random: Random) {
+  /** If `memory` gives the connection up, the weather no longer acts on its requests. */
+  constructor(link: RequestLink, reader: RaftReader, random: Random, memory?: DecoderMemory) {
     this.#link = link
     this.#reader = reader
     this.#random = random
     this.#framing = new Framing({
       isFromOpener: true,
+      memory,
       onFrame: (frame) => this.#onFrame(frame),
       onBoundary: (offset) => this.#onBoundary(offset),
     })
@@ -73,6 +76,10 @@ export class RequestWeather {
     else this.#chunks = []
     this.#framing.push(bytes)
     return this.#action
+  }
+
+  close(): void {
+    this.#framing.release()
   }
 
   #onFrame(frame: Frame): void {

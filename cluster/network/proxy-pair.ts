@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Held, MessageHolds } from '../faults/message-holds.ts'
 import { copyTimeoutMs, RequestWeather } from '../faults/request-weather.ts'
 import { Framing } from '../messages/decode/framing.ts'
+import type { DecoderMemory } from '../messages/decode/reading/memory.ts'
 import type { RaftReader } from '../messages/raft/reader.ts'
 import type { Tap, TappedConnection } from '../messages/wire.ts'
 import type { NodeId } from '../system/system.ts'
@@ -22,6 +23,8 @@ export interface PairOptions {
   readonly traffic?: TrafficWriter | undefined
   /** Exists if the weather acts on its requests. */
   readonly reader?: RaftReader | undefined
+  /** Limits what the weather keeps of the requests of all connections. */
+  readonly memory: DecoderMemory
   /** Exists if its messages may be held. The holds listen to the tap. */
   readonly holding?: { readonly holds: MessageHolds; readonly tap: Tap } | undefined
   /** Whether the recording ends if the first bytes have no known format. */
@@ -49,7 +52,7 @@ export class Pair implements Carried {
   constructor(options: PairOptions) {
     const { forward, backward, reader, targets } = options
     this.#checksFormat = options.skipsUnknownFormats
-    this.#requests = reader && new RequestWeather(forward, reader, random)
+    this.#requests = reader && new RequestWeather(forward, reader, random, options.memory)
     this.#options = options
     this.#tapped = options.holding?.tap.open(forward.link.from, forward.link.to, 0)
     this.cutAtStart = [forward, backward].filter((link) => link.isCut)
@@ -148,6 +151,8 @@ export class Pair implements Carried {
     if (this.#isClosed) return
     this.#isClosed = true
     this.recorded?.close()
+    this.#tapped?.close(0)
+    this.#requests?.close()
     this.#release()
   }
 

@@ -6,6 +6,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { MessageHolds } from '../faults/message-holds.ts'
+import { DecoderMemory } from '../messages/decode/reading/memory.ts'
 import { decodingTap } from '../messages/decode/tap.ts'
 import { loadFormats } from '../messages/decode-file.ts'
 import { Batches } from '../messages/raft/batches.ts'
@@ -35,6 +36,7 @@ export class Proxies {
   readonly #servers: Server[] = []
   readonly #pairs = new Set<Pair>()
   readonly #owners = new ConnectionOwners()
+  readonly #memory = new DecoderMemory()
   #nodes: readonly NodeId[] = []
   #records: ProxiedNodes['records']
   #traffic: TrafficWriter | undefined
@@ -110,7 +112,7 @@ export class Proxies {
 
   #newHolding({ mapping, formats = {} }: NonNullable<ProxiedNodes['holds']>): PairOptions['holding'] {
     const holds = new MessageHolds(mapping, (event) => this.#answer(event))
-    return { holds, tap: decodingTap(holds.listener(), loadFormats(formats), new Batches(mapping)) }
+    return { holds, tap: decodingTap(holds.listener(), loadFormats(formats), new Batches(mapping), this.#memory) }
   }
 
   /** Without a host, it listens at all addresses. */
@@ -153,6 +155,7 @@ export class Proxies {
       backward,
       targets: route.targets,
       ...(isBetweenNodes && { traffic: this.#traffic, reader: this.#reader, holding: this.#holding }),
+      memory: this.#memory,
       skipsUnknownFormats: this.#records === 'known',
       onClose: () => this.#pairs.delete(pair),
     })

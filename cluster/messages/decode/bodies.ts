@@ -17,6 +17,12 @@ export type Side = Pick<DecodeContext, 'isFromOpener' | 'state'>
 /** The start of a handshake, a ping or a packet of Socket.IO. */
 const socketIoStart = /^(?:0\{|[1-6](?:probe)?(?:$|[^ -~])|4[0-6](?:$|[^ -~]|[\d{[/]))/
 
+/** Returns the frame without its compression, which shows its real size. Throws `Undecodable`. */
+export function uncompressed(frame: Frame): Frame {
+  if ('decoded' in frame || frame.encoding === undefined || frame.payload.length === 0) return frame
+  return { ...frame, payload: decompressed(frame), encoding: undefined }
+}
+
 /** Returns the messages of a frame, which is usually one. Throws `Undecodable`. */
 export function messagesIn(frame: Frame, side: Side, decoders: Decoders): Decoded[] {
   return ('decoded' in frame ? [frame.decoded] : decodePayload(frame, side, decoders)).map((message) => {

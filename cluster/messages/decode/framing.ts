@@ -8,6 +8,7 @@ import { preface, readHttp2 } from './http2.ts'
 import { type LengthPrefix, lengthPrefixes, readJson, readLengthPrefixed } from './json.ts'
 import type { BodyHead, Direction, Exchange, Frame, RpcFormat, StreamReader } from './reading/frame.ts'
 import { checkSize, Input, type Reading, Undecodable } from './reading/input.ts'
+import type { DecoderMemory, Holder } from './reading/memory.ts'
 import { readWebSocket } from './websocket.ts'
 
 /** `custom` is the format of the definition's `decode`. */
@@ -26,14 +27,18 @@ export interface FramingOptions {
   readonly onBoundary?: (offset: number) => void
   /** The rest of the stream is ignored. */
   readonly onFailure?: (error: Undecodable) => void
+  /** The limit that it shares with other streams. */
+  readonly memory?: DecoderMemory | undefined
+  /** The messages that the caller keeps. They count toward that limit. */
+  readonly kept?: { bytes(): number; drop(): void }
 }
 
 /** One direction of a connection. */
-export class Framing {
+export class Framing implements Holder {
   /** Undefined until the first bytes have shown it, and after a failure. */
   transport: Transport | undefined
   readonly #options: FramingOptions
-  readonly #input = new Input()
+  #input = new Input()
   readonly #exchanges: Map<number, Exchange>
   #reader: Reading | undefined
   /** The format of the requests, which also tells that of the responses. */
@@ -49,7 +54,12 @@ export class Framing {
       exchanges: this.#exchanges,
       needsWholeBodies: decode !== undefined,
       readerOf: (head) => customReaderOf(head, options) ?? etcdReaderOf(head),
-      emit: onFrame,
+      emit: (frame) => {
+        onFrame(frame)
+        // One write may hold many compressed messages.
+        options.memory?.check(this)
+        if (this.#reader === undefined) throw new GivenUp()
+      },
       boundary: () => onBoundary?.(this.#input.offset),
     })
   }
@@ -61,19 +71,45 @@ export class Framing {
     try {
       this.#reader.next()
     } catch (error) {
-      if (!(error instanceof Undecodable)) throw error
-      this.#reader = undefined
-      this.transport = undefined
-      this.#input.skip(this.#input.length)
-      this.#options.onFailure?.(error)
+      if (error instanceof Undecodable) this.#fail(error)
+      else if (!(error instanceof GivenUp)) throw error
     }
     this.#input.keep()
+    this.#options.memory?.check(this)
   }
 
   /** Ends a body that lasts until the connection is closed. */
   close(): void {
     this.#input.isClosed = true
     this.push(new Uint8Array())
+  }
+
+  /** Must be called when the connection is closed. */
+  release(): void {
+    this.#options.memory?.release(this)
+  }
+
+  heldBytes(): number {
+    const { isFromOpener, kept } = this.#options
+    let unanswered = 0
+    if (isFromOpener)
+      for (const { headers, request, requestBytes = 0 } of this.#exchanges.values())
+        unanswered += headers.length + (request ? requestBytes : 0)
+    // An undelivered request is also unanswered.
+    return this.#input.heldBytes + Math.max(unanswered, kept?.bytes() ?? 0)
+  }
+
+  giveUp(error: Undecodable): void {
+    if (this.#options.isFromOpener) this.#exchanges.clear()
+    this.#options.kept?.drop()
+    this.#fail(error)
+  }
+
+  #fail(error: Undecodable): void {
+    this.#reader = undefined
+    this.transport = undefined
+    this.#input = new Input()
+    this.#options.onFailure?.(error)
   }
 
   *#read(direction: Direction): Reading {
@@ -117,6 +153,9 @@ export class Framing {
     }
   }
 }
+
+/** Stops a reader whose stream was given up while it ran. */
+class GivenUp extends Error {}
 
 const rpcFormats = [hashicorpRaft, netRpc, netRpcOverHttp]
 

@@ -19,6 +19,7 @@ interface BitDecoder {
 }
 
 interface Table {
+  readonly size: number
   lookup(index: number): { name: string; value: string }
   add(name: string, value: string, nameSize: number, valueSize: number): void
   updateSize(size: number): void
@@ -37,6 +38,10 @@ export class HeaderDecoder {
     // A table starts with 4,096 bytes. The sender announces any other size among its headers.
     this.#table = hpack.table.create({ maxSize: 2 ** 20 })
     this.#table.updateSize(4096)
+  }
+
+  get heldBytes(): number {
+    return this.#table.size
   }
 
   decode(block: Buffer): Map<string, string> {

@@ -84,6 +84,7 @@ function* readBody(direction: Direction, { exchange, status, headers }: BodyHead
     return direction.boundary()
   }
   const body = reader ? new NestedStream(direction, reader) : new StreamedBody(direction, head)
+  input.readerBytes = () => body.heldBytes
   const add = (bytes: Buffer): void => body.add(bytes)
   if (isChunked) {
     for (let size = yield* chunkSize(input); size > 0; size = yield* chunkSize(input)) {
@@ -130,6 +131,10 @@ class StreamedBody {
     this.#head = head
     this.#isJson = head.encoding === undefined && !direction.needsWholeBodies
     this.#readableAt = direction.input.offset
+  }
+
+  get heldBytes(): number {
+    return this.#body.heldBytes
   }
 
   /** Takes the bytes that the stream has just read. */

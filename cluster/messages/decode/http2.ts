@@ -20,6 +20,7 @@ interface Http2Frame {
 
 interface Stream extends Pick<RawFrame, 'exchange' | 'status' | 'encoding' | 'contentType'> {
   readonly isGrpc: boolean
+  readonly headerBytes: number
   readonly body: Input
   /** Takes the place of `body` if that has its own framing. */
   readonly nested: NestedStream | undefined
@@ -29,6 +30,11 @@ export function* readHttp2(direction: Direction): Reading {
   const { input, isFromOpener, exchanges } = direction
   const headerDecoder = new HeaderDecoder()
   const streams = new Map<number, Stream>()
+  input.readerBytes = () => {
+    let bytes = headerDecoder.heldBytes
+    for (const { body, headerBytes, nested } of streams.values()) bytes += headerBytes + (nested ?? body).heldBytes
+    return bytes
+  }
   if (isFromOpener) yield* input.take(preface.length)
   for (;;) {
     const frame = yield* readFrame(input)
@@ -66,12 +72,15 @@ function withoutPadding({ flags, payload }: Http2Frame): Buffer {
 
 function* headerBlock(input: Input, first: Http2Frame): Reading<Buffer> {
   let block = Buffer.from(withoutPadding(first).subarray(first.flags & flagBits.priority ? 5 : 0))
+  const { readerBytes } = input
+  input.readerBytes = () => readerBytes() + block.length
   for (let frame = first; !(frame.flags & flagBits.endHeaders); ) {
     frame = yield* readFrame(input)
     if (frame.type !== types.continuation) throw new Undecodable('the headers of an HTTP/2 stream are incomplete')
     block = Buffer.concat([block, frame.payload])
     checkSize(block.length)
   }
+  input.readerBytes = readerBytes
   return block
 }
 
@@ -87,7 +96,8 @@ function openStream(direction: Direction, id: number, headers: ReadonlyMap<strin
     status: isGrpc || direction.isFromOpener ? undefined : Number(headers.get(':status')),
   }
   const reader = isGrpc ? undefined : direction.readerOf({ ...head, headers: lines })
-  return { ...head, isGrpc, contentType, body: new Input(), nested: reader && new NestedStream(direction, reader) }
+  const nested = reader && new NestedStream(direction, reader)
+  return { ...head, isGrpc, contentType, headerBytes: lines.length, body: new Input(), nested }
 }
 
 /** A message of gRPC is a byte that says whether it is compressed, four bytes of length, and its payload. */

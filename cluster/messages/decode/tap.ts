@@ -2,11 +2,12 @@
 import type { Decoded, MessageFormats } from '../formats.ts'
 import { Batches } from '../raft/batches.ts'
 import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
-import { callDecode, type Decoders, messagesIn, type Side } from './bodies.ts'
+import { callDecode, type Decoders, messagesIn, type Side, uncompressed } from './bodies.ts'
 import { Framing } from './framing.ts'
 import { protobufDecoder } from './protobuf.ts'
 import type { Exchange, Frame } from './reading/frame.ts'
 import { messageBytesAtMost, Undecodable } from './reading/input.ts'
+import { DecoderMemory } from './reading/memory.ts'
 import { type Ids, idsIn, OpenRequests } from './replies.ts'
 
 /** The listener gets at most one gap of each kind for each link. */
@@ -14,6 +15,7 @@ export function decodingTap(
   listener: WireListener,
   { decode, proto, streams = [] }: MessageFormats = {},
   batches = new Batches(),
+  memory = new DecoderMemory(),
 ): Tap {
   const decoders = { decode, protobuf: proto === undefined ? undefined : protobufDecoder([proto].flat()) }
   const run: Run = {
@@ -21,9 +23,11 @@ export function decodingTap(
     decoders,
     streams: [streams].flat(),
     batches,
+    memory,
     requests: new OpenRequests(),
     gaps: new Set(),
     nextId: 0,
+    nowUs: 0,
   }
   return { open: (from, to, openedUs, port) => openConnection({ run, openedUs, port, state: {} }, { from, to }) }
 }
@@ -34,9 +38,12 @@ interface Run {
   readonly decoders: Decoders
   readonly streams: readonly string[]
   readonly batches: Batches
+  readonly memory: DecoderMemory
   readonly requests: OpenRequests
   readonly gaps: Set<string>
   nextId: number
+  /** The time of the bytes that are being decoded. They may cause a gap in another connection. */
+  nowUs: number
 }
 
 interface Connection {
@@ -53,10 +60,12 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
   return {
     sent: (sender, bytes, timeUs) => (sender === from ? forward : backward).sent(bytes, timeUs),
     delivered: (sender, count, timeUs) => (sender === from ? forward : backward).delivered(count, timeUs),
-    ended: (sender, timeUs) => (sender === from ? forward : backward).close(timeUs),
+    ended: (sender, timeUs) => (sender === from ? forward : backward).end(timeUs),
     close(timeUs) {
-      forward.close(timeUs)
-      backward.close(timeUs)
+      forward.end(timeUs)
+      backward.end(timeUs)
+      forward.release()
+      backward.release()
     },
   }
 }
@@ -64,10 +73,15 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
 interface InFlight {
   readonly message: WireMessage
   readonly readableAt: number
+  /** The size of its frame, and its own share of the memory of that frame. */
   readonly bytes: number
+  readonly heldBytes: number
   /** Present if a reply may name it. */
   readonly id: string | number | undefined
 }
+
+/** About what a message needs beyond its body. */
+const bytesPerMessage = 256
 
 /** One direction of a connection. */
 class Stream {
@@ -77,8 +91,9 @@ class Stream {
   readonly #framing: Framing
   readonly #inFlight: InFlight[] = []
   #deliveredBytes = 0
-  #timeUs = 0
   #first: WireMessage | undefined
+  /** The memory of the messages in flight, of the first one, and of the last frame, to which a reader may still refer. */
+  #held = { inFlight: 0, first: 0, last: 0 }
 
   constructor(connection: Connection, link: Pick<WireMessage, 'from' | 'to'>, opposite?: Stream) {
     const { decode } = connection.run.decoders
@@ -94,11 +109,21 @@ class Stream {
       streams: connection.run.streams,
       onFrame: (frame) => this.#onFrame(frame),
       onFailure: (error) => this.#gap(error),
+      memory: connection.run.memory,
+      kept: {
+        // These are often the same message.
+        bytes: () => Math.max(this.#held.inFlight, this.#held.first, this.#held.last),
+        drop: () => {
+          this.#inFlight.length = 0
+          this.#first = undefined
+          this.#held = { inFlight: 0, first: 0, last: 0 }
+        },
+      },
     })
   }
 
   sent(bytes: Uint8Array, timeUs: number): void {
-    this.#timeUs = timeUs
+    this.#connection.run.nowUs = timeUs
     this.#framing.push(bytes)
   }
 
@@ -108,35 +133,44 @@ class Stream {
     for (let next = this.#inFlight[0]; next && next.readableAt <= this.#deliveredBytes; next = this.#inFlight[0]) {
       const { message, id, bytes } = next
       this.#inFlight.shift()
+      this.#held.inFlight -= next.heldBytes
       if (id !== undefined) run.requests.delivered(id, { message, bytes, connection: state })
       run.listener.delivered(message, timeUs)
     }
   }
 
-  close(timeUs: number): void {
-    this.#timeUs = timeUs
+  end(timeUs: number): void {
+    this.#connection.run.nowUs = timeUs
     this.#framing.close()
   }
 
-  #onFrame(frame: Frame): void {
+  release(): void {
+    this.#framing.release()
+  }
+
+  #onFrame(received: Frame): void {
+    let frame = received
     let contents: Decoded[] = [{}]
     try {
+      frame = uncompressed(received)
       contents = messagesIn(frame, this.#side, this.#connection.run.decoders)
     } catch (error) {
       if (!(error instanceof Undecodable)) throw error
       this.#gap(error)
     }
+    this.#held.last = sizeOf(frame)
     for (const content of contents) {
       const bodies = frame.library ? undefined : this.#connection.run.batches.split(content.body)
       // The transport does not say which message of a batch is the reply.
       if (bodies && bodies.length > 1 && frame.exchange) frame.exchange.request = undefined
-      for (const each of bodies?.map((body) => ({ ...content, body })) ?? [content]) this.#send(frame, each)
+      const heldBytes = bytesPerMessage + Math.ceil(sizeOf(frame) / contents.length / (bodies?.length ?? 1))
+      for (const each of bodies?.map((body) => ({ ...content, body })) ?? [content]) this.#send(frame, each, heldBytes)
     }
     // The receiver may have had the whole body before the transport showed that it was complete.
-    this.delivered(0, this.#timeUs)
+    this.delivered(0, this.#connection.run.nowUs)
   }
 
-  #send(frame: Frame, content: Decoded): void {
+  #send(frame: Frame, content: Decoded, heldBytes: number): void {
     const { exchange, library, status, readableAt } = frame
     const { run, openedUs, port, state } = this.#connection
     const { isFromOpener } = this.#side
@@ -149,7 +183,7 @@ class Stream {
     const byTransport = isResponse ? takeRequest(exchange) : undefined
     const request = byTransport ?? byId?.request
     const path = type ?? (isFromOpener ? exchange?.path : undefined)
-    const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: this.#timeUs, openedUs, body }
+    const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: run.nowUs, openedUs, body }
     if (path !== undefined) message.path = path
     if (library !== undefined) message.library = library
     if (status !== undefined) message.status = status
@@ -157,29 +191,38 @@ class Stream {
     if (byTransport === undefined && byId?.isGuessed) message.isPairGuessed = true
     if (isFromOpener && port !== undefined) message.port = port
     if (isFromOpener && !exchange && this.#first) message.greeting = this.#first
-    this.#first ??= message
+    if (isFromOpener && this.#first === undefined) {
+      this.#first = message
+      this.#held.first = heldBytes
+    }
     if (exchange && isFromOpener) {
       message.headers = exchange.headers
       exchange.requestCount++
       exchange.request = message
+      exchange.requestBytes = heldBytes
     }
-    const bytes = 'size' in frame ? frame.size : frame.payload.length
-    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : ids.id, bytes })
+    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : ids.id, bytes: sizeOf(frame), heldBytes })
+    this.#held.inFlight += heldBytes
     run.listener.sent(message)
     if (readableAt - (this.#inFlight[0]?.readableAt ?? 0) > messageBytesAtMost) {
-      this.#inFlight.splice(0, this.#inFlight.length >> 1)
+      for (const dropped of this.#inFlight.splice(0, this.#inFlight.length >> 1))
+        this.#held.inFlight -= dropped.heldBytes
       this.#gap(new Undecodable('too many of them were waiting for delivery', 'too-large'))
     }
   }
 
   #gap({ why, message: detail }: Undecodable): void {
-    const { gaps, listener } = this.#connection.run
+    const { gaps, listener, nowUs } = this.#connection.run
     const { from, to } = this.#link
     const key = `${from} ${to} ${why}`
     if (gaps.has(key)) return
     gaps.add(key)
-    listener.gap({ from, to, why, detail, timeUs: this.#timeUs })
+    listener.gap({ from, to, why, detail, timeUs: nowUs })
   }
+}
+
+function sizeOf(frame: Frame): number {
+  return 'size' in frame ? frame.size : frame.payload.length
 }
 
 /** In a stream of requests or responses, the transport does not say which belong together. */

@@ -5,6 +5,8 @@ import { checkSize, type Input, messageBytesAtMost, type Reading, Undecodable } 
 
 /** A compressed message may refer to this many bytes of the earlier ones. */
 const windowBytes = 32_768
+/** About what an empty buffer needs. */
+const bytesPerFragment = 128
 const flushMarker = Buffer.from([0, 0, 0xff, 0xff])
 
 export function* readWebSocket({ input, emit, boundary }: Direction): Reading {
@@ -24,6 +26,7 @@ export function* readWebSocket({ input, emit, boundary }: Direction): Reading {
 function* readMessage(input: Input, boundary: () => void): Reading<{ payload: Buffer; isCompressed: boolean }> {
   const fragments: Buffer[] = []
   let [size, isCompressed] = [0, false]
+  input.readerBytes = () => size + bytesPerFragment * fragments.length
   for (;;) {
     const { flags, payload } = yield* readFrame(input)
     const opcode = flags & 0x0f

@@ -30,7 +30,7 @@ function* readPipeline(direction: Direction): Reading {
   const { input } = direction
   for (; !input.isClosed; yield) checkSize(input.length)
   const budget = new Budget(input)
-  emit(direction, messageOf(yield* input.take(input.length), budget), budget.bytes)
+  emit(direction, messageOf(yield* input.take(input.length), budget), budget.heldBytes)
 }
 
 /** The database follows the message. The receiver stores all of it before it acts. */
@@ -38,9 +38,10 @@ function* readSnapshot(direction: Direction): Reading {
   const { input } = direction
   const budget = new Budget(input)
   const message = messageOf(yield* sized(input), budget)
-  const { bytes } = budget
+  const { heldBytes } = budget
+  input.readerBytes = () => heldBytes // The database is not kept.
   yield* input.discard(Number.POSITIVE_INFINITY)
-  emit(direction, message, bytes)
+  emit(direction, message, heldBytes)
 }
 
 function* readMessages(direction: Direction): Reading {
@@ -48,7 +49,7 @@ function* readMessages(direction: Direction): Reading {
     const budget = new Budget(direction.input)
     const message = messageOf(yield* sized(direction.input), budget)
     // A heartbeat without a term only keeps the connection open.
-    if (message.type !== 'MsgHeartbeat' || message.term > 0) emit(direction, message, budget.bytes)
+    if (message.type !== 'MsgHeartbeat' || message.term > 0) emit(direction, message, budget.heldBytes)
   }
 }
 
@@ -64,7 +65,7 @@ function* readAppends(direction: Direction): Reading {
     if (form === appendForms.whole) last = messageOf(yield* sized(input), budget)
     else if (form === appendForms.continued && last) last = yield* readContinued(input, last, budget)
     else throw new Undecodable('a stream of appends of etcd is not valid')
-    emit(direction, last, budget.bytes)
+    emit(direction, last, budget.heldBytes)
   }
 }
 

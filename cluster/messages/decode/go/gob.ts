@@ -38,6 +38,7 @@ export class GobReader {
   readonly #input: Input
   readonly #types = new Map(predefined)
   #budget: Budget
+  #typeBytes = 0
   /** The position in the stream at which the current block ends. The whole block has arrived. */
   #end: number
 
@@ -49,9 +50,16 @@ export class GobReader {
 
   /** Reads what one call of `Encode` has written. */
   *read(): Reading<unknown> {
+    const { heldBytes: ofLastValue } = this.#budget
     this.#budget = new Budget(this.#input)
+    this.#input.readerBytes = () => this.#typeBytes + ofLastValue + this.heldBytes
     const value = yield* this.#topValue(yield* this.#typeId(), 0)
     return this.#left === 0 ? value : invalid()
+  }
+
+  /** The memory of the value that was read last. */
+  get heldBytes(): number {
+    return this.#budget.heldBytes
   }
 
   get #left(): number {
@@ -65,7 +73,9 @@ export class GobReader {
       const id = Number(this.#int())
       if (id >= 0) return id
       if (this.#types.has(-id) || this.#types.size >= limits.types) invalid()
+      const before = this.heldBytes
       this.#types.set(-id, typeOf(yield* this.#value(wireType, 0)))
+      this.#typeBytes += this.heldBytes - before
       // The blocks of an interface within an interface are nested in the outer block.
       if (this.#left > 0) this.#uint()
     }

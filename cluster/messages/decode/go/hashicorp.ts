@@ -37,7 +37,8 @@ function* readRequests(direction: Direction): Reading {
     if (Array.isArray(body.Entries)) body.Entries = body.Entries.map(namedEntry)
     const exchange: Exchange = { method: '', path, headers: '', requestCount: 0 }
     addExchange(direction, number, exchange)
-    emit({ library: 'hashicorp', decoded: { body }, size: budget.bytes, readableAt: input.offset, exchange })
+    emit({ library: 'hashicorp', decoded: { body }, size: budget.heldBytes, readableAt: input.offset, exchange })
+    input.readerBytes = () => 0
     // The receiver enters the term of a snapshot before it reads the data that follows.
     if (path === 'InstallSnapshot') yield* input.discard(sizeOf(fields.Size))
     boundary()
@@ -53,7 +54,7 @@ function* readResponses({ boundary, emit, exchanges, input }: Direction): Readin
     exchanges.delete(number)
     if (typeof error !== 'string' || (error === '' && !isObject(fields))) return invalid()
     const body = { ...(error !== '' && { Error: error }), ...(isObject(fields) && fields) }
-    emit({ library: 'hashicorp', decoded: { body }, size: budget.bytes, readableAt: input.offset, exchange })
+    emit({ library: 'hashicorp', decoded: { body }, size: budget.heldBytes, readableAt: input.offset, exchange })
     boundary()
   }
 }

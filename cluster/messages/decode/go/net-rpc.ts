@@ -32,7 +32,6 @@ export const netRpcOverHttp: RpcFormat = {
 function* readCalls(direction: Direction, headers = ''): Reading {
   const { boundary, emit, exchanges, input, isFromOpener } = direction
   for (const gob = new GobReader(input); ; boundary()) {
-    const start = input.offset
     const header = yield* gob.read()
     if (!isObject(header) || typeof header.ServiceMethod !== 'string' || typeof header.Seq !== 'number')
       throw new Undecodable('they use gob, but not as net/rpc does')
@@ -41,7 +40,7 @@ function* readCalls(direction: Direction, headers = ''): Reading {
     const exchange = exchanges.get(header.Seq)
     if (!isFromOpener) exchanges.delete(header.Seq)
     // The caller gets no reply with an error.
-    if (!header.Error) emit({ decoded: { body }, size: input.offset - start, readableAt: input.offset, exchange })
+    if (!header.Error) emit({ decoded: { body }, size: gob.heldBytes, readableAt: input.offset, exchange })
   }
 }
 

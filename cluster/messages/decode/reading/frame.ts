@@ -28,7 +28,7 @@ export interface RawFrame extends Placed {
 /** A message that its reader had to decode to find its end. */
 interface DecodedFrame extends Placed {
   readonly decoded: Decoded
-  /** In bytes. */
+  /** Its memory, in bytes. */
   readonly size: number
 }
 
@@ -61,6 +61,8 @@ export interface Exchange {
   isStreaming?: boolean
   /** The opener's last message, until there is a response. */
   request?: WireMessage | undefined
+  /** The memory of that message. */
+  requestBytes?: number
 }
 
 /** One direction of a connection, as its reader sees it. */

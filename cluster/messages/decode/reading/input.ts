@@ -27,6 +27,8 @@ export function checkSize(bytes: number): void {
 
 const valuesAtMost = 1_000_000
 const depthAtMost = 64
+/** About what a decoded value needs beyond its bytes. */
+const bytesPerValue = 32
 
 /** Limits one message of a binary format, in which each byte may become an object. Create it where the message begins. */
 export class Budget {
@@ -37,11 +39,17 @@ export class Budget {
   constructor(input: Input) {
     this.#input = input
     this.#start = input.offset
+    input.readerBytes = () => this.heldBytes
   }
 
   /** The size of the message so far. */
   get bytes(): number {
     return this.#input.offset - this.#start
+  }
+
+  /** The memory of the message so far. */
+  get heldBytes(): number {
+    return this.bytes + bytesPerValue * this.#values
   }
 
   /** Counts one value, which lies within `depth` others. */
@@ -58,6 +66,8 @@ export class Input {
   /** The position of the first unread byte in the stream. */
   offset = 0
   isClosed = false
+  /** A reader that keeps parts of a message outside of this buffer sets this to their size. */
+  readerBytes = (): number => 0
   /** The unread bytes are those from `#start` to `#end`. The buffer is the caller's between `add` and `keep`. */
   #buffer = noBytes
   #start = 0
@@ -66,6 +76,11 @@ export class Input {
 
   get length(): number {
     return this.#end - this.#start
+  }
+
+  /** The memory of the buffer and of its reader. */
+  get heldBytes(): number {
+    return (this.#isBorrowed ? 0 : this.#buffer.length) + this.readerBytes()
   }
 
   /** Most writes are whole messages, so they are read in place. Call `keep` before the caller reuses its bytes. */

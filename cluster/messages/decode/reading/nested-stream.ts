@@ -15,6 +15,10 @@ export class NestedStream {
     })
   }
 
+  get heldBytes(): number {
+    return this.#body.heldBytes
+  }
+
   /** Takes the bytes that the outer stream has just read. Those that follow the reader's return are skipped. */
   add(bytes: Uint8Array): void {
     this.#body.add(bytes)

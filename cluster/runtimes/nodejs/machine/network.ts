@@ -7,6 +7,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { type Held, HeldQueue, lingerMs, type MessageHolds } from '../../../faults/message-holds.ts'
 import { copyTimeoutMs, RequestWeather } from '../../../faults/request-weather.ts'
+import { DecoderMemory } from '../../../messages/decode/reading/memory.ts'
 import type { RaftReader } from '../../../messages/raft/reader.ts'
 import type { Tap, TappedConnection } from '../../../messages/wire.ts'
 import type { Endpoint, Link, LinkWeather } from '../../../system/controls.ts'
@@ -56,6 +57,7 @@ export class Network {
   readonly #addresses = new Map<Endpoint, string>()
   /** The machines that have declared a port or listened on it. They stay, because a cut link also delays a refusal. */
   readonly #owners = new Map<Address['port'], Set<Endpoint>>()
+  readonly #weatherMemory = new DecoderMemory()
   readonly #listeners = new Listeners<Binding & { readonly accept: Accept }>()
   readonly #declaredPorts = new Set<Address['port']>()
   #ports = 0
@@ -108,8 +110,9 @@ export class Network {
       // Only now is it clear which process of the other node has this connection.
       const original = { link, remote, accept, openedUs: clock.monotonicUs() }
       near.tapped = near.peer.tapped = tap?.open(link.from, link.to, original.openedUs, remote.port)
-      const requests = reader && new RequestWeather(path, reader, path.options.random)
+      const requests = reader && new RequestWeather(path, reader, path.options.random, this.#weatherMemory)
       if (requests === undefined) return true
+      near.onClosed = () => requests.close()
       near.holdUs = (bytes) => {
         const { copies, holdMs } = requests.take(bytes)
         for (const copy of copies) clock.after(copy.afterMs * 1000, () => this.#sendCopy(original, copy.bytes))
@@ -278,6 +281,7 @@ export class Socket {
   tapped: TappedConnection | undefined
   /** Gets all bytes that are sent, and returns for how long the weather holds back a request in them. */
   holdUs: ((bytes: Buffer) => number) | undefined
+  onClosed: (() => void) | undefined
   /** Called when `read` has something to return. */
   onReadable: (() => void) | undefined
   /** The error of a write, once a reset has arrived. */
@@ -362,6 +366,7 @@ export class Socket {
     this.#isClosed = true
     this.#received.length = 0
     this.onReadable = undefined
+    this.onClosed?.()
     if (this.peer.#isClosed) this.tapped?.close(this.#nowUs)
   }
 
