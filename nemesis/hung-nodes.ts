@@ -1,7 +1,7 @@
 /**
  * Finds the nodes that worked earlier in a run, and fail every request after its faults. The other nodes can serve all
- * requests meanwhile. A timeout or a reset connection always counts as failing. A refusal or a redirect counts only if
- * the healthy cluster served every request at every node. Uses callbacks, never promises.
+ * requests meanwhile. A timeout or a reset connection always counts as failing. A refusal or a redirect counts only after
+ * a restart, and if the healthy cluster served every request at every node. Uses callbacks, never promises.
  */
 
 import { type HistoryEvent, matched } from 'porcupine-ts/formats'
@@ -13,6 +13,8 @@ import type { RecoveryOptions } from './recovery.ts'
 
 export interface HungOptions extends Pick<RecoveryOptions, 'system' | 'clock' | 'boundMs' | 'probes'> {
   readonly history: readonly HistoryEvent[]
+  /** The nodes that have died and started again. */
+  readonly restarted: readonly NodeId[]
   /** When the first fault began, or else the recovery. Times are those of the history. */
   readonly healthyUntilUs: number
   /** When the last fault had ended. */
@@ -34,7 +36,7 @@ export function suspectsOf(options: Omit<HungOptions, 'done'>): NodeId[] {
   for (const { error, node, timeUs } of repliesIn(history)) {
     if (error === undefined || isResponse(error)) responded.add(node)
     if (error !== undefined && !isResponse(error)) alive.delete(node)
-    else if (timeUs >= healedUs && works(error)) alive.add(node)
+    else if (timeUs >= healedUs && works(node, error)) alive.add(node)
   }
   return servingNodesOf(system).filter(
     (node) => responded.has(node) && !alive.has(node) && (system.memberState?.(node) ?? 'member') === 'member',
@@ -73,7 +75,7 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
       const connection = system.connect(node)
       cleanups.push(() => connection.close())
       connection.call(request, attempt === 1 ? boundMs : timeoutMs, (reply) => {
-        if (reply.type !== 'ok' && !works(reply.error)) return void errors.set(node, reply.error)
+        if (reply.type !== 'ok' && !works(node, reply.error)) return void errors.set(node, reply.error)
         if (silent.delete(node) && silent.size === 0) finish()
       })
     }
@@ -92,8 +94,9 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
 function signOfLife({
   healthyUntilUs,
   history,
+  restarted,
   system,
-}: Omit<HungOptions, 'done'>): (error: string | undefined) => boolean {
+}: Omit<HungOptions, 'done'>): (node: NodeId, error: string | undefined) => boolean {
   const served = new Set<NodeId>()
   let hasRefused = false
   for (const { askedUs, error, node, timeUs } of repliesIn(history)) {
@@ -102,7 +105,7 @@ function signOfLife({
     else hasRefused ||= timeUs < healthyUntilUs && isResponse(error)
   }
   const doAllServe = !hasRefused && servingNodesOf(system).every((node) => served.has(node))
-  return (error) => error === undefined || (isResponse(error) && !doAllServe)
+  return (node, error) => error === undefined || (isResponse(error) && !(doAllServe && restarted.includes(node)))
 }
 
 /**

@@ -134,7 +134,7 @@ test('a system that answers writes but no reads has not recovered', () => {
   at(10_000)
   expect(results).toEqual([
     {
-      behind: [expect.stringMatching(/^no node served the probe's read \(last error: n\d: time-out\)$/)],
+      behind: [expect.stringMatching(/^no node served the probe's read \(last error: "time-out" at n1, n2, n3\)$/)],
       boundMs: 5000,
     },
   ])

@@ -73,8 +73,8 @@ interface Entry {
 }
 
 /** The usual lengths of faults and runs suffice for a failover of this time. */
-const plannedFailoverMs = 2500
-const slowestPace = 20
+const plannedFailoverMs = 1250
+const slowestPace = 30
 
 export class Schedule {
   readonly #options: ScheduleOptions
@@ -219,7 +219,8 @@ export class Schedule {
     const { startUs } = this.#options
     return this.#entries.map((entry) => {
       const { resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
-      const { examination: _examination, ...planned } = entry.planned
+      const { examination, ...unexamined } = entry.planned
+      const planned = examination ? unexamined : entry.planned
       return {
         planned,
         ...(entry.occurrence && { isOwn: true as const }),

@@ -2,7 +2,12 @@ import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { headlineOf } from '../../results/report/headline.ts'
-import { warningsOf } from './warnings.ts'
+import { type FailoverRun, failoverOf } from './liveness/failover.ts'
+import { type ValidRun, warningsOf as warningsWith } from './warnings.ts'
+
+function warningsOf(run: FailoverRun & Pick<ValidRun, 'counts'>) {
+  return warningsWith({ ...run, failover: failoverOf(run) })
+}
 
 /** Ten acknowledged writes a second at this node. */
 function writes(node: string, fromS: number, untilS: number): Matched[] {

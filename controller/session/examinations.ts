@@ -26,7 +26,7 @@ import { Examiner } from '../../nemesis/examination/examiner.ts'
 import type { Patience } from '../../nemesis/examination/patience.ts'
 import { type Service, serviceFor } from '../../nemesis/examination/service.ts'
 import type { Schedule } from '../../nemesis/schedule.ts'
-import { matchedOperations } from '../../results/store/operations.ts'
+import { isTransaction, matchedOperations } from '../../results/store/operations.ts'
 import { reignsOf } from '../../results/store/reigns.ts'
 import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
 import { failoverOf } from '../judge/liveness/failover.ts'
@@ -106,8 +106,8 @@ export class Examinations {
   /** Must be called with each event of the history. */
   observe(event: HistoryEvent): void {
     if (this.#options.parts.workload.operations[event.f]?.readOnly) return
-    this.#service.observe?.(event)
     if (event.type === 'ok') this.#servedUs = event.timeUs
+    if (this.#examiner.isBusy && !onlyReads(event)) this.#service.observe?.(event)
   }
 
   /** Ends the examination in progress, and watches no further stall. */
@@ -209,4 +209,9 @@ export class Examinations {
   get #nowUs(): number {
     return this.#options.clock.monotonicUs() - this.#options.startUs
   }
+}
+
+/** A replica may serve a transaction that writes nothing. */
+function onlyReads(event: HistoryEvent): boolean {
+  return isTransaction(event) && Array.isArray(event.value) && event.value.every((part) => part?.[0] === 'r')
 }

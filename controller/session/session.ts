@@ -367,8 +367,9 @@ export class Session {
     if (!history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return then()
     const faultsUs = (this.#schedule?.evidence() ?? []).flatMap(({ beganUs }) => beganUs ?? [])
     const healthyUntilUs = Math.min(plan.durationMs * 1000, ...faultsUs)
+    const restarted = this.#log.events.flatMap((event) => (event.type === 'node-dead' ? event.node : []))
     const bounds = { boundMs: this.#recoveryMs(), shortBoundMs: this.#patience?.catchUpMs(0) ?? plan.recoveryMs }
-    const options = { system, clock, probes, timeoutMs, history, healedUs, healthyUntilUs, ...bounds }
+    const options = { system, clock, probes, timeoutMs, history, healedUs, healthyUntilUs, restarted, ...bounds }
     const suspects = suspectsOf(options)
     if (suspects.length === 0) return then()
     const cancel = checkHungNodes(suspects, {

@@ -274,7 +274,9 @@ test('a failed recovery names what the history shows to be served', () => {
     instead: ({ node, request }) => (isLate() && (node === 'n3' || request.f !== 'read') ? 'silent' : undefined),
   }))
   expect(title).toContain('no full service')
-  expect(cause).toMatch(/no node served the probe's append .* Other operations \(read\) later succeeded at n1, n2$/)
+  expect(cause).toMatch(
+    /no node served the probe's append .* n1, n2 still served other operations \(read\), but n3 served nothing$/,
+  )
   expect(notes.join()).toContain('n3 had responded earlier')
 })
 

@@ -59,12 +59,10 @@ export interface ServiceOptions {
 /** A workload with a `probe` may have a single object, which a write to another key would change. */
 export function serviceFor(options: ServiceOptions): Service {
   const { operations, workload } = options
-  const { probe } = workload
   const change = (key: string, number: number): Request | undefined =>
-    probe ?? scratchRequests(workload, operations, { key, number }).change
-  const first = change(keyPrefix, probeValue(firstValue))
-  if (first === undefined || workload.operations[first.f]?.readOnly) return new ClientWrites()
-  return new OwnWrites(options, (key, number) => change(key, number) ?? first)
+    scratchRequests(workload, operations, { key, number }).change
+  const first = workload.probe ? undefined : change(keyPrefix, probeValue(firstValue))
+  return first ? new OwnWrites(options, (key, number) => change(key, number) ?? first) : new ClientWrites()
 }
 
 const keyPrefix = 'examination'

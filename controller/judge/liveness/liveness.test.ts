@@ -1,8 +1,10 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { Absence } from '../../../nemesis/examination/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan.ts'
-import { livenessOf, type Promising } from './liveness.ts'
+import type { Promising } from './excuses.ts'
+import { livenessOf } from './liveness.ts'
 import type { LivenessRun } from './scene.ts'
 
 const nodes = ['n1', 'n2', 'n3']
@@ -29,18 +31,13 @@ function fault(name: string, from: number, to: number): FaultEvidence[] {
   return [{ planned, beganUs: from * 1e6, endedUs: to * 1e6 }]
 }
 
-function writes(
-  type: 'ok' | 'fail' | 'info',
-  from: number,
-  to: number,
-  { at = nodes, takes = 0.1, f = 'write' } = {},
-): Matched[] {
+function writes(type: 'ok' | 'fail' | 'info', from: number, to: number, { at = nodes } = {}): Matched[] {
   return Array.from({ length: (to - from) * 2 }, (_, step) => from + step / 2).flatMap((time) =>
     at.map((node): Matched => {
-      const op = { index: 0, process: 0, client: 0, f, key: 'k', value: 1, node } as const
+      const op = { index: 0, process: 0, client: 0, f: 'write', key: 'k', value: 1, node } as const
       return {
         invocation: { ...op, type: 'invoke', timeUs: time * 1e6 },
-        completion: { ...op, type, timeUs: (time + takes) * 1e6 },
+        completion: { ...op, type, timeUs: (time + 0.1) * 1e6 },
       }
     }),
   )
@@ -61,29 +58,34 @@ describe('a majority acknowledges no write for 12 s', () => {
   const events = [...failover, ...cut('n1', 30, 42)]
   const changes = [...served, ...writes('fail', 30, 42)]
   const partial = [...failover, ...cut('n1', 30, 42, ['n2'])]
-  const lostFollower = [...failover, ...cut('n2', 30, 42)]
-  const candidacies = ['n2', 'n3'].map((node) => ({ node, term: 5, timeUs: 38e6 }))
-  const exit: SystemEvent[] = [
-    { type: 'node-dead', node: 'n3', timeUs: 2e6, wanted: true, how: 'SIGKILL', cause: 'kill' },
-    { type: 'node-ready', node: 'n3', timeUs: 8e6 },
-  ]
-  const fails = 'fails: no progress'
+  const stalls = 'a correct system may need longer'
+  const absence = {
+    nodes: ['n2', 'n3'],
+    absent: ['n1'],
+    leader: 'n1',
+    faults: [],
+    refusals: [],
+    fromUs: 30e6,
+    toUs: 42e6,
+  }
+  const examined = (more: Partial<Absence>): Case => ({
+    examinations: [{ fromUs: 38e6, toUs: 42e6, absences: [{ ...absence, ...more }] }],
+  })
 
   test.each<[string, Case, string]>([
-    ['in a Raft store', {}, fails],
+    ['in a Raft store', {}, stalls],
+    ['and none in an examination', examined({}), 'fails: no progress'],
+    ['and none in an examination that has an excuse', examined({ excuse: { text: 'learners' } }), 'learners'],
+    ['but one in an examination', examined({ servedBy: 'n2' }), 'nothing'],
     ['in another system', { kind: {} }, 'progress: clean-partitions'],
-    ['in another system that promises progress', { kind: { promises: { progress: 'clean-partitions' } } }, fails],
     ['with the check turned off', { kind: { protocol: 'raft', promises: { progress: false } } }, 'nothing'],
-    ['with other quorums', { kind: { protocol: 'raft', audit: { skip: ['commit-without-majority'] } } }, 'has no'],
     ['under a partial partition', { events: partial }, 'progress: partial-partitions'],
-    ['against a promise for those', { events: partial, kind: { promises: { progress: 'partial-partitions' } } }, fails],
     ['but serves in the end', { changes: [...changes, ...writes('ok', 41, 42)] }, 'nothing'],
     [
       'because it is no majority',
       { events: [...events, { type: 'node-paused', node: 'n2', timeUs: 29e6 }] },
       'nothing',
     ],
-    ['with unknown timeouts', { events: [leads('n1', 1, -1), ...cut('n1', 30, 42)] }, 'how long one takes'],
     ['with slow failovers', { changes: changes.filter(({ invocation }) => invocation.timeUs > 5e6) }, 'nothing'],
     [
       'with a slow failover that another fault divides',
@@ -99,17 +101,9 @@ describe('a majority acknowledges no write for 12 s', () => {
       },
       'nothing',
     ],
-    ['with only the failover after an exit', { events: [...events, ...exit] }, 'how long one takes'],
-    ['with only the failover of a transfer', { evidence: fault('move-leader', 1.9, 2.1) }, 'how long one takes'],
-    ['to transactions', { changes: [...served, ...writes('fail', 30, 42, { f: 'txn' })] }, 'locks'],
     ['on a busy machine', { lagMs: 400 }, 'nothing'],
-    ['with split votes', { messages: { candidacies, voters: nodes } }, 'split'],
-    ['while it commits a backlog', { messages: { commitTimesUs: [41e6] } }, 'overloaded'],
-    ['with a learner', { messages: { candidacies: [], voters: ['n1', 'n3'] } }, 'learners'],
     ['with slow links', { evidence: fault('weather', 35, 36) }, 'nothing'],
     ['with a held message', { evidence: fault('hold', 20, 50) }, 'nothing'],
-    ['after a slow disk', { evidence: fault('disk', 20, 29) }, 'recovering'],
-    ['after an outage of its own', { events: [...events, ...cut('n2', 20, 29)] }, 'recovering'],
     [
       'after a change of members',
       { events: [...events, { type: 'member', node: 'n2', state: 'learner', why: '', timeUs: 9e6 }] },
@@ -117,12 +111,6 @@ describe('a majority acknowledges no write for 12 s', () => {
     ],
     ['while the clients are silent', { changes: [...served, ...writes('fail', 30, 33)] }, 'nothing'],
     ['while a node gets no request', { changes: [...served, ...writes('fail', 30, 42, { at: ['n2'] })] }, 'nothing'],
-    ['to hasty clients', { events: lostFollower, changes: [...served, ...writes('info', 30, 42)] }, 'slower than'],
-    [
-      'to patient clients',
-      { events: lostFollower, changes: [...served, ...writes('info', 30, 42, { takes: 5 })] },
-      fails,
-    ],
   ])('%s', (_name, change, expected) => {
     expect(judged({ events, changes, ...change })).toContain(expected)
   })
