@@ -8,7 +8,7 @@ import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { Coroutine, type Waiting } from './coroutine.ts'
-import type { Examination } from './examination/examination.ts'
+import type { Examination } from './examination.ts'
 import { idInRound } from './fault-id.ts'
 import type { PlannedFault } from './plan.ts'
 import type {

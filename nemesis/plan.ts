@@ -9,7 +9,7 @@ import type { Refusal } from '../cluster/system/operation.ts'
 import type { Setup, World } from '../cluster/system/runtime.ts'
 import type { NodeId } from '../cluster/system/system.ts'
 import type { WorkloadSpec } from '../cluster/system/workload-spec.ts'
-import type { Examination } from './examination/examination.ts'
+import type { Examination } from './examination.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }

@@ -3,7 +3,7 @@
  * Times are multiples of the measured failover time, so one scenario fits fast and slow systems.
  */
 import type { Target } from '../cluster/system/fault-target.ts'
-import type { Examination } from './examination/examination.ts'
+import type { Examination } from './examination.ts'
 
 export interface PlannedScenario {
   /** `s1`, `s2` …; unique in the plan. */

@@ -11,7 +11,7 @@ import { membersOf, type NodeId, type System } from '../cluster/system/system.ts
 import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
-import { type Examination, examinationName } from './examination/examination.ts'
+import { type Examination, examinationName } from './examination.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'

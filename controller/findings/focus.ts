@@ -2,7 +2,7 @@
  * Lists the loops that may repeat the failure of a run: the scenario that was playing at the moment of the damage, its
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
-import { historyTimeUs, planTimeUs } from '../../nemesis/examination/examination.ts'
+import { historyTimeUs, planTimeUs } from '../../nemesis/examination.ts'
 import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'

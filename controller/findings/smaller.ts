@@ -1,5 +1,5 @@
 /** The ways to make a loop smaller. */
-import type { Examination } from '../../nemesis/examination/examination.ts'
+import type { Examination } from '../../nemesis/examination.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { PlannedScenario, Step } from '../../nemesis/scenario.ts'
 import { withoutSteps, withTasks } from '../plan/fewer-faults.ts'

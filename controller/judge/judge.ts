@@ -15,7 +15,7 @@ import { anomalyProblem, isProblem, type Reason, ruleProblem, withFaults } from 
 import { faultCounts } from '../../results/store/statistics.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import type { SessionResult } from '../session/result.ts'
+import { mainEndUs, type SessionResult } from '../session/result.ts'
 import { availabilityOf } from './availability.ts'
 import { crashProblems } from './crashes.ts'
 import { decide } from './decide.ts'
@@ -83,7 +83,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
   const liveness =
     conditions.kind && !isInterrupted
-      ? livenessOf({ ...result, plan, changes, lagMs }, conditions.kind)
+      ? livenessOf({ ...result, plan, changes, lagMs, endUs: mainEndUs(plan, result) }, conditions.kind)
       : { problems: [], warnings: [] }
   const malformed = malformedProblem(result, recorded)
   const hasBegun = history.length > 0 || result.harness.length + result.crashes.length === 0

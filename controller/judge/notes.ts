@@ -2,7 +2,7 @@
 import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { baselineNotes, isFollowersRefusal, isResponse, unservedNote } from '../../nemesis/baseline.ts'
-import { hasFailed, planTimeUs } from '../../nemesis/examination/examination.ts'
+import { hasFailed, planTimeUs } from '../../nemesis/examination.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'

@@ -1,5 +1,5 @@
 /** Removes faults from a plan. */
-import type { Examination } from '../../nemesis/examination/examination.ts'
+import type { Examination } from '../../nemesis/examination.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../nemesis/scenario.ts'
 

@@ -1,7 +1,7 @@
 /** Decides which runs of version 4 are examined, and which faults their examinations may use. */
 import { seededRandom } from '../../cluster/base/random.ts'
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
-import { withExaminations } from '../../nemesis/examination/draw.ts'
+import { withExaminations } from '../../nemesis/examinations/draw.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { workloadFor } from '../plan/parts.ts'
 import type { Seed } from '../plan/seed.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Examination, historyTimeUs, planTimeUs } from '../../nemesis/examination/examination.ts'
+import { type Examination, historyTimeUs, planTimeUs } from '../../nemesis/examination.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import { explanationOf } from '../../results/report/headline.ts'
 import { type Model, type ModelRun, runModel } from './model-cluster.fixture.ts'

@@ -13,7 +13,6 @@ import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
 import type { Baseline } from '../../nemesis/baseline.ts'
-import { stallMs } from '../../nemesis/examination/bound.ts'
 import {
   type Absence,
   type Examination,
@@ -21,10 +20,11 @@ import {
   type Excuse,
   hasFailed,
   type Majority,
-} from '../../nemesis/examination/examination.ts'
-import { Examiner } from '../../nemesis/examination/examiner.ts'
-import type { Patience } from '../../nemesis/examination/patience.ts'
-import { type Service, serviceFor } from '../../nemesis/examination/service.ts'
+} from '../../nemesis/examination.ts'
+import { stallMs } from '../../nemesis/examinations/bound.ts'
+import { Examiner } from '../../nemesis/examinations/examiner.ts'
+import type { Patience } from '../../nemesis/examinations/patience.ts'
+import { type Service, serviceFor } from '../../nemesis/examinations/service.ts'
 import type { Schedule } from '../../nemesis/schedule.ts'
 import { isTransaction, matchedOperations } from '../../results/store/operations.ts'
 import { reignsOf } from '../../results/store/reigns.ts'
@@ -164,10 +164,8 @@ export class Examinations {
     const { events, kind, plan, schedule } = this.#options
     const nowUs = this.#nowUs
     const { examined: examinations } = this
-    const scene = sceneOf(
-      { plan, events, examinations, evidence: schedule.evidence(), changes: this.#changes() },
-      nowUs,
-    )
+    const evidence = schedule.evidence()
+    const scene = sceneOf({ plan, events, evidence, examinations, changes: this.#changes(), endUs: nowUs })
     const stall = stallsIn(scene).find(({ toUs }) => toUs === nowUs)
     if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, kind)) return
     if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return

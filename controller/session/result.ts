@@ -11,7 +11,7 @@ import {
 } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Baseline } from '../../nemesis/baseline.ts'
-import { type Examined, historyTimeUs } from '../../nemesis/examination/examination.ts'
+import { type Examined, historyTimeUs } from '../../nemesis/examination.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
 import type { Repetitions } from '../../workloads/clients/repeated-writes.ts'

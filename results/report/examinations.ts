@@ -1,11 +1,5 @@
 /** Words examinations: what a plan asks for, and what a run has seen. */
-import {
-  type Absence,
-  type Examination,
-  type Examined,
-  isFailover,
-  type Task,
-} from '../../nemesis/examination/examination.ts'
+import { type Absence, type Examination, type Examined, isFailover, type Task } from '../../nemesis/examination.ts'
 import { duration, plural } from './figures.ts'
 
 /** `9 times. A majority served without its leader 3 times, within 1.2 s, and without some followers 4 times.` */

@@ -1,6 +1,6 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import { type Examined, historyTimeUs } from '../../nemesis/examination/examination.ts'
+import { type Examined, historyTimeUs } from '../../nemesis/examination.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 

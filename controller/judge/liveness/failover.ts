@@ -2,12 +2,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import {
-  type Absence,
-  examinationName,
-  type Majority,
-  measuredFailoverUs,
-} from '../../../nemesis/examination/examination.ts'
+import { type Absence, examinationName, type Majority, measuredFailoverUs } from '../../../nemesis/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/schedule.ts'
 

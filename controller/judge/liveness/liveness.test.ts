@@ -1,14 +1,14 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { Absence } from '../../../nemesis/examination/examination.ts'
+import type { Absence } from '../../../nemesis/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan.ts'
 import type { Promising } from './excuses.ts'
 import { livenessOf } from './liveness.ts'
 import type { LivenessRun } from './scene.ts'
 
 const nodes = ['n1', 'n2', 'n3']
-const plan = { system: { name: 'store', nodes: 3, options: {} }, durationMs: 60_000, recoveryMs: 15_000 }
+const plan = { system: { name: 'store', nodes: 3, options: {} }, recoveryMs: 15_000 }
 
 /** All times of these tests are in seconds. */
 function leads(node: string, term: number, at: number): SystemEvent {
@@ -47,7 +47,10 @@ type Case = Partial<LivenessRun> & { readonly kind?: Promising }
 
 function judged({ kind = { protocol: 'raft' }, events = [], ...run }: Case): string {
   const sorted = events.toSorted((a, b) => a.timeUs - b.timeUs)
-  const { problems, warnings } = livenessOf({ plan, changes: [], evidence: [], events: sorted, ...run }, kind)
+  const { problems, warnings } = livenessOf(
+    { plan, endUs: 60e6, changes: [], evidence: [], events: sorted, ...run },
+    kind,
+  )
   const excuses = warnings.flatMap((each) => ('excuse' in each ? each.excuse : []))
   return [...problems.map(({ name }) => `fails: ${name}`), ...excuses].join() || 'nothing'
 }

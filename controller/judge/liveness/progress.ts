@@ -1,6 +1,6 @@
 /** Judges whether a connected majority served. Only an examination can fail the run, and a stall alone is a warning. */
 import type { Refusal } from '../../../cluster/system/operation.ts'
-import { type Absence, hasFailed } from '../../../nemesis/examination/examination.ts'
+import { type Absence, hasFailed } from '../../../nemesis/examination.ts'
 import { refusalsText } from '../../../nemesis/refusals.ts'
 import { moment } from '../../../results/report/figures.ts'
 import { shownOperation } from '../../../results/store/operations.ts'

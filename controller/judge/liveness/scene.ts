@@ -2,15 +2,19 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { Absence, Idleness } from '../../../nemesis/examination/examination.ts'
-import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
+import type { Absence, Examined, Idleness } from '../../../nemesis/examination.ts'
+import { type FaultEvidence, nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { type Phase, peersOf, phasesOf } from '../../../results/store/phases.ts'
 import type { Reign } from '../../../results/store/reigns.ts'
 import { type Period, timelineOf } from '../../../results/store/timeline.ts'
-import { mainEndUs, type SessionResult } from '../../session/result.ts'
 
-export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' | 'examinations' | 'shortened'> {
-  readonly plan: Pick<Plan, 'system' | 'durationMs' | 'recoveryMs' | 'scenarios'>
+export interface LivenessRun {
+  readonly plan: Pick<Plan, 'system' | 'recoveryMs' | 'scenarios'>
+  readonly events: readonly SystemEvent[]
+  readonly evidence: readonly FaultEvidence[]
+  readonly examinations?: readonly Examined[] | undefined
+  /** The end of the main phase, or the present moment. */
+  readonly endUs: number
   /** The operations that can change data, in the order of their invocations. */
   readonly changes: readonly Matched[]
   /** The longest delay of the tester's event loop. Absent in a simulation. */
@@ -37,8 +41,8 @@ const plainFaults = ['partition', 'kill', 'pause', 'power', 'crash-point']
 /** A faster failover has not waited for a timeout. */
 const shortestFailoverUs = 100_000
 
-export function sceneOf(run: LivenessRun, endUs = mainEndUs(run.plan, run)): Scene {
-  const { changes, events, evidence, examinations = [], plan } = run
+export function sceneOf(run: LivenessRun): Scene {
+  const { changes, endUs, events, evidence, examinations = [], plan } = run
   const toUs = Math.min(endUs, events.find(hasLastingEffect)?.timeUs ?? Infinity)
   const timeline = timelineOf(events)
   const phases = phasesOf(timeline, nodeNames(plan.system), { fromUs: 0, toUs })

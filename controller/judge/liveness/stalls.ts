@@ -3,8 +3,8 @@
  * suspicion, because a correct system may need longer. An examination decides it.
  */
 import type { NodeId } from '../../../cluster/system/system.ts'
-import { stallMs } from '../../../nemesis/examination/bound.ts'
-import type { Majority } from '../../../nemesis/examination/examination.ts'
+import type { Majority } from '../../../nemesis/examination.ts'
+import { stallMs } from '../../../nemesis/examinations/bound.ts'
 import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../results/store/phases.ts'
 import { overlap, type Period } from '../../../results/store/timeline.ts'
 import type { Scene } from './scene.ts'

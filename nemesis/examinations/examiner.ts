@@ -8,8 +8,6 @@ import { membersOf, type NodeId, type System, servingNodesOf, votersOf } from '.
 import type { Cues } from '../../workloads/clients/cues.ts'
 import { Coroutine, polling, type Waiting } from '../coroutine.ts'
 import type { DirectedFault } from '../director.ts'
-import type { Schedule } from '../schedule.ts'
-import { highestApplied, stillBehind } from './catch-up.ts'
 import {
   type Absence,
   type Examination,
@@ -22,7 +20,9 @@ import {
   type Majority,
   measuredFailoverUs,
   type Task,
-} from './examination.ts'
+} from '../examination.ts'
+import type { Schedule } from '../schedule.ts'
+import { highestApplied, stillBehind } from './catch-up.ts'
 import { Fitness } from './fitness.ts'
 import type { Patience } from './patience.ts'
 import type { Attempt, Service } from './service.ts'

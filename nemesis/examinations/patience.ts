@@ -1,7 +1,8 @@
 /** All time limits of the examinations and the recovery of one run. They grow with the failovers that the run has measured. */
+
+import { type Absence, type Excuse, isFailover, type Majority } from '../examination.ts'
 import type { Plan } from '../plan.ts'
 import { failoverBoundMs, stallMs } from './bound.ts'
-import { type Absence, type Excuse, isFailover, type Majority } from './examination.ts'
 
 export interface PatienceOptions {
   readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'scenarios'>
