@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { Steering } from '../batch/steering.ts'
-import { hashOf, hashOfPlans, type OptionNames } from './v1/fixtures/pinned.ts'
+import { hashOf, hashOfPlans, hashOfSteeredPlans, type OptionNames } from './v1/fixtures/pinned.ts'
 
 interface Pinned {
   readonly optionNames: OptionNames
@@ -12,17 +12,22 @@ interface Pinned {
   readonly seeds: Readonly<Record<string, readonly string[]>>
   /** By system, and then by command. */
   readonly hashes: Readonly<Record<string, Readonly<Record<string, string>>>>
+  /** The plans of campaigns whose runs are steered, by command. */
+  readonly steered?: Readonly<Record<string, string>>
 }
 
 beforeAll(() => assumeMachine({}))
 
-for (const release of ['cef6248', '0.3.0']) {
-  const { hashes, optionNames, seeds }: Pinned = JSON.parse(
-    readFileSync(new URL(`../fixtures/released/plans-${release}.json`, import.meta.url), 'utf8'),
-  )
+for (const release of ['cef6248', '0.3.0', '934e25d']) {
+  const {
+    hashes,
+    optionNames,
+    seeds,
+    steered = {},
+  }: Pinned = JSON.parse(readFileSync(new URL(`../fixtures/released/plans-${release}.json`, import.meta.url), 'utf8'))
   for (const [system, expected] of Object.entries(hashes)) {
     test(`the plans of ${system} are those of ${release}`, {
-      tags: system.endsWith('raft.yaml') ? [] : ['slow'],
+      tags: release !== '934e25d' && system.endsWith('raft.yaml') ? [] : ['slow'],
     }, () => {
       const now = Object.keys(expected).map((command) => {
         const words = command.split(' ')
@@ -30,6 +35,11 @@ for (const release of ['cef6248', '0.3.0']) {
         return [command, hashOfPlans(lines, optionNames)]
       })
       expect(Object.fromEntries(now)).toEqual(expected)
+    })
+  }
+  for (const [command, expected] of Object.entries(steered)) {
+    test(`${command} steers its runs as ${release} did`, { tags: ['slow'] }, () => {
+      expect(hashOfSteeredPlans(command.split(' '), optionNames)).toBe(expected)
     })
   }
 }
