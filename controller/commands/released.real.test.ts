@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
 import { realDisk } from '../../cluster/disk/disk.ts'
 // biome-ignore lint/style/noRestrictedImports: the test applies the log of a released node.
 import { decodeSessionCommand, isSessionPayload } from '../../cluster/raft-kv/kv/sessions.ts'
@@ -50,7 +50,7 @@ function jsonIn(...path: readonly string[]) {
   return JSON.parse(readFileSync(join(...path), 'utf8'))
 }
 
-const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248']
+const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d']
 
 describe.each(archives)('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
@@ -107,7 +107,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  if (archive === 'cef6248') return // Its nodes write the formats of 4cf280b.
+  if (['cef6248', '934e25d'].includes(archive)) return // Their nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -167,10 +167,24 @@ async function expectFindings({ project, command }: ReturnType<typeof projectOf>
   }
 }
 
+/** A Node.js program repeats exactly only on the version of Node.js that ran it. */
+function requireNodeOf(dir: string, skip: TestContext['skip']): void {
+  const { node } = jsonIn(dir, 'environment.json')
+  skip(node !== process.version, `needs Node.js ${node}`)
+}
+
+/** Runs the printed command of a stored simulation, and stores the new run in `root`. */
+async function expectRepeat(dir: string, root: string, typedThere: typeof typed): Promise<void> {
+  const eventsIn = (run: string) => readFileSync(join(run, 'history.jsonl'), 'utf8').split('\n').slice(1)
+  const { exitCode, repeat } = jsonIn(dir, 'summary.json')
+  expect(await typedThere(...repeat.split(' ').slice(2), '--root', root)).toMatchObject({ code: exitCode })
+  expect(jsonIn(root, 'latest/plan.json')).toEqual(jsonIn(dir, 'plan.json'))
+  expect(eventsIn(join(root, 'latest'))).toEqual(eventsIn(dir))
+}
+
 describe('the project that 4cf280b has left', { tags: ['slow'] }, () => {
   const left = projectOf('4cf280b')
   const { project, typedThere, command, runNamed } = left
-  const eventsIn = (dir: string) => readFileSync(join(dir, 'history.jsonl'), 'utf8').split('\n').slice(1)
   const staleRead = 'raft-kv/illegal/stale-read'
 
   test('has a killed run, which is judged from its history', async () => {
@@ -226,13 +240,7 @@ describe('the project that 4cf280b has left', { tags: ['slow'] }, () => {
 
   test.each(['raft-kv-21', 'no-prev-check-1', 'local-read-71'])(
     'has the simulation %s, whose printed command gives the same plan and history',
-    async (name) => {
-      const [dir, root] = [runNamed(name), join(cwd, name)]
-      const { exitCode, repeat } = jsonIn(dir, 'summary.json')
-      expect(await typedThere(...repeat.split(' ').slice(2), '--root', root)).toMatchObject({ code: exitCode })
-      expect(jsonIn(root, 'latest/plan.json')).toEqual(jsonIn(dir, 'plan.json'))
-      expect(eventsIn(join(root, 'latest'))).toEqual(eventsIn(dir))
-    },
+    (name) => expectRepeat(runNamed(name), join(cwd, name), typedThere),
   )
 
   const small = { nodes: 3, clients: 3, durationMs: 6000, workloadOptions: { rate: 10 } }
@@ -287,8 +295,7 @@ describe('the project that cef6248 has left', { tags: ['slow'] }, () => {
 
   test('has a Node.js simulation with --fail-fast, which replays', async ({ skip }) => {
     const dir = runNamed('flawed-v2-1')
-    const { node } = jsonIn(dir, 'environment.json')
-    skip(node !== process.version, `needs Node.js ${node}`)
+    requireNodeOf(dir, skip)
     expect(await command('replay', dir)).toMatchObject({ code: 1, out: expect.stringMatching(/^identical: /m) })
   })
 
@@ -307,7 +314,59 @@ describe('the project that cef6248 has left', { tags: ['slow'] }, () => {
   })
 })
 
-describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248'])('programs for %s', (release) => {
+describe('the project that 934e25d has left', { tags: ['slow'] }, () => {
+  const left = projectOf('934e25d')
+  const { project, typedThere, command, runNamed } = left
+  const crash = 'kv/node-crash/syntaxerror-unexpected-end-of-json-input-in-recover'
+  const staleRead = 'raft/illegal/stale-read-from-deposed-leader'
+
+  test('has findings, each with its reproducer', () => expectFindings(left, 2))
+
+  test.for([
+    ['raft-v3-1798428869891', 1],
+    ['kv-v3-1', 0],
+    ['kv-v3-2', 0],
+  ] as const)('has the Node.js simulation %s, which replays', async ([name, code], { skip }) => {
+    requireNodeOf(runNamed(name), skip)
+    const replayed = await command('replay', runNamed(name))
+    expect(replayed).toMatchObject({ code, out: expect.stringMatching(/^identical: /m) })
+  })
+
+  test.for(['kv-v3-1', 'local-read-v3-3'])(
+    'has the simulation %s, whose printed command gives the same plan and history',
+    async (name, { skip }) => {
+      if (name.startsWith('kv')) requireNodeOf(runNamed(name), skip)
+      await expectRepeat(runNamed(name), join(cwd, name), typedThere)
+    },
+  )
+
+  test('has a real run, for which check exits with 1', async () => {
+    expect(await command('check', runNamed('raft-v3-20261228128682'))).toMatchObject({ code: 1 })
+  })
+
+  test('has a file of known issues, so a campaign passes with its confirmed finding', async ({ skip }) => {
+    requireNodeOf(runNamed('raft-v3-1798428869891'), skip)
+    const settings = '--system ./raft.yaml --first-seed v3-1798428869891 --runs 1 --jobs 1 --name again'
+    const { code, out } = await command('simulate', ...settings.split(' '))
+    expect(code, out).toBe(0)
+    const { findings, runs } = jsonIn(project, 'campaigns/again/summary.json')
+    expect(runs).toMatchObject([{ outcome: 'illegal', signature: staleRead }])
+    expect(findings).toMatchObject([
+      { signature: staleRead, status: 'known', issue: '7', since: 'night-1', confirmation: { isConfirmed: true } },
+    ])
+  })
+
+  test('has a saved reproducer, which save writes again and verify sees fail', async () => {
+    expect(await command('save', crash, 'again.yaml')).toMatchObject({ code: 0 })
+    expect(readReproducer(join(project, 'again.yaml'))).toMatchObject(
+      readReproducer(join(project, 'torn-snapshot.yaml')),
+    )
+    const { code, out } = await command('verify', 'torn-snapshot.yaml', '--jobs', '1')
+    expect([code, out]).toEqual([1, expect.stringContaining(`still failing: ${crash}`)])
+  })
+})
+
+describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d'])('programs for %s', (release) => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
     readFileSync(join(released, `surface-${release}.json`), 'utf8'),
   )
@@ -335,7 +394,7 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248'])(
+test.for(['4cf280b', 'cef6248', '934e25d'])(
   'a program written for %s, which also calls run, gets the same results',
   { tags: ['slow'] },
   async (release) => {
@@ -363,10 +422,19 @@ describe.each([
     valid: '20261226-234144-register-flawed-v2-plain-36',
     illegal: '20261226-234600-register-follower-local-read-try-58',
   },
+  {
+    release: '934e25d',
+    file: 'shapes-934e25d.json',
+    bug: 'follower-local-read',
+    campaign: 'night-1',
+    finding: 'raft/illegal/',
+    valid: '20261228-034108-append-kv-v3-1',
+    illegal: '20261228-034139-register-follower-local-read-v3-3',
+  },
 ])(
   'other programs for $release find',
   { tags: ['slow'] },
-  ({ bug, campaign = 'two-bugs', file, illegal, release, valid }) => {
+  ({ bug, campaign = 'two-bugs', file, finding = 'raft-kv/illegal/', illegal, release, valid }) => {
     const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
     const root = join(cwd, `served-${release}`)
     const runs = join(root, 'runs')
@@ -415,7 +483,7 @@ describe.each([
     test.each([
       ['/', 'text/html', valid],
       ['/campaigns/', 'text/html', campaign],
-      [`/campaigns/${campaign}/`, 'text/html', 'raft-kv/illegal/'],
+      [`/campaigns/${campaign}/`, 'text/html', finding],
       [`/campaigns/${campaign}/summary.json`, 'application/json', '"faultline-campaign-summary": 1'],
       [`/runs/${illegal}/`, 'text/html', bug],
       [`/runs/${illegal}/report.html`, 'text/html', bug],
