@@ -1,7 +1,10 @@
 /** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
 import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
+import { isHold } from '../../nemesis/hold-fault.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
-import type { PlannedScenario } from '../../nemesis/scenario.ts'
+import { nameIn } from '../../nemesis/registry.ts'
+import type { BeginStep, PlannedScenario } from '../../nemesis/scenario.ts'
+import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import type { Outcome } from '../store/outcome.ts'
 
 export interface Tally {
@@ -89,34 +92,77 @@ function oneTry(hasEffect: boolean, why: string | undefined): Count {
   return { tries: 1, effects: Number(hasEffect), ...(!hasEffect && why !== undefined && { why }) }
 }
 
-function faultCount(evidence: FaultEvidence, { outcome, plan }: CountedRun): Named {
-  const { beganUs, effect, planned, refuted, skipped, unconfirmed } = evidence
+function faultCount(evidence: FaultEvidence, run: CountedRun): Named {
+  const { effect, planned, refuted, skipped, unconfirmed } = evidence
   const name = `${planned.fault}:${planned.target.pick}`
-  const isSilent = plan.system.nodes > 1 && outcome.messages?.betweenNodes === 0
-  if (effect === undefined && beganUs !== undefined && isSilent && ['partition', 'weather'].includes(planned.fault))
-    return [name, { tries: 1, effects: 0, isNeedless: true }]
+  if (effect === undefined && isNeedless(evidence, run)) return [name, { tries: 1, effects: 0, isNeedless: true }]
   return [name, oneTry(effect !== undefined, refuted ?? unconfirmed ?? skipped)]
 }
 
-/** A scenario took effect if it got to its last fault, one of its faults took effect, and an awaited message came. */
-function scenarioCounts({ evidence, plan }: CountedRun): Named[] {
-  const plays = Map.groupBy(evidence, ({ planned }) => parseFaultId(planned.id).play)
-  const list = plan.scenarios?.list ?? []
+/** Whether a fault of links met nodes that sent no messages. */
+function isNeedless({ beganUs, planned }: FaultEvidence, { outcome, plan }: CountedRun): boolean {
+  const isSilent = plan.system.nodes > 1 && outcome.messages?.betweenNodes === 0
+  return beganUs !== undefined && isSilent && ['partition', 'weather'].includes(planned.fault)
+}
+
+/** Faults that belong to no scenario of the plan are left out. */
+function scenarioCounts(run: CountedRun): Named[] {
+  const plays = Map.groupBy(run.evidence, ({ planned }) => parseFaultId(planned.id).play)
+  const list = run.plan.scenarios?.list ?? []
   return [...plays].flatMap(([play, faults]): Named[] => {
     const scenario = scenarioOf(list, play)
     if (scenario === undefined) return []
-    const why = whyIneffective(scenario, faults)
+    const why = whyIneffective(scenario, faults, run)
     return [[scenario.name, oneTry(why === undefined, why)]]
   })
 }
 
-/** `faults` are those of one play, in the order of their steps. */
-function whyIneffective({ steps }: PlannedScenario, faults: readonly FaultEvidence[]): string | undefined {
-  const labels = steps.flatMap((step) => (step.step === 'begin' ? step.as : []))
-  if (faults.length !== labels.length) return 'a failover did not happen in time, or the main phase ended'
-  const effective = labels.filter((_, at) => faults[at]?.effect !== undefined)
-  if (effective.length === 0) return 'its faults had no effect'
-  const awaited = steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
-  const isMissing = awaited.length > 0 && !awaited.some((label) => effective.includes(label))
-  return isMissing ? 'the message that it waits for was not sent' : undefined
+/**
+ * A play counts if it got to its last fault, each awaited message was caught, and each of the scenario's own faults took
+ * effect. `faults` are those of one play, in the order of their steps.
+ */
+function whyIneffective(
+  scenario: PlannedScenario,
+  faults: readonly FaultEvidence[],
+  run: CountedRun,
+): string | undefined {
+  const begins = scenario.steps.filter((step) => step.step === 'begin')
+  if (faults.length !== begins.length) return 'a failover did not happen in time, or the main phase ended'
+  if (faults.every(({ effect }) => effect === undefined)) return 'its faults had no effect'
+  const idle = begins.flatMap((step, at) => {
+    const evidence = faults[at]
+    return evidence === undefined || evidence.effect !== undefined ? [] : { step, evidence }
+  })
+  const awaited = scenario.steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
+  if (idle.some(({ step }) => awaited.includes(step.as))) return 'the message that it waits for was not sent'
+  const own = ownSteps(scenario.name, begins)
+  const missed = idle.find(
+    ({ step, evidence }) => own.includes(step) && !mayBeIdle(step, evidence) && !isNeedless(evidence, run),
+  )
+  return missed && `its fault ${missed.step.fault} had no effect`
+}
+
+/**
+ * The faults that make up a scenario: those on nodes that it has chosen, and those of a kind that it needs. The planner has
+ * added the others, such as slow links or an overlapping restart.
+ */
+function ownSteps(name: string, begins: readonly BeginStep[]): readonly BeginStep[] {
+  const needs = (allScenarios[name]?.needs ?? []).map(nameIn)
+  const own = begins.filter(({ fault, on }) => on !== undefined || needs.includes(fault))
+  // The only fault of `single` comes after any slow links.
+  return own.length > 0 ? own : begins.filter(({ fault }) => fault !== 'weather').slice(0, 1)
+}
+
+/** Whether a scenario reaches its situation even if this fault, which it does not wait for, has no effect. */
+function mayBeIdle({ as, on }: BeginStep, { beganUs, planned }: FaultEvidence): boolean {
+  const { from, nodes, pick } = planned.target
+  // A small cluster has no node for the step.
+  if (nodes?.length === 0 || from?.length === 0) return true
+  // The hold bars messages that the nodes may never send.
+  if (isHold(planned)) return beganUs !== undefined
+  if (planned.fault !== 'membership') return false
+  // A chosen node may have no majority, and must then refuse the change.
+  if (on !== undefined) return beganUs !== undefined
+  // The first change only brings the cluster to a size that it may have already.
+  return as === 'membership1' && ['even', 'grow'].includes(pick)
 }
