@@ -2,30 +2,31 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { faults, restartFaults } from '../nemesis/registry.ts'
-import { cases, isAlsoSimulated } from './cases.ts'
+import { faultsOf } from '../nemesis/plan.ts'
+import { builtInFaults, nameIn } from '../nemesis/registry.ts'
+import { type Case, cases, expectedOutcomeOf, isAlsoSimulated } from './cases.ts'
 import { runCase } from './run-case.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
-test('each fault for third-party systems has a correct system and a broken twin', () => {
-  for (const fault of [...Object.keys({ ...faults, ...restartFaults }), 'membership']) {
-    const under = cases.filter(({ options }) =>
-      new RegExp(`(--faults \\S*|"fault": ")${fault}`).test(withPlan(options)),
-    )
-    expect([fault, new Set(under.map(({ isCorrect }) => isCorrect)).size]).toEqual([fault, 2])
+test('each built-in fault has a correct system, and all but move-leader have a broken twin', () => {
+  const without = (isCorrect: boolean): string[] => {
+    const covered = cases.filter((each) => each.isCorrect === isCorrect).flatMap(faultsIn)
+    return Object.keys(builtInFaults).filter((fault) => !covered.includes(fault))
   }
+  expect({ correct: without(true), broken: without(false) }).toEqual({ correct: [], broken: ['move-leader'] })
 })
 
-/** Replaces the path of a plan by its content. */
-function withPlan(options: string): string {
-  return options.replace(/--plan (\S+)/, (_all, path) => readFileSync(join(import.meta.dirname, '..', path), 'utf8'))
+/** The kinds of fault that a case names, in `--faults` or in its plan. */
+function faultsIn({ options }: Case): string[] {
+  const [, file] = /--plan (\S+)/.exec(options) ?? []
+  if (file === undefined) return /--faults (\S+)/.exec(options)?.[1]?.split(',').map(nameIn) ?? []
+  return faultsOf(JSON.parse(readFileSync(join(import.meta.dirname, '..', file), 'utf8'))).map(({ fault }) => fault)
 }
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
-  const finding = each.isCrash ? 'node-crash' : each.rule ? 'invariant' : 'illegal'
-  const expected = each.isCorrect ? 'valid' : finding
+  const expected = expectedOutcomeOf(each)
   // CI runs each case once, and prefers the cheaper simulation.
   const tags = [isAlsoSimulated(each) ? 'long' : 'slow']
   test.concurrent(`run ${each.options} is ${expected}`, { tags }, async ({ skip }) => {

@@ -1,4 +1,5 @@
 /** The calibration suite: correct systems that must never be a finding, and their broken twins that must be one. */
+import type { OutcomeName } from '../results/store/outcome.ts'
 
 export interface Case {
   readonly isCorrect: boolean
@@ -6,6 +7,8 @@ export interface Case {
   readonly options: string
   /** Whether the short form runs it, which is part of `npm run check`. */
   readonly isShort: boolean
+  /** Whether the tests run it in simulation, although the short form leaves it out. */
+  readonly isSimulated?: boolean
   /** The rule that a broken twin must be reported for, if its clients see nothing wrong. */
   readonly rule?: string
   /** Whether the bug of a broken twin is a crash, and its clients see nothing wrong. */
@@ -17,6 +20,7 @@ export interface Case {
 const correct = (options: string, isShort = false): Case => ({ isCorrect: true, options, isShort })
 const broken = (options: string, isShort = false): Case => ({ isCorrect: false, options, isShort })
 const short = true
+const simulated = (each: Case): Case => ({ ...each, isSimulated: true })
 
 /** The same run of a correct system, and of its twin with a setting that breaks it. */
 function twins(options: string, breaking: string, isShort = false): Case[] {
@@ -255,10 +259,20 @@ const localhost = [
 ]
 
 /** Late requests, which only the audit of messages notices. */
-const lateRequests = ['duplicating', 'reordering'].flatMap((target) => {
-  const options = `--system calibration/systems/late-requests.yaml --time 6 --with rate=5 --faults weather:${target}`
+function lateTwins(flags: string): Case[] {
+  const options = `--system calibration/systems/late-requests.yaml --time 6 --with rate=5 ${flags}`
   return [correct(options), breaking('acknowledged-entry-forgotten', `${options} --set bug=truncates`)]
-})
+}
+const lateRequests = [
+  ...lateTwins('--faults weather:duplicating').map(simulated),
+  ...lateTwins('--faults weather:reordering'),
+  ...lateTwins('--faults hold:entries --fault-length 1 --calm 0.5').map(simulated),
+]
+
+/** The twin overwrites its snapshot in place, and cannot start after a death between two steps of that. */
+const compacting =
+  '--system controller/fixtures/stores/compacting.yaml --time 20 --with rate=3 --faults disk-step:kill --fault-length 18'
+const diskSteps = [correct(compacting), { ...broken(`${compacting} --set bug=in-place`), isCrash: true }].map(simulated)
 
 const thirdParty = [
   correct(`${redis} --time 8 --fault-length 2.5 --faults pause:all`, short),
@@ -299,6 +313,7 @@ export const cases: readonly Case[] = [
   ...layouts,
   ...durability,
   ...crashPoints,
+  ...diskSteps,
   ...combinations,
   ...membership,
   ...rules,
@@ -308,7 +323,13 @@ export const cases: readonly Case[] = [
   ...thirdParty,
 ]
 
+export function expectedOutcomeOf({ isCorrect, isCrash, rule }: Case): OutcomeName {
+  if (isCorrect) return 'valid'
+  return isCrash ? 'node-crash' : rule ? 'invariant' : 'illegal'
+}
+
 /** Whether the tests also run this case in simulation, which needs nodes that are Node.js programs. */
-export function isAlsoSimulated({ isShort = false, options }: Case): boolean {
+export function isAlsoSimulated({ isShort, isSimulated, options }: Case): boolean {
+  if (isSimulated) return true
   return isShort && /systems\/(store.ts|txn-store.ts|maelstrom.yaml)/.test(options) && !/restart|upgrade/.test(options)
 }
