@@ -7,12 +7,19 @@ import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 const timeout = 600_000
 
-test('a night leaves one summary, with its canaries', { tags: ['long'], timeout }, async () => {
+test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
     const args = ['--for', '1s', '--name', 'tiny', '--system', 'single-copy', '--time', '9', '--root', 'runs']
     const { exitCode, stdout, stderr } = await launch(['nightly', ...args], { cwd })
-    expect({ exitCode, stderr }).toEqual({ exitCode: expect.toBeOneOf([0, 2]), stderr: '' })
+    expect(stderr).toBe('')
+    // The seeds are new, and a drawn fault may have no effect. Only more than a tenth of vacuous runs excuse the code 2.
+    const { runs = [] } = readCampaign(join(cwd, 'campaigns', 'tiny')) ?? {}
+    const byMode = Map.groupBy(runs, ({ mode }) => mode)
+    const isVacuous = [...byMode.values()].some(
+      (all) => all.filter(({ outcome }) => outcome === 'vacuous').length > all.length / 10,
+    )
+    expect([[...byMode.keys()].sort(), exitCode], stdout).toEqual([['real', 'sim'], isVacuous ? 2 : 0])
     expect(stdout).toContain('summaries in campaigns/tiny')
     expect(readdirSync(join(cwd, 'campaigns'))).toEqual(['tiny'])
     const summary = readFileSync(join(cwd, 'campaigns', 'tiny', 'summary.md'), 'utf8')
@@ -36,9 +43,12 @@ test('a night goes on with real processes if the store leaves the simulation', {
   try {
     cpSync(join(import.meta.dirname, '../fixtures/stores'), cwd, { recursive: true })
     appendFileSync(join(cwd, 'primary.mjs'), "process.getBuiltinModule('fs').watch('.')\n")
-    const args = ['--for', '1s', '--name', 'tiny', '--system', './primary.yaml', '--time', '2', '--root', 'runs']
+    // No seed can make this run vacuous. It has no faults, and each of many clients waits for its first operation.
+    appendFileSync(join(cwd, 'primary.yaml'), 'vary: { faults: [], nodes: [1] }\n')
+    const settings = '--system ./primary.yaml --time 2 --clients 60 --with rate=5 --op-timeout 10000'.split(' ')
+    const args = ['--for', '1s', '--name', 'tiny', ...settings, '--root', 'runs']
     const { exitCode, stdout, stderr } = await launch(['nightly', ...args], { cwd })
-    expect({ exitCode, stderr }).toEqual({ exitCode: expect.toBeOneOf([0, 2]), stderr: '' })
+    expect({ exitCode, stderr }, stdout).toEqual({ exitCode: 0, stderr: '' })
     expect(stdout).toMatch(/cannot be simulated: .*watches a file at .*primary.mjs:\d+/)
     const summary = readCampaign(join(cwd, 'campaigns', 'tiny'))
     expect(summary).toMatchObject({ mode: 'real', finished: 1, findings: [] })
