@@ -20,7 +20,7 @@ const tags = ['long']
 /** On a busy machine, a fault may have no effect. */
 const passes: readonly OutcomeName[] = ['valid', 'vacuous']
 
-// The loop on the user's own store cannot run here. `npm run guide` runs it on an example.
+// `controller/simulate/readme-loop.real.test.ts` runs the loop on the user's own store.
 const [install, start = '', withBug = '', ownTests, ...moreInReadme] = commandsOf('README.md').filter(
   (command) => !/ my-store\/| \.\/my-store\.yaml| serve$/.test(command),
 )
@@ -30,12 +30,19 @@ test('the pages have no other commands than those below, and the two that CI run
   expect([install, ownTests, ...moreInReadme, ...moreInTutorial]).toEqual(['npm ci', 'npm test'])
 })
 
-test.concurrent('README: the correct store passes', { timeout, tags }, () => expectRun(start, passes))
+test.concurrent('README: the correct store passes', { timeout, tags }, async () => {
+  await expectRun(start, passes)
+})
 
-// Whether one run shows this bug depends on timing. `zoo` in scripts/ci.ts demands it of two runs in three.
-test.concurrent('README: the store with a bug runs', { timeout, tags }, () =>
-  expectRun(withBug, ['illegal', ...passes]),
-)
+// About one seed in ten misses the bug, so the README says to repeat the command. Four misses in a row are no chance.
+test.concurrent('README: the store with a bug is illegal within four runs', {
+  timeout: 2 * timeout,
+  tags,
+}, async () => {
+  const seen: OutcomeName[] = []
+  while (seen.length < 4 && !seen.includes('illegal')) seen.push(await expectRun(withBug, ['illegal', ...passes]))
+  expect(seen).toContain('illegal')
+})
 
 test.concurrent('tutorial: the definition works, the store is illegal, and its fix passes (needs python3)', {
   timeout,
@@ -63,13 +70,14 @@ function commandsOf(page: string): string[] {
   return shellCommands(readFileSync(join(root, page), 'utf8')).map(({ command }) => command)
 }
 
-async function expectRun(command: string, allowed: readonly OutcomeName[]): Promise<void> {
+async function expectRun(command: string, allowed: readonly OutcomeName[]): Promise<OutcomeName> {
   const { all, cwd, exitCode } = await typed(command)
   const latest = join(cwd, 'results/runs/latest')
   expect(existsSync(join(latest, 'report.html')), all).toBe(true)
   const { outcome }: { outcome: OutcomeName } = JSON.parse(readFileSync(join(latest, 'summary.json'), 'utf8'))
   expect(allowed, all).toContain(outcome)
   expect(exitCode, all).toBe(outcomes[outcome].exitCode)
+  return outcome
 }
 
 /** Runs a command in a new directory that stands in for the clone, so that the clone stays as it is. */
