@@ -15,7 +15,7 @@ function ofArrays(arrays: string): Shape[] {
   return (['lines', 'calls'] as const).map((transport) => ({ seed: 0, transport, habits: [], arrays }))
 }
 
-test('no shape accuses a correct store', long, async () => {
+test('no shape accuses a correct store', { ...long, tags: ['slow'] }, async () => {
   const recording = await record(2)
   expect(recording.messages.map(({ type }) => type)).toContain('InstallSnapshot')
   for (const shape of [...shapes(0, 96), ...arrayForms.flatMap(ofArrays)])

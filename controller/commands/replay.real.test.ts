@@ -36,7 +36,7 @@ afterAll(() => {
   rmSync(cwd, { recursive: true })
 })
 
-test('a real run is repeated several times, and the rate of failures is printed', { tags: ['long'] }, async () => {
+test('a real run is repeated several times, and the rate of failures is printed', { tags: ['slow'] }, async () => {
   await typed(...'run --bug leader-local-read --time 4 --seed 1 --root runs --quiet'.split(' '))
   const real = latest('runs')
   const times = caseCount(2)
