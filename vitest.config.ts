@@ -3,6 +3,7 @@ import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { guestFlags } from './cluster/runtimes/nodejs/guest/flags.ts'
+import { shares } from './scripts/shares.ts'
 import { summaryReporter } from './scripts/summary-reporter.ts'
 
 /**
@@ -19,6 +20,9 @@ const withoutNodes = [
 
 /** The tests that simulate Node.js programs in their own process. */
 const guests = '**/*.guest.test.ts'
+
+/** These need no other program, so CI runs them while it installs packages. */
+const checker = 'checker/**/!(*.real).test.ts'
 
 const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
@@ -41,8 +45,10 @@ const common = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   tags: [
     { name: 'slow', description: 'Its parts have quicker tests, so `npm test` skips it.' },
-    { name: 'long', description: 'CI has no time for it, so `npm test` and `.ci/run` skip it.' },
+    { name: 'long', description: '`npm test` skips it, and `.ci/run` runs it only in its share.' },
+    ...shares.map((name) => ({ name, description: 'The runner gives it to some of the long tests.' })),
   ],
+  runner: join(import.meta.dirname, 'scripts/share-runner.ts'),
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,
@@ -65,12 +71,13 @@ export default defineConfig({
     silent: 'passed-only',
     sequence: { sequencer: LongestFirst },
     projects: [
+      { test: { ...computing, name: 'checker', include: [checker], exclude: ignored } },
       {
         test: {
           ...computing,
           name: 'others',
           include: ['**/!(*.real).test.ts', ...withoutNodes],
-          exclude: [...ignored, guests],
+          exclude: [...ignored, checker, guests],
         },
       },
       {

@@ -1,6 +1,6 @@
 /**
  * The steps behind `.ci/run`. They go on after a failure, and the output ends with the counts and the failed steps.
- * `--all` adds what does not fit into 20 minutes: the tests with the tag `long`, the real zoo, and the example.
+ * The commit chooses one share of the tests with the tag `long`. `--all` runs all of those, the real zoo, and the example.
  */
 import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,6 +8,7 @@ import { delimiter, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { $, which } from 'zx'
 import { adminPath } from '../cluster/fixtures/namespaces.ts'
+import { shareOfCommit, shares } from './shares.ts'
 
 /** Debian's packages, by a program or file that each one contains. Tests that need a missing one are skipped, and say so. */
 const packages = {
@@ -41,13 +42,21 @@ interface Step {
 const sh = $({ nothrow: true, stdio: 'inherit' })
 
 const { all: isAll } = parseArgs({ options: { all: { type: 'boolean', default: false } } }).values
-const tagsFilter = isAll ? [] : ['--tags-filter=!long']
+// Outside a git repository, the output is empty, and the share is always the same.
+const commit = (await $({ nothrow: true, quiet: true })`git rev-parse HEAD`).stdout.trim()
+const share = shareOfCommit(commit)
+const tagsFilter = isAll ? [] : [`--tags-filter=!long||${share}`]
+const shareNote = isAll
+  ? 'long tests: all'
+  : `long tests: ${share} of ${shares.length}. Repeat it with: FAULTLINE_CASES=all npx vitest run --tags-filter=${share}`
 
+console.log(shareNote)
 const installation = installPackages().then(installMongodb)
 rmSync('.cache', { recursive: true, force: true })
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
 const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
 const summary = await sh`npm run --silent summary`
+console.log(shareNote)
 const failed = lanes.flat().filter(({ ok }) => !ok)
 for (const { name } of failed) console.log(`FAILED: ${name}`)
 process.exitCode = failed.length === 0 && merged.ok && summary.ok ? 0 : 1
@@ -80,13 +89,15 @@ async function findInTwoOfThree(bug: string): Promise<Step> {
 
 /** The steps that use the idle time, at a lower priority. */
 async function computingSteps(): Promise<Step[]> {
-  const checks = [await step('nice npm run lint'), await step('nice npm run types')]
-  await installation
-  return [
-    ...checks,
-    await step(`nice -n 7 ${testsOf('others', 'guests')}`),
+  // The installation leaves a processor idle, and these steps need none of its packages.
+  const early = [
+    await step('nice npm run lint'),
+    await step('nice npm run types'),
+    await step(`nice -n 7 ${testsOf('checker', 'guests')}`),
     ...(await Promise.all(otherNodes.map(testSimulationOn))),
   ]
+  await installation
+  return [...early, await step(`nice -n 7 ${testsOf('others')}`)]
 }
 
 /** The command for these projects of `vitest.config.ts`. It stores its results for the report at the end. */

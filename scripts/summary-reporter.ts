@@ -43,10 +43,15 @@ function skippedLines(skipped: readonly TestCase[]): string[] {
 /** The reason is a filter, the argument of `skip`, or is in parentheses in the title. */
 function reasonOf(test: TestCase): string {
   const { tagsFilter, testNamePattern } = test.project.config
-  if (test.tags.some((tag) => tagsFilter?.includes(`!${tag}`))) return slow
+  if (tagsFilter?.some((filter) => !matches(test, filter))) return slow
   if (testNamePattern?.test(test.fullName.replaceAll(' > ', ' ')) === false)
     return 'the title does not match the filter'
   const result = test.result()
   const note = result.state === 'skipped' ? result.note : undefined
   return note ?? /\(((?:skipped|needs)\b[^)]*)\)/.exec(test.fullName)?.[1] ?? 'no reason given'
+}
+
+/** Understands the filters of `npm test` and CI, such as `!long||share-3`. */
+function matches({ tags }: TestCase, filter: string): boolean {
+  return filter.split('||').some((term) => (term.startsWith('!') ? !tags.includes(term.slice(1)) : tags.includes(term)))
 }
