@@ -39,6 +39,10 @@ export interface FaultTask {
 /** The `composite` of the faults that an examination begins. */
 export const examinationName = 'examination'
 
+export function isOfExamination({ planned }: { readonly planned: { readonly composite?: string } }): boolean {
+  return planned.composite === examinationName
+}
+
 interface Period {
   readonly fromUs: number
   readonly toUs: number

@@ -11,7 +11,7 @@ import { membersOf, type NodeId, type System } from '../cluster/system/system.ts
 import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
-import { type Examination, examinationName } from './examination.ts'
+import { type Examination, isOfExamination } from './examination.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
@@ -448,9 +448,7 @@ export class Schedule {
   /** A fault that hits most nodes does not single one out. */
   #examine(examination: Examination): void {
     const { examine, system } = this.#options
-    const hit = this.#entries.filter(
-      ({ beganUs = -1, planned }) => beganUs >= this.#examinedUs && planned.composite !== examinationName,
-    )
+    const hit = this.#entries.filter((entry) => (entry.beganUs ?? -1) >= this.#examinedUs && !isOfExamination(entry))
     const struck = hit.flatMap(({ resolved: { nodes = [] } = {} }) =>
       2 * nodes.length < system.nodes.length ? nodes : [],
     )

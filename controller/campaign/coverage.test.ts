@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { tableRows } from '../../results/situations/table.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
@@ -21,9 +21,11 @@ const newDir = (): string => mkdtempSync(join(root, 'campaign-'))
 /** The evidence of a run that has time for its first four scenarios. The fault `idle` never takes effect. */
 function evidenceOf(plan: Plan, idle?: string): FaultEvidence[] {
   const played = (plan.scenarios?.list ?? []).slice(0, 4).flatMap((scenario) =>
-    faultsOf({ ...plan, scenarios: { failoverMs: 1, list: [scenario] } }).map((fault, at) => {
-      return { ...fault, id: `${scenario.id}.${at + 1}`, begin: { atMs: 0 }, forMs: 1 }
-    }),
+    scenario.steps
+      .filter((step) => step.step === 'begin')
+      .map((fault, at) => {
+        return { ...fault, id: `${scenario.id}.${at + 1}`, begin: { atMs: 0 }, forMs: 1 }
+      }),
   )
   return [...plan.faults, ...played].map((planned) =>
     planned.fault === idle ? { planned, skipped: 'it was busy' } : { planned, beganUs: 0, effect: 'seen' },

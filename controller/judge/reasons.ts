@@ -3,7 +3,7 @@ import type { Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../cluster/clients/trial.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { examinationName, planTimeUs } from '../../nemesis/examination.ts'
+import { isOfExamination, planTimeUs } from '../../nemesis/examination.ts'
 import type { FaultEvidence, HungNodes, Plan } from '../../nemesis/plan.ts'
 import { refusalsText } from '../../nemesis/refusals.ts'
 import { count, plural } from '../../results/report/figures.ts'
@@ -214,7 +214,7 @@ export function vacuousReasons(
   result: SessionResult,
 ): Reason[] {
   // The faults of examinations are no substitute for those that the run was meant to test.
-  const evidence = result.evidence.filter(({ planned }) => planned.composite !== examinationName)
+  const evidence = result.evidence.filter((each) => !isOfExamination(each))
   if (result.isInterrupted) {
     const missing = result.recovery ? 'before its final reads' : 'before the recovery'
     return [reasonFor('vacuous', `the run was interrupted ${missing}`, 'interrupted')]

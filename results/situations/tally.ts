@@ -1,4 +1,5 @@
 /** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
+import { isOfExamination } from '../../nemesis/examination.ts'
 import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
 import { isHold } from '../../nemesis/hold-fault.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
@@ -41,11 +42,13 @@ export interface CountedRun {
 export function tallyOf(run: CountedRun): Tally {
   const { outcome, cause, verdict, counts } = run.outcome
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
+  // The faults of examinations are no substitute for those that the campaign was meant to test.
+  const planned = run.evidence.filter((each) => !isOfExamination(each))
   return {
     runs: 1,
     operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
-    faults: sumByName(run.evidence.map((each) => faultCount(each, run))),
+    faults: sumByName(planned.map((each) => faultCount(each, run))),
     scenarios: sumByName(scenarioCounts(run)),
     ...allDiskSteps(run.evidence),
   }

@@ -2,7 +2,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import { type Absence, examinationName, type Majority, measuredFailoverUs } from '../../../nemesis/examination.ts'
+import { type Absence, isOfExamination, type Majority, measuredFailoverUs } from '../../../nemesis/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/schedule.ts'
 
@@ -81,7 +81,7 @@ function outagesIn({ changes, events, evidence, nodes }: FailoverRun): Outage[] 
       ? []
       : { name: planned.fault, nodes: resolved.nodes, fromUs: beganUs, untilUs: endedUs, planned },
   )
-  const faults = all.filter(({ planned }) => planned.composite !== examinationName)
+  const faults = all.filter((each) => !isOfExamination(each))
   const healthy = writes.slice(0, firstFrom(Math.min(...all.map(({ fromUs }) => fromUs)), writes))
   const hasOneWriter = new Set(healthy.map(({ node }) => node)).size === 1
   const outages: Outage[] = []

@@ -2,7 +2,7 @@
 import type { Refusal } from '../../../cluster/system/operation.ts'
 import { type Absence, hasFailed } from '../../../nemesis/examination.ts'
 import { refusalsText } from '../../../nemesis/refusals.ts'
-import { moment } from '../../../results/report/figures.ts'
+import { duration, moment } from '../../../results/report/figures.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
 import type { Problem, Warning } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
@@ -25,8 +25,16 @@ export function judgeProgress(scene: Scene, kind: Promising): (Problem | Warning
   const stalls = stallsIn(scene).filter((stall) => !absences.some((each) => overlap(each, stall)))
   const first = unserved[0] ?? stalls[0]
   if (first === undefined) return []
-  const excuse = unserved[0]?.excuse?.text ?? whyUnpromised(first, kind) ?? 'a correct system may need longer'
+  const excuse = unserved[0]?.excuse?.text ?? whyUnpromised(first, kind) ?? whyUndecided(first, absences)
   return [{ kind: 'no-progress', sentence: stallText(first, scene), excuse, isPartial: first.isPartial === true }]
+}
+
+function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
+  const later = absences.find(
+    (each) => each.servedBy !== undefined && absent.every((node) => each.absent.includes(node)),
+  )
+  if (later === undefined) return 'a correct system may need longer'
+  return `in an examination, a majority served without ${later.absent.join(', ')} after ${duration(later.toUs - later.fromUs)}`
 }
 
 function noProgress(absence: Absence, scene: Scene): Problem {
