@@ -16,6 +16,7 @@ const withoutNodes = [
   'controller/commands/{cli,platforms,runs,verify}.real.test.ts',
   'controller/verify/edits.real.test.ts',
   'calibration/simulated.real.test.ts',
+  'calibration/progress/*.real.test.ts',
 ]
 
 /** The tests that simulate Node.js programs in their own process. */

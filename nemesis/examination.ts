@@ -58,7 +58,7 @@ export interface Examined extends Period {
   readonly pace?: number
 }
 
-/** The nodes between which a write must succeed, while the others are away. */
+/** The nodes that must serve, while the others are away. */
 export interface Majority {
   readonly nodes: readonly NodeId[]
   readonly absent: readonly NodeId[]
@@ -72,12 +72,14 @@ export interface Majority {
   readonly isCalm?: boolean
 }
 
-/** One wait for a majority. It ends with the first acknowledged write. */
+/** One wait for a majority. It ends when a write and a read have succeeded. */
 export interface Absence extends Majority, Period {
-  /** Absent if no node acknowledged a write. */
+  /** Absent if no node served. */
   readonly servedBy?: NodeId
+  /** A write succeeded, but no read. */
+  readonly lacksOnlyReads?: true
   readonly refusals: readonly Refusal[]
-  /** Why a wait without a write is no failure of the system. */
+  /** Why a wait in vain is no failure of the system. */
   readonly excuse?: Excuse
 }
 

@@ -35,6 +35,8 @@ describe('the calm cluster loses its largest minority', () => {
     ['a commit needs all nodes', { model: { toCommit: 3 } }, noProgress],
     ['a commit needs four of five', { model: { toCommit: 4 }, nodes: 5 }, noProgress],
     ['an election needs all nodes', { model: { toElect: 3 } }, noProgress],
+    ['a read needs all nodes', { model: { toRead: 3 } }, noProgress],
+    ['the leader waits 10 s for a lost follower', { model: { slowMs: 10_000 } }, 'valid'],
     ['no follower stands for election', { model: withoutFailover }, noProgress],
     ['the same without `leads`', { model: { ...withoutFailover, isBare: true } }, noProgress],
     ['the same if followers forward', { model: { ...withoutFailover, isBare: true, forwards: true } }, noProgress],

@@ -13,9 +13,12 @@ import type { SessionResult } from './result.ts'
 import { Session, type SessionOptions } from './session.ts'
 
 export interface Model {
-  /** The connected nodes that a commit or an election needs. Default: a majority. */
+  /** The connected nodes that a commit, an election or a read needs. Default: a majority. */
   readonly toCommit?: number
   readonly toElect?: number
+  readonly toRead?: number
+  /** Without one of its followers, the leader needs this long for a request. */
+  readonly slowMs?: number
   /** After how long without a leader the node stands for election. Default: 0.8 s. */
   electionMs?(node: NodeId): number
   /** Whether the node receives entries now. Default: if it reaches the leader. */
@@ -146,7 +149,7 @@ class ModelCluster {
   }
 
   #answer(call: Call): Answer {
-    const { forwards, instead, toCommit = this.#majority } = this.#model
+    const { forwards, instead, slowMs = 0, toCommit = this.#majority, toRead = toCommit } = this.#model
     const { node, request } = call
     if (this.#away.has(node)) return { type: 'fail', error: 'connection refused' }
     const other = instead?.(call, { hasRestarted: this.#restarted.has(node) })
@@ -154,7 +157,8 @@ class ModelCluster {
     const peers = this.#peersOf(this.#leader)
     if (!(forwards ? peers.includes(node) : node === this.#leader)) return { type: 'fail', error: 'not the leader' }
     this.#askedUs = this.#clock.monotonicUs()
-    if (peers.length < toCommit) return 'silent'
+    if (peers.length < (request.f === 'read' ? toRead : toCommit)) return 'silent'
+    if (peers.length < this.system.nodes.length && call.timeoutMs < slowMs) return 'silent'
     if (request.f === 'read') return { type: 'ok', output: { value: (this.#data.get(request.key) ?? null) as number } }
     this.#writes++
     this.#replicate({ isWriting: true })

@@ -1,14 +1,66 @@
-/** Compares how much of the log the nodes have applied. */
+/** The tasks that need no fault. Each returns whether the examination can go on. */
 import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../../cluster/system/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
+import type { ActiveExamination } from './active.ts'
 
-/** The highest count of applied entries in each group. */
-export type Targets = ReadonlyMap<string | undefined, number>
-
+/** A cluster is idle for so many failovers. If it elects a leader, it is watched for longer. */
+const idleFailovers = { usual: 2.5, longest: 15 }
 const statusTimeoutMs = 500
 const pollMs = { shortest: 20, longest: 500 }
 
-export function* highestApplied(system: System): Waiting<Targets> {
+/** After one write, every member must catch up. Each node is then read. */
+export function* catchUp(exam: ActiveExamination): Waiting<boolean> {
+  const { health, patience, system } = exam.context
+  // Some stores send the commit index only with the next entry, so the write itself need not be applied everywhere.
+  const targets = health.catchesUp === false ? undefined : yield* highestApplied(system)
+  const servedBy = yield* exam.serve()
+  if (servedBy === undefined) return false
+  if (targets !== undefined) {
+    const limitMs = health.catchesUp ? patience.catchUpMs(awayMs(exam)) : 2 * patience.failoverMs
+    const behind = yield* stillBehind(system, targets, limitMs)
+    if (behind.length > 0 && health.catchesUp)
+      return exam.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
+    health.catchesUp = behind.length === 0
+  }
+  health.caughtUpUs = exam.nowUs
+  yield* exam.read(servingNodesOf(system), servedBy)
+  return true
+}
+
+/** Lets the last entries reach all nodes. A voter that never stands for election could otherwise block the others. */
+export function* equalizeLogs(exam: ActiveExamination): Waiting<boolean> {
+  const { health, patience, system } = exam.context
+  const quietMs = Math.min(Math.max(patience.failoverMs, awayMs(exam)), patience.stallMs)
+  if (!(yield* catchUp(exam))) return false
+  if (health.catchesUp) yield* stillBehind(system, yield* highestApplied(system), patience.failoverMs)
+  else yield { ms: quietMs }
+  return true
+}
+
+/** Records what a cluster with one leader does without any request. */
+export function* stayIdle(exam: ActiveExamination): Waiting<boolean> {
+  const { health, patience, service, system } = exam.context
+  if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, patience.stallMs))) return true
+  const [fromUs, elections, changes] = [exam.nowUs, health.elections, health.changesOf(system.nodes)]
+  yield { ms: idleFailovers.usual * patience.failoverMs }
+  if (health.elections > elections) yield { ms: (idleFailovers.longest - idleFailovers.usual) * patience.failoverMs }
+  const isCompared = health.catchesUp && patience.expectsIdleCatchUp && !health.hasLaggedIdle
+  const limitMs = patience.catchUpMs(awayMs(exam))
+  const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []
+  health.hasLaggedIdle ||= behind.length > 0
+  if (health.changesOf(system.nodes) === changes) exam.idle = { fromUs, toUs: exam.nowUs, behind }
+  return true
+}
+
+/** A node may need as long to reconnect as it may have been away. */
+function awayMs({ context, nowUs }: ActiveExamination): number {
+  return (nowUs - context.health.caughtUpUs) / 1000
+}
+
+/** The highest count of applied entries in each group. */
+type Targets = ReadonlyMap<string | undefined, number>
+
+function* highestApplied(system: System): Waiting<Targets> {
   const targets = new Map<string | undefined, number>()
   for (const status of (yield* statusesOf(system)).values())
     if (status) targets.set(status.group, Math.max(status.applied, targets.get(status.group) ?? 0))
@@ -16,7 +68,7 @@ export function* highestApplied(system: System): Waiting<Targets> {
 }
 
 /** Waits until each node has reached the target of its group. Returns the others after `limitMs`, in words. */
-export function* stillBehind(system: System, targets: Targets, limitMs: number): Waiting<string[]> {
+function* stillBehind(system: System, targets: Targets, limitMs: number): Waiting<string[]> {
   for (let waitedMs = 0; ; ) {
     const statuses = [...(yield* statusesOf(system))]
     const behind = statuses.flatMap(([node, status]) => {

@@ -1,15 +1,15 @@
-/** The two ways to learn whether some nodes acknowledge a write. Uses callbacks, never promises. */
+/** The two ways to learn whether some nodes serve. Uses callbacks, never promises. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { Refusal, Request } from '../../cluster/system/operation.ts'
 import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
 import { probeValue, scratchRequests } from '../../cluster/system/workload-spec.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
+import type { Absence } from '../examination.ts'
 
 export interface Service {
   /** It depends on the operations of the ordinary clients, which therefore cannot be silenced. */
   readonly needsClients: boolean
-  /** Tries these nodes until one of them acknowledges a write, or the attempt is stopped. */
+  /** Tries these nodes until one of them serves, or the attempt is stopped. */
   ask(nodes: readonly NodeId[]): Attempt
   /** Must be called with each event of the history that belongs to a write. */
   observe?(event: HistoryEvent): void
@@ -17,6 +17,8 @@ export interface Service {
 
 export class Attempt {
   servedBy: NodeId | undefined
+  /** A write has succeeded, and a read has yet to. */
+  awaitsRead = false
   readonly errors = new Map<NodeId, string>()
   readonly #cleanups = new Set<Cancel>()
   #isOver = false
@@ -25,8 +27,11 @@ export class Attempt {
     return this.#isOver
   }
 
-  get refusals(): Refusal[] {
-    return [...this.errors].map(([node, error]) => ({ node, error }))
+  result(): Pick<Absence, 'servedBy' | 'refusals' | 'lacksOnlyReads'> {
+    const { awaitsRead, errors, servedBy } = this
+    if (servedBy !== undefined) return { servedBy, refusals: [] }
+    const refusals = Array.from(errors, ([node, error]) => ({ node, error }))
+    return { refusals, ...(awaitsRead && { lacksOnlyReads: true }) }
   }
 
   served(node: NodeId): void {
@@ -59,10 +64,8 @@ export interface ServiceOptions {
 /** A workload with a `probe` may have a single object, which a write to another key would change. */
 export function serviceFor(options: ServiceOptions): Service {
   const { operations, workload } = options
-  const change = (key: string, number: number): Request | undefined =>
-    scratchRequests(workload, operations, { key, number }).change
-  const first = workload.probe ? undefined : change(keyPrefix, probeValue(firstValue))
-  return first ? new OwnWrites(options, (key, number) => change(key, number) ?? first) : new ClientWrites()
+  const { change } = scratchRequests(workload, operations, { key: keyPrefix, number: probeValue(firstValue) })
+  return change && !workload.probe ? new OwnRequests(options) : new ClientWrites()
 }
 
 const keyPrefix = 'examination'
@@ -74,17 +77,15 @@ const pauseMs = { shortest: 50, longest: 1000 }
 /** A leader may wait for the timeout of a lost follower before it responds. */
 const patientMs = 30_000
 
-/** Sends writes that the history does not record. Each attempt has a new key. */
-class OwnWrites implements Service {
+/** Sends a write to a new key, and then a read of it. The history records neither. */
+class OwnRequests implements Service {
   readonly needsClients = false
   readonly #options: ServiceOptions
-  readonly #change: (key: string, number: number) => Request
   #keys = 0
-  #writes = 0
+  #requests = 0
 
-  constructor(options: ServiceOptions, change: (key: string, number: number) => Request) {
+  constructor(options: ServiceOptions) {
     this.#options = options
-    this.#change = change
   }
 
   /**
@@ -106,15 +107,24 @@ class OwnWrites implements Service {
 
   #repeat(attempt: Attempt, client: { node: NodeId; key: string; afterMs: number; timeoutMs: number }): void {
     const { afterMs, key, node, timeoutMs } = client
-    const { clock, system } = this.#options
+    const { clock, operations, system, workload } = this.#options
     const startUs = clock.monotonicUs()
     let connection: Connection | undefined
     const send = (): void => {
+      const { change, read } = scratchRequests(workload, operations, {
+        key,
+        number: probeValue(firstValue + this.#requests++),
+      })
+      const request = attempt.awaitsRead ? read : change
+      if (request === undefined) return attempt.served(node)
       connection ??= system.connect(node)
-      const request = this.#change(key, probeValue(firstValue + this.#writes++))
       const ended: Parameters<Connection['call']>[2] = (reply) => {
         if (attempt.isOver) return
-        if (reply.type === 'ok') return attempt.served(node)
+        if (reply.type === 'ok' && request === read) return attempt.served(node)
+        if (reply.type === 'ok') {
+          attempt.awaitsRead = true
+          return send()
+        }
         attempt.errors.set(node, reply.error)
         // After `info`, a late response must not be taken for that to a later request.
         if (reply.type === 'info') disconnect()

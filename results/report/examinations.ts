@@ -21,7 +21,7 @@ export function examinedText(examinations: readonly Examined[]): string {
     ...examinations.flatMap(({ pace }) =>
       pace ? `The faults and the run therefore lasted ${pace} times as long as planned.` : [],
     ),
-    ...(unserved.length > 0 ? [`A majority served no write ${times(unserved)}.`] : []),
+    ...(unserved.length > 0 ? [`A majority did not serve ${times(unserved)}.`] : []),
   ].join(' ')
 }
 
@@ -44,7 +44,7 @@ function taskText(task: Task): string {
       : 'Write once, wait until all nodes have caught up, and read at each.'
   const verb = verbs[task.fault] ?? task.fault
   const followers = task.most === 1 ? 'a follower' : 'the largest minority of followers'
-  const awaitWrite = 'until the others acknowledge a write'
+  const awaitWrite = 'until the others serve a write and a read'
   switch (task.task) {
     case 'restart':
       return `${verb} a node that the faults have hit, and restart it.`

@@ -1,5 +1,4 @@
 /** Judges whether a connected majority served. Only an examination can fail the run, and a stall alone is a warning. */
-import type { Refusal } from '../../../cluster/system/operation.ts'
 import { type Absence, hasFailed } from '../../../nemesis/examination.ts'
 import { refusalsText } from '../../../nemesis/refusals.ts'
 import { duration, moment } from '../../../results/report/figures.ts'
@@ -42,17 +41,17 @@ function noProgress(absence: Absence, scene: Scene): Problem {
   const during = scene.changes.filter(({ invocation }) => fromUs < invocation.timeUs && invocation.timeUs < toUs)
   const failed = nodes.flatMap((node) => during.findLast(({ invocation }) => invocation.node === node) ?? [])
   const core = failed.map(shownOperation).sort((a, b) => a.callUs - b.callUs)
-  const guarantee = 'a connected majority acknowledges writes'
+  const guarantee = `a connected majority ${absence.lacksOnlyReads ? 'serves reads' : 'acknowledges writes'}`
   const sentence = stallText(absence, scene)
   return anomalyProblem({ key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }, [toUs])
 }
 
-function stallText(stall: Stall & { readonly refusals?: readonly Refusal[] }, { reigns }: Scene): string {
-  const { faults, fromUs, isCalm, isPartial, nodes, refusals = [], toUs } = stall
+function stallText(stall: Stall & Partial<Absence>, { reigns }: Scene): string {
+  const { faults, fromUs, isCalm, isPartial, lacksOnlyReads, nodes, refusals = [], toUs } = stall
   const during = faults.map(({ fault, text }) => `${fault} (${text})`).join(' and ')
   const leaders = reigns.flatMap((reign) => (reign.fromUs < toUs && toUs <= reign.toUs ? reign.node : []))
   return [
-    `No write succeeded from ${moment(fromUs)} to ${moment(toUs)}, although the majority ${nodes.join(', ')} was connected.`,
+    `No ${lacksOnlyReads ? 'read' : 'write'} succeeded from ${moment(fromUs)} to ${moment(toUs)}, although the majority ${nodes.join(', ')} was connected.`,
     ...(during === '' ? [] : [`This was during ${during}${isCalm ? ', on a cluster that had been healthy' : ''}.`]),
     ...(isPartial ? ['The partition was partial.'] : []),
     ...(leaders.length > 0 ? [`${leaders.join(' and ')} still acted as leader.`] : []),

@@ -1,8 +1,18 @@
-/** Follows the events of a system, to know whether all its nodes can be expected to work. */
+/** What the examinations of a run know about its nodes. */
 import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 
-export class Fitness {
+export class Health {
+  /** Whether the healthy cluster applies equally much at all nodes. `undefined`: the next catch-up has to show that. */
+  catchesUp: boolean | undefined
+  /** When all nodes had last caught up, on the history's clock. */
+  caughtUpUs = 0
+  /** The calm cluster did not serve without some nodes, so later examinations wait for no failover. */
+  lacksFailover = false
+  /** A node has lagged on the idle cluster. One such wait is enough for a run. */
+  hasLaggedIdle = false
+  /** The number of elections so far. */
+  elections = 0
   /** The number of deaths and changes of members so far, by node. */
   readonly #changes = new Map<NodeId, number>()
   readonly #failingDisks = new Set<NodeId>()
@@ -11,7 +21,12 @@ export class Fitness {
   /** A node that has crashed stays down, and one with damaged files may never work again. */
   readonly #lost = new Set<NodeId>()
 
+  constructor(catchesUp: boolean | undefined) {
+    this.catchesUp = catchesUp
+  }
+
   observe(event: SystemEvent): void {
+    if (event.type === 'trace' && event.event.type === 'role' && event.event.role === 'leader') this.elections++
     if (event.type === 'node-dead' || event.type === 'member')
       this.#changes.set(event.node, this.changesOf([event.node]) + 1)
     if (event.type === 'node-dead' && !event.wanted && !event.wasJoining) this.#lost.add(event.node)
@@ -25,6 +40,7 @@ export class Fitness {
     if (event.type === 'node-started' && !this.#failingDisks.has(event.node)) this.#needRestart.delete(event.node)
   }
 
+  /** Whether the node can be expected to work. */
   isFit(node: NodeId): boolean {
     return !this.#lost.has(node) && !this.#needRestart.has(node)
   }

@@ -1,0 +1,54 @@
+/** Simulates the store of this folder blind. The seeds fix each outcome. */
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { explanationOf } from '../../results/report/headline.ts'
+import { problemsOf } from '../../results/store/problems.ts'
+
+const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'
+const longKill = '--plain --nodes 3 --clients 3 --with rate=5 --faults kill:leader --scenario none --fault-length 20'
+const exile = '--nodes 5 --scenario exile --faults partition --clients 5 --time 20'
+
+/** The options, the only problem of the run, and its tag. */
+const cases = [
+  ['kv.yaml --set traits=elect --nodes 3 --seed v4-1', 'no progress', 'slow'],
+  [`bare.yaml --set traits=resets ${restartOfAll} --seed v3-1`, 'hung node', 'slow'],
+  [`kv.yaml --set traits=priority ${exile} --seed v3-4`, undefined, 'slow'],
+  ['kv.yaml --set traits=commit --seed v4-2', 'no progress', 'long'],
+  ['kv.yaml --set traits=no-failover --seed v4-3', 'no progress', 'long'],
+  ['bare.yaml --set traits=no-failover+forward --seed v4-4', 'no progress', 'long'],
+  [`kv.yaml --set traits=commit ${longKill} --seed v3-1`, 'no progress', 'long'],
+  [`kv.yaml --set traits=no-failover ${longKill} --seed v3-1`, 'no progress', 'long'],
+  [`kv.yaml --set traits=refuses+forward ${restartOfAll} --seed v3-1`, 'hung node', 'long'],
+  ['kv.yaml --set traits=priority+backoff --seed v4-1', undefined, 'long'],
+  ['kv.yaml --set traits=witness+reconnect+lazy-commit --seed v4-2', undefined, 'long'],
+  ['bare.yaml --set traits=forward+witness --seed v4-3', undefined, 'long'],
+  ['kv.yaml --set electionMs=30000 --seed v4-4', undefined, 'long'],
+] as const
+
+for (const [options, problem, tag] of cases) {
+  test(`${options} ${problem ? `fails with ${problem}` : 'passes'}`, { tags: [tag] }, async () => {
+    const outcome = await outcomeOf(options)
+    const names = problemsOf(outcome).map(({ name }) => name)
+    expect(problem ? names : outcome.outcome, explanationOf(outcome)).toEqual(problem ? [problem] : 'valid')
+  })
+}
+
+test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () => {
+  const [plan] = plansOf(
+    'kv.yaml --set traits=no-heartbeats --nodes 3 --faults pause:follower --time 5 --seed v4-plain-1',
+  )
+  const { outcome } = await runSimulated({ ...plan!, examination: [{ task: 'idle' }] }, { repeats: 'never' })
+  expect(explanationOf(outcome)).toContain('a leader that sends no heartbeats')
+})
+
+function plansOf(options: string) {
+  const [system = '', ...words] = options.split(' ')
+  return plansOfCommand(['simulate', '--system', join(import.meta.dirname, system), ...words])
+}
+
+async function outcomeOf(options: string) {
+  const [plan] = plansOf(options)
+  return (await runSimulated(plan!, { repeats: 'never', isDiscarded: true })).outcome
+}

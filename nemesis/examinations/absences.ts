@@ -1,0 +1,108 @@
+/** The tasks in which a majority must serve while the other nodes stay away. Each returns whether the examination can go on. */
+import { seededRandom } from '../../cluster/base/random.ts'
+import { membersOf, type NodeId, servingNodesOf, votersOf } from '../../cluster/system/system.ts'
+import { polling, type Waiting } from '../coroutine.ts'
+import { type Absence, type FaultTask, hasFailed, type Majority } from '../examination.ts'
+import type { ActiveExamination } from './active.ts'
+import { equalizeLogs } from './catch-up.ts'
+
+/** Takes a minority away from the calm cluster. If its leader is unknown, `leader-away` takes each node in turn. */
+export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting<boolean> {
+  const count = absentCount(exam, task)
+  const voters = seededRandom(task.draw).shuffle(votersOf(exam.context.system))
+  for (let untried = voters; count > 0 && untried.length > 0; ) {
+    if (!(yield* equalizeLogs(exam))) return false
+    const leader = yield* leaderOf(exam)
+    const likely = leader ?? exam.servedBy
+    const first = task.task === 'leader-away' ? untried.filter((node) => node === likely) : []
+    const followers = [...new Set([...untried, ...voters])].filter((node) => node !== likely)
+    const absent = task.nodes ?? [...first, ...followers].slice(0, count)
+    const absence = yield* without(exam, task, { absent, leader, isCalm: true })
+    exam.context.health.lacksFailover ||= absence !== undefined && absence.servedBy === undefined
+    if (!(yield* ended(exam, absence))) return false
+    const isDecided = task.task !== 'leader-away' || leader !== undefined || absence?.servedBy === undefined
+    untried = isDecided ? [] : untried.filter((node) => !absent.includes(node))
+  }
+  return true
+}
+
+/** Takes a minority away after faults, so that the majority needs the node which they have hit. */
+export function* takeBeside(exam: ActiveExamination, task: FaultTask, struck: NodeId): Waiting<boolean> {
+  const count = absentCount(exam, task)
+  if (count === 0) return true
+  if ((exam.servedBy ?? (yield* exam.serve())) === undefined) return false
+  const leader = yield* leaderOf(exam)
+  const likely = leader ?? exam.servedBy
+  const others = seededRandom(task.draw).shuffle(votersOf(exam.context.system).filter((node) => node !== struck))
+  const [first, followers] = [others.filter((node) => node === likely), others.filter((node) => node !== likely)]
+  const absent = task.nodes ?? [...(task.task === 'leader-away' ? first : []), ...followers].slice(0, count)
+  const absence = yield* without(exam, task, { absent, leader })
+  if (task.task !== 'lead' || absence?.servedBy === undefined || first.length === 0) return yield* ended(exam, absence)
+  // The absent nodes have missed the last write. When they replace the leader, only `struck` can win the election.
+  const next = [...first, ...followers.slice(count)].slice(0, count)
+  return yield* ended(exam, yield* without(exam, task, { absent: next, leader }))
+}
+
+/** Keeps the faults that are active until their majority serves. */
+export function* prolong(exam: ActiveExamination, majority: Majority, fromUs: number): Waiting {
+  const absence = yield* awaitMajority(exam, majority, fromUs)
+  if (absence && hasFailed(absence)) exam.giveUp(failure)
+}
+
+const failure = 'a connected majority did not serve'
+
+function* ended(exam: ActiveExamination, absence: Absence | undefined): Waiting<boolean> {
+  return absence && hasFailed(absence) ? exam.giveUp(failure) : yield* exam.heal()
+}
+
+/** Returns 0 if the task could show nothing. */
+function absentCount({ context }: ActiveExamination, { most = Infinity, task }: FaultTask): number {
+  const { hasMajorities, health, patience, system } = context
+  const isPointless = !hasMajorities || patience.hasGivenUp || (health.lacksFailover && task !== 'followers-away')
+  return isPointless ? 0 : Math.min(most, (votersOf(system).length - 1) >> 1)
+}
+
+/** The nodes are polled for their roles, so the last leader may be outdated for a moment. */
+function* leaderOf({ context: { patience, system } }: ActiveExamination): Waiting<NodeId | undefined> {
+  yield* polling(() => system.hasOneLeader?.() ?? true, patience.failoverMs)
+  return votersOf(system).find((node) => node === system.leader?.())
+}
+
+/** Takes these nodes away in place of earlier ones, and waits for the others. */
+function* without(
+  exam: ActiveExamination,
+  task: FaultTask,
+  { absent, isCalm, leader }: { absent: readonly NodeId[]; leader: NodeId | undefined; isCalm?: true },
+): Waiting<Absence | undefined> {
+  const fromUs = exam.nowUs
+  yield* exam.hit(task, absent)
+  const nodes = membersOf(exam.context.system).filter((node) => !absent.includes(node))
+  const faults = [{ fault: task.fault, text: absent.toSorted().join(', ') }]
+  const majority = { nodes, absent: absent.toSorted(), faults, ...(leader && { leader }), ...(isCalm && { isCalm }) }
+  const absence = yield* awaitMajority(exam, majority, fromUs)
+  if (absence?.servedBy !== undefined) yield* exam.read(nodes, absence.servedBy)
+  return absence
+}
+
+/** Returns `undefined` if the wait says nothing, because the majority did not last or has no node for clients. */
+function* awaitMajority(exam: ActiveExamination, majority: Majority, fromUs: number): Waiting<Absence | undefined> {
+  const { excuseFor, health, patience, system } = exam.context
+  const nodes = servingNodesOf(system).filter((node) => majority.nodes.includes(node))
+  if (nodes.length === 0 || !majority.nodes.every((node) => health.isFit(node))) return undefined
+  const changes = health.changesOf(majority.nodes)
+  const hasChanged = (): boolean => health.changesOf(majority.nodes) !== changes
+  const attempt = exam.ask(nodes)
+  const soFar = (): Absence => ({ ...majority, fromUs, toUs: exam.nowUs, ...attempt.result() })
+  const limitMs = (): number => patience.majorityMs(majority, { isExcused: excuseFor(soFar()) !== undefined })
+  // The limit grows if an excuse no longer holds, for example because all nodes have stood for election by now.
+  for (let waitedMs = 0, untilMs = limitMs(); waitedMs < untilMs; waitedMs = untilMs, untilMs = limitMs())
+    if (yield* polling(() => attempt.isOver || hasChanged(), untilMs - waitedMs)) break
+  attempt.stop()
+  const isServed = attempt.servedBy !== undefined
+  if (!isServed && hasChanged()) return undefined
+  const excuse = isServed ? undefined : (excuseFor(soFar()) ?? patience.excuse)
+  const absence = { ...soFar(), ...(excuse && { excuse }) }
+  exam.absences.push(absence)
+  patience.learn(absence)
+  return absence
+}

@@ -1,0 +1,151 @@
+/** An examination in progress, and the steps from which its tasks are built. */
+import type { Cancel, Clock } from '../../cluster/base/clock.ts'
+import { membersOf, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
+import type { Cues } from '../../workloads/clients/cues.ts'
+import { polling, type Waiting } from '../coroutine.ts'
+import type { DirectedFault } from '../director.ts'
+import {
+  type Absence,
+  type Examined,
+  type Excuse,
+  examinationName,
+  type FaultTask,
+  type Idleness,
+} from '../examination.ts'
+import type { Schedule } from '../schedule.ts'
+import type { Health } from './health.ts'
+import type { Patience } from './patience.ts'
+import type { Attempt, Service } from './service.ts'
+
+/** What all examinations of a run share. */
+export interface Context {
+  readonly system: System
+  readonly clock: Clock
+  /** Time 0 of the history, on `clock`. */
+  readonly startUs: number
+  readonly schedule: Pick<Schedule, 'beginNow' | 'hold' | 'isCalm' | 'measured'>
+  readonly cues: Cues
+  readonly service: Service
+  readonly patience: Patience
+  readonly health: Health
+  /** Whether any majority of the nodes should serve. If not, no minority is taken away. */
+  readonly hasMajorities: boolean
+  /** Why a correct system might not serve in this situation. */
+  excuseFor(absence: Absence): Excuse | undefined
+  /** Called if the system has failed, or does not recover. `reason` is a clause. */
+  endMain(reason: string): void
+}
+
+/** Until a fault has taken effect or ended, responses say nothing about it. */
+const settleMs = 120
+/** The node that serves is asked for so many keys, and the others for one. */
+const keysAtLeader = 8
+
+export class ActiveExamination {
+  readonly context: Context
+  readonly absences: Absence[] = []
+  idle: Idleness | undefined
+  pace = 1
+  /** The node that has served since the last fault ended. */
+  servedBy: NodeId | undefined
+  readonly #id: string
+  readonly #fromUs: number
+  readonly #faults: DirectedFault[] = []
+  readonly #cleanups: Cancel[]
+  #isLast = false
+
+  /** Stops the time of the plan, and silences the clients. */
+  constructor(id: string, context: Context) {
+    const { cues, schedule, service } = context
+    this.context = context
+    this.#id = id
+    this.#fromUs = this.nowUs
+    this.#cleanups = [schedule.hold(), ...(service.needsClients ? [] : [cues.silence()])]
+  }
+
+  /** The time of the history. */
+  get nowUs(): number {
+    return this.context.clock.monotonicUs() - this.context.startUs
+  }
+
+  /** Ends its faults and requests, and lets the plan and the clients go on. */
+  end(): Examined {
+    const { absences, idle, nowUs: toUs, pace } = this
+    for (const fault of this.#faults) fault.end()
+    for (const cleanup of this.#cleanups) cleanup()
+    return {
+      fromUs: this.#fromUs,
+      toUs,
+      absences,
+      ...(idle && { idle }),
+      ...(this.#isLast && { isLast: true }),
+      ...(pace > 1 && { pace }),
+    }
+  }
+
+  /** Ends the main phase, so that no later write or election cures the system before its recovery is checked. */
+  giveUp(reason: string): false {
+    this.#isLast = true
+    this.context.patience.waitedInVain()
+    this.context.endMain(reason)
+    return false
+  }
+
+  ask(nodes: readonly NodeId[]): Attempt {
+    const attempt = this.context.service.ask(nodes)
+    this.#cleanups.push(() => attempt.stop())
+    return attempt
+  }
+
+  /** Waits until the whole cluster serves, and returns the node that did. */
+  *serve(): Waiting<NodeId | undefined> {
+    const { patience, system } = this.context
+    const attempt = this.ask(servingNodesOf(system))
+    yield* polling(() => attempt.isOver, patience.recoveryMs())
+    attempt.stop()
+    this.servedBy = attempt.servedBy
+    if (this.servedBy === undefined) this.giveUp('no node served after the faults had ended')
+    return this.servedBy
+  }
+
+  /** The history records these reads, so the checker sees what each node has kept. */
+  *read(nodes: readonly NodeId[], leader: NodeId): Waiting {
+    const { cues, patience } = this.context
+    const { timeoutMs } = patience
+    const reads = nodes.map((node) => cues.read(node, { timeoutMs, keys: node === leader ? keysAtLeader : 1 }))
+    yield* polling(() => reads.every(({ open }) => open === 0), timeoutMs)
+  }
+
+  /** Begins a fault on these nodes, and then ends the earlier ones. */
+  *hit({ draw, fault }: FaultTask, nodes: readonly NodeId[]): Waiting {
+    const { schedule, system } = this.context
+    const earlier = [...this.#faults]
+    const id = `${this.#id}.${earlier.length + 1}`
+    this.#faults.push(
+      schedule.beginNow({ id, composite: examinationName, fault, target: { pick: 'these', draw, nodes } }),
+    )
+    for (const each of earlier) each.end()
+    let isInEffect = system.commands === undefined
+    system.commands?.whenFinished(() => {
+      isInEffect = true
+    })
+    yield* polling(() => isInEffect, Infinity)
+    yield { ms: settleMs }
+  }
+
+  /**
+   * Ends the faults, and waits for all members. It forces no election. Returns false if the cluster cannot be examined,
+   * because its members are changing, or a node cannot be expected to work.
+   */
+  *heal(): Waiting<boolean> {
+    const { health, patience, schedule, system } = this.context
+    for (const fault of this.#faults) fault.end()
+    this.servedBy = undefined
+    yield { ms: settleMs }
+    const isSettled = (node: NodeId): boolean =>
+      ['member', 'removed', 'wiped'].includes(system.memberState?.(node) ?? 'member')
+    const canWork = (): boolean =>
+      system.nodes.every(isSettled) && membersOf(system).every((node) => health.isFit(node))
+    return (yield* polling(() => schedule.isCalm() || !canWork(), patience.catchUpMs(0))) && canWork()
+  }
+}
