@@ -51,7 +51,7 @@ function titlesOf(plan: Plan): Record<RunPhase, string> {
     recover: 'heal all faults, and wait until the system has recovered',
     final: 'final reads of all keys',
     sweep: 'kill each leader in turn, and read all keys again',
-    examine: 'a fault stopped all writes, so take its nodes away again, and wait until the others serve',
+    examine: 'a fault stopped all writes, so take its nodes away again. If the others do not serve, this takes minutes',
     stop: 'stop the nodes',
     check: 'check the history',
     report: 'write the report',

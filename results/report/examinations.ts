@@ -21,7 +21,7 @@ export function examinedText(examinations: readonly Examined[]): string {
     ...examinations.flatMap(({ pace }) =>
       pace ? `The faults and the run therefore lasted ${pace} times as long as planned.` : [],
     ),
-    ...(unserved.length > 0 ? [`A majority did not serve ${times(unserved)}.`] : []),
+    ...(unserved.length > 0 ? [`${plural(unserved.length, 'wait')} for a majority ended in vain.`] : []),
   ].join(' ')
 }
 

@@ -1,6 +1,6 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import { type Examined, historyTimeUs } from '../../nemesis/examination.ts'
+import { type Examined, historyTimeUs, isOfExamination } from '../../nemesis/examination.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
@@ -186,7 +186,7 @@ export function recoveries(
   const times = okTimes(operations)
   return evidence
     .flatMap(({ planned, endedUs }) => {
-      if (endedUs === undefined) return []
+      if (endedUs === undefined || isOfExamination({ planned })) return []
       const nextOkUs = firstFrom(times, endedUs)
       if (examinations.some(({ fromUs, toUs }) => endedUs <= toUs && fromUs < (nextOkUs ?? Infinity))) return []
       const recovery = { id: planned.id, fault: planned.fault, endedUs }
