@@ -12,18 +12,17 @@ import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
 import { type Examination, isOfExamination } from './examination.ts'
-import { eventsOfFault } from './fault-events.ts'
+import { type Entry, evidenceOf } from './fault-entry.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
 import { Transfer } from './membership/transfer.ts'
-import { powerLossOf } from './node-faults.ts'
 import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
 import { faultIn } from './registry.ts'
 import type { Scenarios } from './scenario.ts'
-import { type BegunFault, SharedControls } from './shared-controls.ts'
-import { StepDeaths, type StepFault } from './step-deaths.ts'
+import { SharedControls } from './shared-controls.ts'
+import { StepDeaths } from './step-deaths.ts'
 
 export interface ScheduleOptions {
   readonly faults: readonly PlannedFault[]
@@ -45,31 +44,6 @@ export interface ScheduleOptions {
   readonly startUs: number
   /** Called when the code of a fault throws, hangs, or cannot end it. It must end the run. */
   readonly onMistake?: (what: string) => void
-}
-
-interface Entry {
-  planned: PlannedFault
-  readonly fault: Fault
-  state: 'planned' | 'triggered' | 'active' | 'ended' | 'skipped'
-  /** How many of the events that the fault waits for have happened. */
-  counted: number
-  skipped?: string
-  resolved?: ResolvedTarget
-  /** What it has done with the controls of the system. */
-  readonly begun: BegunFault[]
-  /** Exists if the fault has code. */
-  occurrence?: Occurrence
-  /** Exists if the fault changes the members or the leader. */
-  change?: Change | Transfer | undefined
-  /** Exists if the fault kills nodes at their disk steps. */
-  steps?: StepFault
-  /** When the schedule called the controls to begin and to end the fault. */
-  beganUs?: number
-  endedUs?: number
-  /** When the commands had finished that these calls started. Absent if the system has no commands. */
-  brokenUs?: number
-  repairedUs?: number
-  cancel: Cancel
 }
 
 /** The usual lengths of faults and runs suffice for a failover of this time. */
@@ -216,54 +190,8 @@ export class Schedule {
 
   /** The evidence for each fault so far, in the order of the plan. Complete one second after `heal`. */
   evidence(): FaultEvidence[] {
-    const { startUs } = this.#options
-    return this.#entries.map((entry) => {
-      const { resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
-      const { examination, ...unexamined } = entry.planned
-      const planned = examination ? unexamined : entry.planned
-      return {
-        planned,
-        ...(entry.occurrence && { isOwn: true as const }),
-        ...(brokenUs === undefined ? {} : { beganUs: brokenUs - startUs }),
-        ...(repairedUs === undefined ? {} : { endedUs: repairedUs - startUs }),
-        ...(resolved === undefined ? {} : { resolved, ...(this.#effectOf(entry, resolved) ?? this.#failureOf(entry)) }),
-        ...(skipped === undefined ? {} : { skipped }),
-      }
-    })
-  }
-
-  #effectOf(
-    entry: Entry,
-    resolved: ResolvedTarget,
-  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'loss' | 'diskSteps'> | undefined {
-    const { clock, system } = this.#options
-    const { fault, planned } = entry
-    if ('code' in fault) return entry.occurrence?.evidence
-    if (entry.steps) return entry.steps.evidence()
-    if (entry.change) return entry.change.evidence
-    const action = fault.action(planned.target)
-    if (system.commands === undefined) {
-      const events = eventsOfFault(entry, action, { faults: this.#entries, events: this.#events })
-      const effect = fault.effect(resolved, events, planned.target)
-      const loss = action.control === 'power' ? powerLossOf(resolved.nodes, events) : undefined
-      return effect === undefined ? undefined : { effect, ...(loss && { loss }) }
-    }
-    const { endedUs: untilUs = clock.monotonicUs(), brokenUs: fromUs = untilUs } = entry
-    const { nodes, links } = resolved
-    const observed = system.commands.observed({ control: action.control, nodes, links, fromUs, untilUs })
-    return observed && { [observed.result === 'confirmed' ? 'effect' : observed.result]: observed.text }
-  }
-
-  /**
-   * A command that failed may have done a part of its work, so its fault is unconfirmed and not skipped. The failure may be
-   * reported after the end of the fault, but not after its commands have finished.
-   */
-  #failureOf({ beganUs = 0, brokenUs = Infinity, resolved }: Entry): Pick<FaultEvidence, 'unconfirmed'> {
-    const failure = this.#events
-      .filter((event) => event.type === 'command-failed')
-      .filter(({ timeUs }) => timeUs >= beganUs && timeUs <= brokenUs)
-      .find(({ node }) => resolved?.nodes.includes(node) || resolved?.links.some(({ to }) => to === node))
-    return failure === undefined ? {} : { unconfirmed: failure.what }
+    const run = { ...this.#options, faults: this.#entries, events: this.#events }
+    return this.#entries.map((entry) => evidenceOf(entry, run))
   }
 
   /** The members are listed from the start, because an isolated leader can no longer tell their ids. */

@@ -3,7 +3,7 @@ import type { Mode } from '../../cluster/system/runtime.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import { type Coverage, coverageRows, diskCoverage, type Offer, paceOf } from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
-import { emptyTally, type Tally, withTally } from '../../results/situations/tally.ts'
+import { emptyTally, examinationCount, type Tally, withTally } from '../../results/situations/tally.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
 
 export class CampaignCoverage {
@@ -59,6 +59,7 @@ export class CampaignCoverage {
     if (tally.runs === 0) return { situations: situationRows(totals) }
     const coverage = {
       operations: tally.operations,
+      ...examinationCount(tally.examinations),
       ...(real.runs > 0 && { real: paceOf(real, Math.round(this.#realSeconds * 1000) / 1000) }),
       ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
       rows,

@@ -12,10 +12,8 @@ import { LeaderTracker } from '../../cluster/system/events.ts'
 import type { MessageCounts, NodeStatus } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { probeValue } from '../../cluster/system/workload-spec.ts'
-import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import { Patience } from '../../nemesis/examinations/patience.ts'
-import { checkHungNodes, suspectsOf } from '../../nemesis/hung-nodes.ts'
 import { openingOf, type PlannedFault, type Recovery } from '../../nemesis/plan.ts'
 import { remainingBackoffMs } from '../../nemesis/recovery.ts'
 import { isAcknowledgedWrite, Schedule } from '../../nemesis/schedule.ts'
@@ -30,7 +28,8 @@ import { EventLog } from './event-log.ts'
 import { Examinations } from './examinations.ts'
 import { FailFast } from './fail-fast.ts'
 import { FinalReads, type FinalReadsOptions } from './final-reads.ts'
-import { requestStatuses, type SessionResult, trafficSince, withLaterService } from './result.ts'
+import { hasRecovered, pollMs, RecoveryCheck } from './recovery-check.ts'
+import { requestStatuses, type SessionResult, trafficSince } from './result.ts'
 import { sweep } from './sweep.ts'
 import { type Alarm, type Watcher, watcherIfAny } from './watcher.ts'
 
@@ -57,8 +56,6 @@ export interface SessionOptions extends FinalReadsOptions {
 
 /** Time without ops between recovery and final ops, so that late effects of the faults come to an end. */
 const quietMs = 1_000
-/** Interval of the checks whether commands still end the faults. */
-const pollMs = 100
 const untestedRecovery =
   'recovery could not be checked, because the clients sent no operation after the faults. Give the workload a `probe`'
 
@@ -77,8 +74,7 @@ export class Session {
   #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
-  /** When the last check of the recovery began, on the history's clock. */
-  #healedUs = 0
+  #recoveryCheck: RecoveryCheck | undefined
   #startError: Error | undefined
   #messagesBefore: MessageCounts | undefined
   #traffic: Traffic | undefined
@@ -253,7 +249,7 @@ export class Session {
       startUs,
       onMistake: (what) => this.fail(what),
     })
-    this.#prepareExaminations({ clients, schedule: this.#schedule, startMs })
+    this.#prepareChecks(clients, this.#schedule, startMs)
     const generator = this.#workload.generator(plan.workload.options, random.fork('workload'))
     const spread = plan.availability === undefined ? generator : atEveryNode(generator)
     clients.run(
@@ -265,37 +261,24 @@ export class Session {
     if (plan.endsAtBrokenRule) this.#endIfRuleIsBroken()
   }
 
-  #prepareExaminations({
-    clients,
-    schedule,
-    startMs,
-  }: {
-    clients: Clients
-    schedule: Schedule
-    startMs: number
-  }): void {
+  #prepareChecks(clients: Clients, schedule: Schedule, startMs: number): void {
     const { clock, isSimulated = false, kind, majorityWaitMs, plan } = this.#options
     const { events } = this.#log
+    const probes = this.#probes()
     const patience = new Patience({
       plan,
       startMs,
       isSimulated,
       majorityWaitMs,
-      timeoutMs: this.#probes().timeoutMs,
+      timeoutMs: probes.timeoutMs,
       expectsIdleCatchUp: kind.promises?.catchesUpIdle !== false,
       backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - this.#startUs),
     })
+    const startUs = this.#startUs
+    const run = { ...this.#options, clients, schedule, patience, events, startUs, baseline: this.#baseline }
     this.#patience = patience
-    this.#examinations = new Examinations({
-      ...this.#options,
-      clients,
-      schedule,
-      patience,
-      events,
-      startUs: this.#startUs,
-      baseline: this.#baseline,
-      endMain: (reason) => this.shorten(reason, { isPlanned: true }),
-    })
+    this.#recoveryCheck = new RecoveryCheck({ ...run, ...probes })
+    this.#examinations = new Examinations({ ...run, endMain: (reason) => this.shorten(reason, { isPlanned: true }) })
   }
 
   #heal(): void {
@@ -311,8 +294,7 @@ export class Session {
   #endMain(): void {
     this.#heal()
     this.#clients?.endMain()
-    // Without probes, only the ops of the workload can show that the system serves requests again.
-    if (this.#probes().probes(1).length > 0) this.#clients?.stop()
+    if (this.#recoveryCheck?.hasProbes) this.#clients?.stop()
     else this.#recover()
   }
 
@@ -349,37 +331,22 @@ export class Session {
 
   #final(): void {
     const reads = this.#finalReads
+    const boundMs = this.#patience?.recoveryMs() ?? this.#options.plan.recoveryMs
     this.#enter('final')
-    reads?.run({ baseline: this.#baseline, boundMs: this.#recoveryMs() }, () =>
-      this.#findHungNodes(() => this.#sweep(reads)),
-    )
+    reads?.run({ baseline: this.#baseline, boundMs }, () => this.#findHungNodes(() => this.#sweep(reads)))
   }
 
-  /** Sends no request if the final reads got a response from every node. The status of built-in nodes shows a hang. */
+  /** The status of built-in nodes shows a hang. */
   #findHungNodes(then: () => void): void {
-    const { clock, kind, plan, system } = this.#options
-    const { probes, timeoutMs } = this.#probes()
+    const { clock, kind } = this.#options
     const recovery = this.#recovery
-    if (!kind.isBlackBox || this.#isInterrupted || !recovery || recovery.absent || probes(1).length === 0) return then()
-    const history = this.history?.events ?? []
-    const healedUs = this.#healedUs
-    // If no node serves clients, the failed recovery says it all.
-    if (!history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return then()
-    const faultsUs = (this.#schedule?.evidence() ?? []).flatMap(({ beganUs }) => beganUs ?? [])
-    const healthyUntilUs = Math.min(plan.durationMs * 1000, ...faultsUs)
-    const restarted = this.#log.events.flatMap((event) => (event.type === 'node-dead' ? event.node : []))
-    const bounds = { boundMs: this.#recoveryMs(), shortBoundMs: this.#patience?.catchUpMs(0) ?? plan.recoveryMs }
-    const options = { system, clock, probes, timeoutMs, history, healedUs, healthyUntilUs, restarted, ...bounds }
-    const suspects = suspectsOf(options)
-    if (suspects.length === 0) return then()
-    const cancel = checkHungNodes(suspects, {
-      ...options,
-      done: (hung) => {
-        this.#cancelTimer = () => undefined
-        if (hung) this.#recovery = { ...recovery, hung }
-        then()
-      },
+    if (!kind.isBlackBox || this.#isInterrupted || !recovery || recovery.absent) return then()
+    const cancel = this.#recoveryCheck?.findHungNodes((hung) => {
+      this.#cancelTimer = () => undefined
+      if (hung) this.#recovery = { ...recovery, hung }
+      then()
     })
+    if (cancel === undefined) return then()
     // No client runs now whose end would finish an interrupted session.
     this.#cancelTimer = () => {
       cancel()
@@ -433,29 +400,8 @@ export class Session {
   }
 
   #awaitRecovery(done: (recovery: Recovery) => void): void {
-    const { system, clock } = this.#options
     if (this.#phase !== 'recover') this.#enter('recover')
-    const { probes, timeoutMs } = this.#probes()
-    this.#healedUs = clock.monotonicUs() - this.#startUs
-    const awaitOp = probes(1).length > 0 ? undefined : this.#clients?.awaitOp.bind(this.#clients)
-    this.#cancelTimer =
-      system.hasOpenFaults?.() || this.#schedule?.hasOpenFaults()
-        ? clock.after(pollMs * 1000, () => this.#awaitRecovery(done))
-        : checkFullRecovery({
-            system,
-            clock,
-            boundMs: this.#recoveryMs(),
-            probes,
-            awaitOp,
-            timeoutMs,
-            baseline: this.#baseline,
-            unsettled: () => this.#schedule?.unsettled() ?? [],
-            done,
-          })
-  }
-
-  #recoveryMs(): number {
-    return this.#patience?.recoveryMs() ?? this.#options.plan.recoveryMs
+    if (this.#recoveryCheck) this.#cancelTimer = this.#recoveryCheck.begin(done)
   }
 
   /** Requests the status of all nodes, and then ends the run. */
@@ -488,7 +434,7 @@ export class Session {
       events: this.#log.events,
       evidence: this.#schedule?.evidence() ?? [],
       ...(this.#baseline && { baseline: this.#baseline }),
-      recovery: this.#recovery && withLaterService(this.#recovery, { history, healedUs: this.#healedUs, system }),
+      recovery: this.#recovery && this.#recoveryCheck?.completed(this.#recovery),
       ...(examined.length > 0 && { examinations: examined }),
       nodes,
       unread: this.#finalReads?.unread ?? [],
@@ -535,10 +481,6 @@ export class Session {
     this.#phase = phase
     this.#options.onPhase(phase)
   }
-}
-
-function hasRecovered(recovery: Recovery | undefined): boolean {
-  return recovery?.servedMs !== undefined && recovery.behind.length === 0 && recovery.hung?.mayBeNormal !== false
 }
 
 /** The exit of a node whose membership has changed may turn out to be no crash. */

@@ -40,6 +40,8 @@ export interface Pace {
 export interface Coverage {
   /** The successful operations that were checked. */
   readonly operations: number
+  /** Absent if there were none. */
+  readonly examinations?: number
   readonly real?: Pace
   readonly sim?: Pace
   readonly rows: readonly CoverageRow[]

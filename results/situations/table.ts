@@ -29,6 +29,7 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
     ...reached('workloads', ofKind('workload')),
     ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
     ...reached('scenarios', ofKind('scenario')),
+    ...(coverage?.examinations ? [['examinations', count(coverage.examinations)] as const] : []),
     ...reached(
       'situations',
       titled.filter(({ isOnChecklist }) => !isOnChecklist),
@@ -52,7 +53,7 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
 /** The table in at most seven rows, without reasons. The first row sums it up. */
 export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
   if (coverage === undefined) return []
-  const { rows, operations, diskSteps } = coverage
+  const { rows, operations, examinations, diskSteps } = coverage
   const titled = titledRows(situations)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind && row.times > 0)
   const faults = ofKind('fault').reduce((sum, { times }) => sum + times, 0)
@@ -61,6 +62,7 @@ export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
     plural(ofKind('workload').length, 'workload'),
     `${plural(faults, 'fault')} of ${plural(ofKind('fault').length, 'kind')}`,
     plural(ofKind('scenario').length, 'scenario'),
+    ...(examinations ? [plural(examinations, 'examination')] : []),
   ]
   const cases = checklist(
     titled.filter(({ isOnChecklist }) => isOnChecklist),

@@ -5,7 +5,7 @@ import { builtInFaults } from '../../nemesis/registry.ts'
 import { scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
 import { Script } from '../../nemesis/scenarios/script.ts'
 import { validRun } from '../store/examples.fixture.ts'
-import { type CountedRun, tallyOf } from './tally.ts'
+import { type CountedRun, tallyOf, withTally } from './tally.ts'
 
 /** One play of a scenario under slow links and an overlapping restart. The faults with the labels `idle` have no effect. */
 function played(name: string, idle: readonly string[]): CountedRun {
@@ -56,4 +56,17 @@ test('a composite fault that is no scenario of the plan is not counted as one', 
   const planned = { ...run.evidence[1]!.planned, id: 'x1.1', composite: 'examination' }
   const { scenarios } = tallyOf({ ...run, evidence: [...run.evidence, { planned }] })
   expect(scenarios).toEqual({ sleeper: { tries: 1, effects: 1 } })
+})
+
+test('examinations are counted apart from the faults that they begin', () => {
+  const run = played('single', [])
+  const examination = { fromUs: 0, toUs: 1, absences: [] }
+  const planned = { ...run.evidence[0]!.planned, id: 'x1.1', composite: 'examination', fault: 'kill' }
+  const examined = tallyOf({
+    ...run,
+    outcome: { ...run.outcome, examinations: [examination, examination] },
+    evidence: [...run.evidence, { planned, effect: 'seen' }],
+  })
+  expect(examined).toEqual({ ...tallyOf(run), examinations: 2 })
+  expect(withTally(examined, examined).examinations).toBe(4)
 })

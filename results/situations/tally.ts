@@ -16,6 +16,8 @@ export interface Tally {
   /** By `NAME:TARGET`. */
   readonly faults: Counts
   readonly scenarios: Counts
+  /** Absent if there were none. */
+  readonly examinations?: number
   readonly diskSteps?: FaultEvidence['diskSteps']
 }
 
@@ -35,7 +37,7 @@ export const emptyTally: Tally = { runs: 0, operations: 0, workloads: {}, faults
 
 export interface CountedRun {
   readonly plan: Plan
-  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages'>
+  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages' | 'examinations'>
   readonly evidence: readonly FaultEvidence[]
 }
 
@@ -50,6 +52,7 @@ export function tallyOf(run: CountedRun): Tally {
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
     faults: sumByName(planned.map((each) => faultCount(each, run))),
     scenarios: sumByName(scenarioCounts(run)),
+    ...examinationCount(run.outcome.examinations?.length),
     ...allDiskSteps(run.evidence),
   }
 }
@@ -64,6 +67,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     workloads: both('workloads'),
     faults: both('faults'),
     scenarios: both('scenarios'),
+    ...examinationCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
     ...allDiskSteps([sum, run]),
   }
 }
@@ -76,6 +80,10 @@ export function sumOf(counts: readonly Count[]): Count {
     ...(why !== undefined && { why }),
     ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
   }
+}
+
+export function examinationCount(examinations = 0): Pick<Tally, 'examinations'> {
+  return examinations === 0 ? {} : { examinations }
 }
 
 function allDiskSteps(parts: readonly Pick<Tally, 'diskSteps'>[]): Pick<Tally, 'diskSteps'> {

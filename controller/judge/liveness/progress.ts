@@ -49,12 +49,15 @@ function noProgress(absence: Absence, scene: Scene): Problem {
 function stallText(stall: Stall & Partial<Absence>, { reigns }: Scene): string {
   const { faults, fromUs, isCalm, isPartial, lacksOnlyReads, nodes, refusals = [], toUs } = stall
   const during = faults.map(({ fault, text }) => `${fault} (${text})`).join(' and ')
-  const leaders = reigns.flatMap((reign) => (reign.fromUs < toUs && toUs <= reign.toUs ? reign.node : []))
+  const last = reigns.filter((reign) => reign.fromUs < toUs && toUs <= reign.toUs)
+  const leaders = last.flatMap((reign) => (reign.fromUs <= fromUs ? reign.node : []))
+  const elected = last.filter((reign) => reign.fromUs > fromUs)
   return [
     `No ${lacksOnlyReads ? 'read' : 'write'} succeeded from ${moment(fromUs)} to ${moment(toUs)}, although the majority ${nodes.join(', ')} was connected.`,
     ...(during === '' ? [] : [`This was during ${during}${isCalm ? ', on a cluster that had been healthy' : ''}.`]),
     ...(isPartial ? ['The partition was partial.'] : []),
     ...(leaders.length > 0 ? [`${leaders.join(' and ')} still acted as leader.`] : []),
+    ...elected.map((reign) => `${reign.node} became leader at ${moment(reign.fromUs)}.`),
     ...(refusals.length > 0 ? [`The last errors were ${refusalsText(refusals)}.`] : []),
   ].join(' ')
 }
