@@ -1,8 +1,9 @@
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
 import { expect, test } from 'vitest'
+import { extract } from '../../base/placeholders.ts'
 import { methodsIn } from '../../base/proto-files.ts'
-import { decodeMessage, encodeMessage } from './messages.ts'
+import { decodeMessage, encodeMessage, whyNever } from './messages.ts'
 
 const methods = methodsIn('proto', [join(import.meta.dirname, 'fixtures/kv.proto')])
 const member = methods.get('/test.v1.Admin/Change')!.request
@@ -78,4 +79,21 @@ test.each(
     expect(decodeMessage(type, encodeMessage('body', type, body))).toEqual(body)
   }
   for (const one of misfit) expect(() => encodeMessage('body', type, { one }), `${one}`).toThrow('body.one is')
+})
+
+const document = methodsIn('proto', [join(import.meta.dirname, 'fixtures/struct.proto')]).get('/Documents/Put')!.request
+
+test.each(['number_value', 'numberValue'])('a field of google.protobuf.Value is sent and read as %s', (name) => {
+  const bytes = encodeMessage('body', document, { fields: { a: { [name]: 5 } } })
+  const read = decodeMessage(document, bytes)
+  expect(Buffer.from(bytes).toString('hex')).toBe('0a0e0a01611209110000000000001440')
+  expect([whyNever(document, ['fields', 'a', name]), extract(read, `fields.a.${name}`)]).toEqual([undefined, 5])
+  expect(JSON.stringify(read)).toMatch(/^[^A-Z]*"number_value":5[^A-Z]*$/)
+})
+
+test.each([
+  [{ string_valu: 'x' }, "did you mean 'string_value'?"],
+  [{ string_value: 'x', boolValue: true }, 'has string_value and boolValue; the oneof kind allows one'],
+])('the google.protobuf.Value %j is refused', (value, message) => {
+  expect(() => encodeMessage('body', document, { fields: { a: value } })).toThrow(message)
 })

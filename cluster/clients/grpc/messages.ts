@@ -53,7 +53,8 @@ export function whyNever(type: Type, [name, ...rest]: readonly string[], value?:
 }
 
 function whyNeverEqual(owner: Type, field: Field, value: unknown): string | undefined {
-  const { map, name, repeated, resolvedType, type } = field
+  const { map, repeated, resolvedType, type } = field
+  const name = nameOf(field)
   const text = String(value)
   if (value === null) {
     const unset = jsonOf(owner, {})[name]
@@ -74,10 +75,12 @@ function messageOf(place: string, type: Type, value: unknown): Record<string, un
   const entries = Object.entries(value).flatMap(([name, each]) => {
     const field = fieldNamed(type, name)
     if (field === undefined) throw new DefinitionError(`${place}: ${unknownField(type, name)}`)
-    return each === null ? [] : [[name, fieldOf(`${place}.${name}`, field, each)] as const]
+    return each === null ? [] : [[field.name, fieldOf(`${place}.${name}`, field, each)] as const]
   })
   for (const { name, oneof } of type.oneofsArray) {
-    const given = oneof.filter((each) => (value[each] ?? null) !== null)
+    const given = Object.keys(value).filter(
+      (each) => value[each] !== null && oneof.includes(fieldNamed(type, each)?.name ?? ''),
+    )
     if (given.length > 1) throw new DefinitionError(`${place} has ${given.join(' and ')}; the oneof ${name} allows one`)
   }
   const missing = type.fieldsArray.find(({ name, required }) => required && !(name in value))
@@ -156,7 +159,13 @@ function jsonOf(type: Type, message: Record<string, unknown>): Record<string, un
     const isUnset = sent === undefined && field.hasPresence && field.options?.default === undefined
     return isUnset ? null : jsonElement(field, sent ?? field.typeDefault)
   }
-  return Object.fromEntries(type.fieldsArray.map((field) => [field.name, jsonField(field, message[field.name])]))
+  const json = Object.fromEntries(
+    type.fieldsArray.map((field) => [nameOf(field), jsonField(field, message[field.name])]),
+  )
+  // Paths still find a field by its other name, which quoted responses do not show.
+  for (const field of type.fieldsArray)
+    if (field.name !== nameOf(field)) Object.defineProperty(json, field.name, { value: json[nameOf(field)] })
+  return json
 }
 
 /** protobufjs turns a key of 64 bits into a string of its eight bytes. */
@@ -185,11 +194,19 @@ export function messageTypeOf({ resolvedType }: Field): Type | undefined {
 }
 
 function fieldNamed(type: Type, name: string): Field | undefined {
-  return type.fieldsArray.find((field) => field.name === name)
+  return type.fieldsArray.find((field) => nameOf(field) === name || field.name === name)
+}
+
+/**
+ * The name in the `.proto` file. protobufjs has its own copy of `struct.proto`, with names such as `stringValue` for
+ * `string_value`. Older definitions use those, so both are accepted.
+ */
+function nameOf({ name, parent }: Field): string {
+  return parent?.fullName === '.google.protobuf.Value' ? name.replace(/Value$/, '_value') : name
 }
 
 function unknownField(type: Type, name: string): string {
-  const names = Object.keys(type.fields)
+  const names = type.fieldsArray.map(nameOf)
   if (names.length === 0) return `${type.name} has no fields`
   return `${type.name} has no field '${name}'; did you mean '${nearest(name, names)}'? Known: ${names.join(', ')}`
 }
