@@ -52,8 +52,15 @@ function checkValues(document: Document): void {
   })
 }
 
-/** Throws a `DefinitionError` for a wrong or unknown field, and a `UsageError` for a variable that is not set. */
-export function readFields<Schema extends v.GenericSchema>(schema: Schema, text: string): v.InferOutput<Schema> {
+/**
+ * Throws a `DefinitionError` for a wrong or unknown field, and a `UsageError` for a variable that is not set.
+ * `inTypeScript` is the schema of the same kind of definition in TypeScript.
+ */
+export function readFields<Schema extends v.GenericSchema>(
+  schema: Schema,
+  text: string,
+  inTypeScript?: v.GenericSchema,
+): v.InferOutput<Schema> {
   const value = withBooleanRetries(parseText(text, checkValues))
   // A misspelled name is reported before the right one is found missing.
   const [unknown] = unknownFields(schema, value, 'the definition')
@@ -61,6 +68,14 @@ export function readFields<Schema extends v.GenericSchema>(schema: Schema, text:
     const { field, known, owner, similar } = unknown
     if (field === 'proto' && owner.startsWith('operations.'))
       throw new DefinitionError(`${owner} has no field 'proto'; move it to the top level of the definition`)
+    if (
+      owner === 'the definition' &&
+      inTypeScript &&
+      unknownFields(inTypeScript, { [field]: null }, owner).length === 0
+    )
+      throw new DefinitionError(
+        `the field '${field}' needs a definition in TypeScript; \`npx faultline init my-store.ts\` writes a template`,
+      )
     throw new DefinitionError(`${owner} has no field '${field}'; did you mean '${similar}'? Known: ${known.join(', ')}`)
   }
   // `--set` may replace the default of an option, and the other two fields are only shown.

@@ -108,6 +108,8 @@ test.each([
   ['ports: { http: both }', 'ports: { http: 80, raft: peers }', 'ports.raft is "peers"; expected a port'],
   ['start:', 'summary:', 'start is missing; expected a string'],
   ['operations:', 'opertions:', "the definition has no field 'opertions'; did you mean 'operations'?"],
+  ['options:', 'prepare: { request: POST /join }\noptions:', "the field 'prepare' needs a definition in TypeScript"],
+  ['options:', 'minNodes: 3\noptions:', "the field 'minNodes' needs a definition in TypeScript"],
   ['request: GET', 'reqest: GET', "operations.read has no field 'reqest'; did you mean 'request'?"],
   ['request: PUT /kv/{key}', 'request: 7', 'operations.write.request is 7; expected a string'],
   ['{ http: both }', '{ http: peers }', 'expected a port for clients'],

@@ -26,6 +26,7 @@ import type {
   ReadyCheck,
   SystemDefinition,
 } from '../definition.ts'
+import { maelstromSchema, systemSchema } from '../schema.ts'
 import { Client } from './client.ts'
 import { faultsIn } from './faults.ts'
 import { checkSharedConditions, methodsOf } from './grpc-methods.ts'
@@ -47,7 +48,7 @@ import {
 
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
 export function templateDefinition(text: string, directory = process.cwd(), file?: string): SystemDefinition {
-  const fields = readFields(systemFile, text)
+  const fields = readFields(systemFile, text, systemSchema)
   const { hosts, logEvents, members, nodes, ports, ready } = fields
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
@@ -153,7 +154,7 @@ function versionOf(command: string): NonNullable<SystemDefinition['version']> {
 export function maelstromTemplate(text: string): MaelstromDefinition | undefined {
   const given = parseText(text)
   if (!describesMaelstrom(given)) return undefined
-  const fields = readFields(maelstromFile, text)
+  const fields = readFields(maelstromFile, text, maelstromSchema)
   const { nodes, protocol, workload } = fields
   const start = words(fields.start)
   return {

@@ -12,6 +12,7 @@ import type {
   TypedDefinition,
   Untyped,
 } from '../../definitions/definition.ts'
+import { clusterSchema } from '../../definitions/schema.ts'
 import { parseText, readFields } from '../../definitions/yaml/read-fields.ts'
 import { clusterFile } from '../../definitions/yaml/schema.ts'
 import { clientFields, generalFields } from '../../definitions/yaml/template.ts'
@@ -83,7 +84,7 @@ export function clusterTemplate(text: string, directory: string, file?: string):
   if (isObject(given) && 'members' in given) {
     throw new DefinitionError('members needs `start`, because faultline cannot wipe the nodes of a running cluster')
   }
-  const fields = readFields(clusterFile, text)
+  const fields = readFields(clusterFile, text, clusterSchema)
   const definition = {
     ...generalFields(fields),
     // `clientFields` reads the scheme.
