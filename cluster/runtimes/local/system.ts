@@ -407,9 +407,10 @@ class ProcessSystem implements System {
   ): Error {
     if (node === undefined)
       return new Error('all nodes were ready, but the preparation of the run did not finish in time')
-    const startAdvice = this.#runner?.startAdvice?.() ?? ''
     const log = this.#log(node)
-    return new Error(`${node} ${what}. Its log ${log} ends with:\n${tailOf(log)}\n\n${startAdvice}`.trimEnd())
+    const logEnd = tailOf(log)
+    const startAdvice = this.#runner?.startAdvice?.(logEnd) ?? ''
+    return new Error(`${node} ${what}. Its log ${log} ends with:\n${logEnd}\n\n${startAdvice}`.trimEnd())
   }
 
   #child(node: NodeId): NodeChild {
