@@ -97,7 +97,7 @@ class Channel {
     let isMalformed = false
     const responses = new RawResponses(this.#options.node, delivery)
     const progress: Progress = { responses, isSent: false, isOver: false }
-    const end = (reply: Reply): void => {
+    const end = (reply: Reply, { isSurelyFailed = false } = {}): void => {
       if (progress.isOver) return
       progress.isOver = true
       cancelTimeout()
@@ -106,6 +106,7 @@ class Channel {
         texts,
         ...(ids && { ids }),
         ...(last && { last }),
+        ...(isSurelyFailed && { isSurelyFailed }),
         ...(isMalformed && { isMalformed, ...(node && { node }) }),
       })
     }
@@ -132,7 +133,8 @@ class Channel {
         const isBroken = error instanceof Error && 'isClientBroken' in error && error.isClientBroken === true
         if (isBroken && !progress.isOver) this.#drop()
         // If nothing was sent, the client has no connection, so the next call needs a new client.
-        if (progress.isSent && isDefinite && this.#stream === undefined) end({ type: 'fail', error: textOf(error) })
+        if (progress.isSent && isDefinite && this.#stream === undefined)
+          end({ type: 'fail', error: textOf(error) }, { isSurelyFailed: true })
         else unclear(textOf(error))
       },
     )

@@ -1,20 +1,24 @@
 /** The messages of the trial before a run. They quote the response, and show the line of YAML that would read it rightly. */
 import { isObject } from '../base/schema.ts'
 import { readable } from '../processes/program-output.ts'
-import type { Received, Reply, Request, Response } from '../system/operation.ts'
-import { absentCondition, conditionOn, otherProtocolAdvice, pathTo, yamlAdvice } from './yaml-advice.ts'
-
-/** A request, its reply, and what the node has responded. */
-export interface Sent {
-  readonly request: Request
-  readonly reply: Reply
-  readonly response: Response | undefined
-}
+import type { NodeId, Received } from '../system/operation.ts'
+import { type Call, isRefusal, namesOf, responsesOf, resultIn, type Sent } from './calls.ts'
+import {
+  absentCondition,
+  acknowledgedCondition,
+  conditionOn,
+  otherProtocolAdvice,
+  pathTo,
+  refusalCondition,
+  yamlAdvice,
+} from './yaml-advice.ts'
 
 /** A line with the last response, beginning with a newline. It is empty if the client has noted no response of a node. */
-export function quoted({ request, response }: Sent): string {
+export function quoted({ request, response }: Sent, node?: NodeId): string {
   const text = response?.last && response.texts?.at(-1)
-  return text === undefined ? '' : `\n    ${request.f} ← ${readable(text).trim()}`
+  return text === undefined
+    ? ''
+    : `\n    ${request.f}${node === undefined ? '' : ` at ${node}`} ← ${readable(text).trim()}`
 }
 
 export function missingValue(
@@ -34,21 +38,58 @@ export function missingValue(
   )
 }
 
+/** `reads` are of a key that was never written, at all nodes. The first one has returned a value. */
+export function unwrittenValue(reads: readonly [Call, ...Call[]]): string {
+  const [first] = reads
+  const other = reads.find((read) => read.reply.type === 'ok' && isRefusal(read) !== isRefusal(first))
+  const responses = other ? [first, other].map((read) => quoted(read, read.node)).join('') : quoted(first)
+  const advice = unwrittenAdvice(reads)
+  return (
+    `read returned ${JSON.stringify(resultIn(first))} for a key that was never written. It must return null, and each run must ` +
+    `begin with an empty store${responses}${advice === undefined ? '' : `\n  ${advice}`}`
+  )
+}
+
+/**
+ * The lines with which a definition would read all these responses rightly. `unwritten` are reads of keys that were never
+ * written, and `served` are successful operations of any kind, which no refusal may match.
+ */
+export function unwrittenAdvice(unwritten: readonly Sent[], served: readonly Sent[] = []): string | undefined {
+  const reads = unwritten.filter(({ reply, response }) => reply.type === 'ok' && response?.last)
+  const field = `operations.${reads[0]?.request.f}`
+  const refusals = reads.filter((read) => isRefusal(read) && resultIn(read) !== null)
+  const absences = reads.filter((read) => !refusals.includes(read))
+  const absent = absentConditions(absences)
+  const absentLine = absent && `stand for an absent key. ${yamlAdvice(field, `absent: ${absent}`)}`
+  if (refusals.length === 0) return absentLine && `This seems to ${absentLine}`
+  const lines = absentLine ? [`The response of a serving node seems to ${absentLine}`] : []
+  const refusal = refusalCondition(responsesOf(refusals), responsesOf([...absences, ...served]))
+  if (refusal !== undefined) return [`For refusals, add ${refusal} to surelyFailed`, ...lines].join('\n  ')
+  const success = acknowledgedCondition(responsesOf(absences), responsesOf(refusals))
+  if (success === undefined) return 'This seems to be a refusal, which must not count as a success (in YAML: `ok`)'
+  return [`This seems to be a refusal. ${yamlAdvice(field, `ok: ${success}`)}`, ...lines].join('\n  ')
+}
+
+/** Follows the last errors of all nodes, none of which has completed the trial within `limitMs`. */
+export function failuresAdvice(failures: readonly Call[], limitMs: number): string {
+  const isRedirect = (call: Call): boolean => /^3\d\d$/.test(String(call.response?.last?.status))
+  const matched = failures.filter((call) => call.response?.isSurelyFailed && call.response.last && !isRedirect(call))
+  if (matched.length === 0) return ''
+  const served = matched.filter((call) => hasSuccessStatus(call) && !isRefusal(call))
+  const refusals = failures.filter((call) => call.response?.last && !served.includes(call))
+  const matches = `\n  surelyFailed matches the responses of ${matched.length === failures.length ? 'all nodes' : namesOf(matched)}.`
+  const slow = `If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
+  if (served.length === 0) return `${matches} ${slow}`
+  const condition = refusalCondition(responsesOf(refusals), responsesOf(served))
+  const doubt = `${matches} That of ${namesOf(served)} does not look like a refusal`
+  return condition === undefined
+    ? `${doubt}. surelyFailed must match only refusals`
+    : `${doubt}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. In surelyFailed, replace the condition by ${condition}`
+}
+
 export function changedValue(read: unknown, written: unknown, sent: Sent): string {
   const last = sent.response?.last
   const field = `operations.${sent.request.f}`
-  if (written === null) {
-    const condition =
-      last &&
-      conditionOn(last, read)?.replace(/^\{ (\S*faultline\S*):/, (_all, path) => `{ '${valuePath(path, sent)}':`)
-    const advice = condition
-      ? `\n  If this response is a refusal, add ${condition} to surelyFailed. Otherwise it stands for an absent key. ${yamlAdvice(field, `absent: ${condition}`)}`
-      : ''
-    return (
-      `read returned ${JSON.stringify(read)} for a key that was never written. It must return null, and each run must ` +
-      `begin with an empty store${quoted(sent)}${advice}`
-    )
-  }
   const isOtherType = String(read) === String(written)
   const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
   const path = valuePath((last && pathTo(last, read)) ?? 'value', sent)
@@ -83,6 +124,30 @@ export function wrongRole(role: unknown, response: Received | undefined): string
   const condition = isRole ? conditionOn(response, role, leaderSpelledLike(role)) : undefined
   if (condition !== undefined) return `${what}. Remove its \`value\`. ${yamlAdvice('leads', `when: ${condition}`)}`
   return `${what}. In YAML, replace its \`value\` by a condition, as in when: { role: LEADER } or when: { leaderId: '{id}' }`
+}
+
+/**
+ * The conditions for all these reads of absent keys, or `undefined` if none has returned a value. `absent` replaces its
+ * default, so it must also cover the reads that returned null.
+ */
+function absentConditions(reads: readonly Sent[]): string | undefined {
+  const valued = reads.filter((read) => resultIn(read) !== null)
+  const conditions = valued.map((read) => {
+    const condition = read.response?.last && conditionOn(read.response.last, resultIn(read))
+    return condition?.replace(/^\{ (\S*faultline\S*):/, (_all, path) => `{ '${valuePath(path, read)}':`)
+  })
+  const [first] = conditions
+  if (first === undefined || conditions.includes(undefined)) return undefined
+  const empty = responsesOf(reads.filter((read) => !valued.includes(read))).map(({ status }) =>
+    status === 404 || status === 'NOT_FOUND' ? `{ $status: ${status} }` : first.replace(/: .*/s, ': null }'),
+  )
+  const all = [...new Set([...conditions, ...empty])]
+  return all.length === 1 ? first : `[${all.join(', ')}]`
+}
+
+/** A line over TCP has no status, and that of a command is its exit code. */
+function hasSuccessStatus({ response }: Sent): boolean {
+  return /^(0|2\d\d|OK)$/.test(String(response?.last?.status ?? 0))
 }
 
 /** The path as a definition writes it, so that it fits the responses for other keys too. */

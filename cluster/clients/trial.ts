@@ -8,11 +8,21 @@ import { servingNodes } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
 import { type Json, type Reply, type Request, resultOf } from '../system/operation.ts'
 import { OtherWorkload, trialValues, type WorkloadSpec } from '../system/workload-spec.ts'
-import { ClientConnection, closeClient } from './client-connection.ts'
+import { type Call, isRefusal } from './calls.ts'
+import { ClientConnection, type ClientConnectionOptions, closeClient } from './client-connection.ts'
 import { RawResponses } from './raw-responses.ts'
 import { refuseRetries } from './retries.ts'
 import { operationNames } from './signatures.ts'
-import { changedValue, missingValue, quoted, type Sent, unreadError, wrongForm, wrongRole } from './trial-messages.ts'
+import {
+  changedValue,
+  failuresAdvice,
+  missingValue,
+  quoted,
+  unreadError,
+  unwrittenValue,
+  wrongForm,
+  wrongRole,
+} from './trial-messages.ts'
 
 /** A system, and the workload whose operations are tried. */
 interface Subject {
@@ -22,6 +32,20 @@ interface Subject {
   readonly signal?: AbortSignal
   /** The time for the first election, if more than the usual one is affordable. */
   readonly patienceMs?: number
+}
+
+/** Why an attempt at one node has failed. */
+interface Failure {
+  readonly text: string
+  /** The call that ended with an error. */
+  readonly call?: Call
+  /** An operation ignored a value that was written before. */
+  readonly isMissing?: boolean
+}
+
+/** A read has returned a value for a key that was never written. */
+interface Unwritten {
+  readonly unwritten: Call
 }
 
 /** The first election may take this long, or as long as the definition allows for a recovery. */
@@ -45,43 +69,83 @@ export class TrialError extends Error {}
  * never written, and an error with the last responses if no node completes them in time.
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
-  const usualEndMs = performance.now() + Math.max(limitMs, subject.definition.defaults?.recoveryMs ?? 0)
-  const endMs = Math.max(usualEndMs, performance.now() + (subject.patienceMs ?? 0))
-  const lastErrors = new Map<DefinedNode, string>()
+  const usualMs = Math.max(limitMs, subject.definition.defaults?.recoveryMs ?? 0)
+  const withinMs = Math.max(usualMs, subject.patienceMs ?? 0)
+  const startMs = performance.now()
+  const endMs = startMs + withinMs
+  const failures = new Map<DefinedNode, Failure>()
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
   const missing = new Set<DefinedNode>()
   for (let attempt = 0; performance.now() < endMs && missing.size < nodes.length; attempt++) {
     const node = nodes[attempt % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
-    const failure = await attemptAt(subject, node, attempt, () => missing.add(node))
+    const failure = await attemptAt(subject, node, attempt)
     if (failure === undefined) return node
-    lastErrors.set(node, failure)
-    await sleep(performance.now() < usualEndMs ? 50 : 500, undefined, { signal: subject.signal })
+    if ('unwritten' in failure) {
+      const others = await readEverywhere(subject, nodes, failure.unwritten, endMs)
+      throw new DefinitionError(unwrittenValue([failure.unwritten, ...others]))
+    }
+    if (failure.isMissing) missing.add(node)
+    failures.set(node, failure)
+    await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
   }
-  const errors = Array.from(lastErrors, ([node, error]) => `\n  ${node.id}: ${error}`)
-  throw new TrialError(`no node completed each operation once. The last errors were:${errors.join('')}`)
+  const errors = Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`)
+  const calls = [...failures.values()].flatMap(({ call }) => call ?? [])
+  const advice = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : ''
+  throw new TrialError(`no node completed each operation once. The last errors were:${errors.join('')}${advice}`)
 }
 
-/** Returns what went wrong, or `undefined`. Calls `onMissing` if an operation ignored a value that was written before. */
-async function attemptAt(
+/**
+ * Repeats a read at all nodes until one of them serves it. A single response does not show which of its fields tells a
+ * refusal from an absent key.
+ */
+async function readEverywhere(
+  subject: Subject,
+  nodes: readonly DefinedNode[],
+  first: Call,
+  endMs: number,
+): Promise<Call[]> {
+  if (first.response?.last === undefined) return []
+  const clients = nodes.map((node) => trialClient(subject, node, () => undefined))
+  const isServed = (read: Call): boolean => read.reply.type === 'ok' && !isRefusal(read)
+  try {
+    for (; ; await sleep(50, undefined, { signal: subject.signal })) {
+      const reads = await Promise.all(clients.map(({ send }) => send(first.request)))
+      if ([first, ...reads].some(isServed) || performance.now() >= endMs) return reads
+    }
+  } finally {
+    for (const { close } of clients) close()
+  }
+}
+
+function trialClient(
   { definition, workload }: Subject,
   node: DefinedNode,
-  attempt: number,
-  onMissing: () => void,
-): Promise<string | undefined> {
-  let mistake: { readonly what: string; readonly cause: unknown } | undefined
-  const onMistake = (what: string, cause?: unknown): void => {
-    mistake = { what, cause }
-  }
+  onMistake: ClientConnectionOptions['onMistake'],
+) {
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), isTrial: true, onMistake })
-  const send = (request: Request): Promise<Sent> =>
+  const send = (request: Request): Promise<Call> =>
     new Promise((resolve) =>
-      connection.call(request, callMs, (reply, response) => resolve({ request, reply, response })),
+      connection.call(request, callMs, (reply, response) => resolve({ node: node.id, request, reply, response })),
     )
+  return { send, close: () => connection.close() }
+}
+
+/** Returns `undefined` if the node has completed all operations. */
+async function attemptAt(
+  subject: Subject,
+  node: DefinedNode,
+  attempt: number,
+): Promise<Failure | Unwritten | undefined> {
+  const { definition, workload } = subject
+  let mistake: { readonly what: string; readonly cause: unknown } | undefined
+  const { close, send } = trialClient(subject, node, (what, cause) => {
+    mistake = { what, cause }
+  })
   const values = trialValues(attempt)
   try {
     const results: Json[] = []
-    let change: Sent | undefined
+    let change: Call | undefined
     for (const step of workload.trial?.(`faultline-trial-${attempt}`, operationNames(definition), values) ?? []) {
       const { request, expected, accepts, otherwise } = typeof step === 'function' ? step(results) : step
       let sent = await send(request)
@@ -95,28 +159,27 @@ async function attemptAt(
       }
       const { reply } = sent
       if (mistake !== undefined) throw errorOfMistake(workload, `${mistake.what}${wrongForm(sent)}`, mistake.cause)
-      if (reply.type !== 'ok') return `${request.f}: ${reply.error}${unreadError(sent)}`
-      if (isMissing()) {
-        onMissing()
-        return otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent })
-      }
+      if (reply.type !== 'ok') return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent }
+      if (isMissing())
+        return { text: otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent }), isMissing: true }
       const result = resultOf(reply.output)
       results.push(result ?? null)
       if (!workload.operations[request.f]?.readOnly) change = sent
       if (isRefused()) {
-        onMissing()
-        return `${request.f} returned ${JSON.stringify(result)}. ${otherwise ?? 'The workload expects a different result'}`
+        const why = otherwise ?? 'The workload expects a different result'
+        return { text: `${request.f} returned ${JSON.stringify(result)}. ${why}`, isMissing: true }
       }
       // A set may contain other elements.
       const found = [result, ...(Array.isArray(result) ? result : [])]
       if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue
-      if (otherwise === undefined) throw new DefinitionError(changedValue(result, expected?.[0], sent))
-      onMissing()
-      return `${otherwise}${quoted(sent)}`
+      if (otherwise !== undefined) return { text: `${otherwise}${quoted(sent)}`, isMissing: true }
+      if (expected?.[0] === null) return { unwritten: sent }
+      throw new DefinitionError(changedValue(result, expected?.[0], sent))
     }
-    return await tryQuestions(definition, node)
+    const text = await tryQuestions(definition, node)
+    return text === undefined ? undefined : { text }
   } finally {
-    connection.close()
+    close()
   }
 }
 
@@ -149,7 +212,8 @@ async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Pr
     }
     const count: unknown = await applied?.(await client, node)
     if (applied && typeof count !== 'number') {
-      throw new DefinitionError(`applied returned ${JSON.stringify(count)}, not a number`)
+      const advice = /^"\d+"$/.test(JSON.stringify(count)) ? '. In YAML, end its `value` with `|unjson`' : ''
+      throw new DefinitionError(`applied returned ${JSON.stringify(count)}, not a number${advice}`)
     }
     return undefined
   } catch (error) {

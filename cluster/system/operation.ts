@@ -90,6 +90,8 @@ export interface Response {
   readonly last?: Received
   /** Its result had the wrong type, although the operation had worked before. The reply has the error. */
   readonly isMalformed?: boolean
+  /** The definition has declared that the operation surely failed. The reply to a read is `fail` after any error. */
+  readonly isSurelyFailed?: boolean
   /** Present if the request had a client id and a serial. */
   readonly ids?: RequestIds
 }

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { Sent } from '../../cluster/clients/trial-messages.ts'
-import { type Json, type Request, resultOf } from '../../cluster/system/operation.ts'
+import { type Call, resultIn, type Sent } from '../../cluster/clients/calls.ts'
+import type { Request } from '../../cluster/system/operation.ts'
 import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
 import { isSilent } from '../../nemesis/baseline.ts'
 
@@ -15,10 +15,6 @@ export interface Experiment<Kind = string> {
   readonly read: Request
   /** A change that must be visible first. */
   readonly setup?: Request | undefined
-}
-
-export interface Call extends Sent {
-  readonly node: NodeId
 }
 
 /** Of the reads, only those that succeeded are kept. */
@@ -93,10 +89,6 @@ export async function observe<Kind>(
 
 /** The calls of the same requests before and while all nodes were isolated. */
 export type CutCalls = Readonly<Record<'healthy' | 'isolated', readonly Call[]>>
-
-export function resultIn({ reply }: Sent): Json | undefined {
-  return reply.type === 'ok' ? resultOf(reply.output) : undefined
-}
 
 /** Whether the definition takes the response for a change that took effect. */
 export function claimsChange(call: Sent): boolean {

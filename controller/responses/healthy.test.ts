@@ -118,7 +118,20 @@ test.each<[string, Quirk, Record<string, string>, string, Record<string, string>
     'ok: { success: true }',
     { read: 'ok: { success: true }' },
   ],
-  ['an empty string', emptyAtN2, {}, "absent: { value: '' }", { read: "absent: [{ value: '' }, { value: null }]" }],
+  [
+    'an empty string',
+    emptyAtN2,
+    {},
+    "absent: [{ value: '' }, { value: null }]",
+    { read: "absent: [{ value: '' }, { value: null }]" },
+  ],
+  [
+    'a refusal with an empty value',
+    refusing([200, { success: false, value: '' }], 'read'),
+    {},
+    'add { success: false } to surelyFailed',
+    { all: 'surelyFailed: { success: false }', cas: 'ok: { success: true }' },
+  ],
   [
     'a refusal that reads as a mismatch',
     refusing([200, notLeader], 'cas'),
@@ -177,6 +190,14 @@ test.each<[object, object, number, string]>([
     expect(found).toContain(advice)
   },
 )
+
+test('no refusal is described by a field that successful reads have too', async () => {
+  const found = await check((op, apply) => {
+    if (op.f === 'read') return [200, { value: Object(apply(op)[1]).value, status: 'cached' }]
+    return op.node === 'n2' && op.f === 'write' ? [503, { status: 'cached' }] : apply(op)
+  })
+  expect(found).toContain('add { $status: 503 } to surelyFailed')
+})
 
 test('a mismatch whose response omits `false` is a mistake of the definition', async () => {
   const omitting: Quirk = (op, apply) => {

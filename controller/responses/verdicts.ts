@@ -1,17 +1,16 @@
 /** Judges the experiments of `healthy.ts` and `isolated.ts`, and words what a definition lacks. */
 
+import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../cluster/clients/calls.ts'
+import { unwrittenAdvice } from '../../cluster/clients/trial-messages.ts'
 import {
   acknowledgedCondition,
-  conditionOn,
   differsFromAbsent,
-  looksRefused,
   refusalCondition,
   successCondition,
   yamlAdvice,
 } from '../../cluster/clients/yaml-advice.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
-import type { Received } from '../../cluster/system/operation.ts'
-import { type Call, type CutCalls, claimsChange, hasEffect, isNew, type Observed, resultIn } from './experiments.ts'
+import { type CutCalls, claimsChange, hasEffect, isNew, type Observed } from './experiments.ts'
 
 export interface Finding {
   /** After `misread`, a run would be illegal even if the store is correct. A `warning` does not prevent a true verdict. */
@@ -63,15 +62,12 @@ export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { reado
 
 /** A register must be absent before its first write. In other workloads, a read may have any result then. */
 export function judgeReads(writes: readonly Observed[], { isRegister }: { readonly isRegister: boolean }): Finding[] {
-  const present = writes.flatMap(({ before }) => before).find((read) => isRegister && (resultIn(read) ?? null) !== null)
+  const unwrittenReads = writes.flatMap(({ before }) => before)
+  const present = unwrittenReads.find((read) => isRegister && (resultIn(read) ?? null) !== null)
   if (present) {
-    const last = present.response?.last
-    const condition = last && conditionOn(last, resultIn(present))
-    const advice = `If this is a refusal, add ${condition} to surelyFailed. Otherwise it stands for an absent key. ${yamlAdvice('operations.read', `absent: ${condition}`)}`
+    const advice = unwrittenAdvice(unwrittenReads, servedCalls(writes))
     const what = `${present.node} returned ${JSON.stringify(resultIn(present))} for a key that was never written`
-    return [
-      misread(what, [['its response', present]], condition && advice, resultIn(present) === '' || isRefusal(present)),
-    ]
+    return [misread(what, [['its response', present]], advice, resultIn(present) === '' || isRefusal(present))]
   }
   const visible = writes.filter(hasEffect)
   const stale: Call[] = []
@@ -239,8 +235,7 @@ function wrongSwap(
   }
   if (reply.type !== 'ok' || claimsChange(observed)) return wrongEffect(observed, title, all)
   if (mustNotSwap.includes(kind)) return undefined
-  const refusal =
-    mismatch && refusalCondition(responsesOf([observed]), responsesOf([mismatch, ...all.filter(hasEffect)]))
+  const refusal = mismatch && refusalCondition(responsesOf([observed]), responsesOf([mismatch, ...servedCalls(all)]))
   const advice = hasEffect(observed)
     ? 'It replaced the value all the same. Check `value` and `mismatch` of operations.cas'
     : isAboutAbsent
@@ -272,7 +267,7 @@ function swapAdvice(mismatch: Observed, all: readonly Observed[]): string | unde
 /** Indeterminate operations cause no false alarm, but they hide anomalies and slow the checker down. */
 function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
   const { status = 0 } = write.response?.last ?? {}
-  const refusal = refusalCondition(responsesOf([write]), responsesOf(all.filter(hasEffect)))
+  const refusal = refusalCondition(responsesOf([write]), responsesOf(servedCalls(all)))
   const advice =
     typeof status === 'number' && status >= 300 && status < 400
       ? yamlAdvice('the definition', 'follow: true')
@@ -296,20 +291,20 @@ function paragraph(what: string, quotes: readonly Quote[], advice: string | unde
   return [what, ...responses, ...(advice ? [advice] : [])].join('\n  ')
 }
 
-/** Leaves out the calls whose client has noted no response. */
-function responsesOf(calls: readonly Call[]): Received[] {
-  return calls.flatMap(({ response }) => response?.last ?? [])
-}
-
-function isRefusal({ response }: Call): boolean {
-  return looksRefused(response?.last)
+/**
+ * The changes that took effect, and the reads at the nodes that showed them. `surelyFailed` applies to all operations, so
+ * it must not match any of these.
+ */
+function servedCalls(all: readonly Observed[]): Call[] {
+  const effective = all.filter(hasEffect)
+  const reads = effective.flatMap((change) => {
+    const shown = change.after.filter((read) => isNew(read, change))
+    return [...shown, ...change.before.filter((read) => shown.some(({ node }) => node === read.node))]
+  })
+  return [...effective, ...reads]
 }
 
 function differs(read: Call, unwritten: Call | undefined): boolean {
   const [own, absent] = [read.response?.last, unwritten?.response?.last]
   return own !== undefined && absent !== undefined && differsFromAbsent(own, absent)
-}
-
-function namesOf(calls: readonly Call[]): string {
-  return [...new Set(calls.map(({ node }) => node))].sort().join(', ')
 }

@@ -65,6 +65,12 @@ test('a delete that returns no position is refused for watch, as its events woul
   await expect(watchTrial(0, { delete: () => undefined })).rejects.toThrow('delete returned null. A delete')
 })
 
+test('a count of `applied` in a string gets the filter that converts it', async () => {
+  await expect(trial({}, { applied: () => '11' as never })).rejects.toThrow(
+    'not a number. In YAML, end its `value` with',
+  )
+})
+
 test('a group must be a string or a number', async () => {
   await expect(trial({}, { leads: () => true, group: () => ({}) as never })).rejects.toThrow('group returned {}')
 })

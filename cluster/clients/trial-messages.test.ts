@@ -1,0 +1,68 @@
+import { createServer } from 'node:http'
+import { expect, test } from 'vitest'
+import { definedNodes } from '../definitions/nodes.ts'
+import { listening } from '../definitions/yaml/client.fixture.ts'
+import { templateDefinition } from '../definitions/yaml/template.ts'
+import { workload as base } from '../fixtures/workload.ts'
+import type { Call } from './calls.ts'
+import { prepareSystem } from './trial.ts'
+import { failuresAdvice, unwrittenAdvice } from './trial-messages.ts'
+
+const request = { f: 'read', key: 'k' }
+const refused = { success: false, result: '', leader: null }
+const absent = { success: true, result: '' }
+
+function read(body: { readonly result?: string | null }, status = 200): Call {
+  const reply = { type: 'ok', output: { value: body.result ?? null } } as const
+  return { node: 'n1', request, reply, response: { last: { status, body } } }
+}
+
+test.each<[string, Call[], string[]]>([
+  ['a refusal and an absent key', [read(refused), read(absent)], ['add { success: false }', "absent: { result: '' }"]],
+  ['an absent key and a refusal', [read(absent), read(refused)], ['add { success: false }', "absent: { result: '' }"]],
+  ['only refusals', [read(refused), read(refused)], ['ok: { success: true }']],
+  ['only absent keys', [read(absent), read(absent)], ["absent: { result: '' }"]],
+  ['two forms of an absent key', [read(absent), read({}, 404)], ["absent: [{ result: '' }, { $status: 404 }]"]],
+])('the advice for %s fits all responses', (_title, reads, lines) => {
+  expect(unwrittenAdvice(reads)?.match(/(add|ok:|absent:) [[{].*[}\]]/g)).toEqual(lines)
+})
+
+test('the trial waits for a leader before it advises on a refusal with the status 200', async () => {
+  let requests = 0
+  const server = (leads: () => boolean) =>
+    listening(createServer((_request, response) => response.end(JSON.stringify(leads() ? absent : refused))))
+  const ports = { n1: { api: await server(() => false) }, n2: { api: await server(() => ++requests > 1) } }
+  const definition = templateDefinition(
+    'ports: { api: both }\nstart: store\noperations: { read: { request: GET /, value: result } }',
+  )
+  const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })
+  const workload = { ...base, trial: () => [{ request, expected: [null] }] }
+  await expect(prepareSystem({ definition, workload }, nodes)).rejects.toThrow(
+    /read at n1 ← .*"success":false.*read at n2 ← .*"success":true.*add \{ success: false \} to surelyFailed/s,
+  )
+})
+
+function failed(node: string, body: object, { status = 200, isSurelyFailed = true } = {}): Call {
+  return { node, request, reply: { type: 'fail', error: '' }, response: { last: { status, body }, isSurelyFailed } }
+}
+
+test.each<[string, Call[], RegExp]>([
+  [
+    'matches a success too',
+    [failed('n1', refused), failed('n2', absent)],
+    /all nodes\. That of n2 does not .* `success` tells them apart.* by \{ success: false \}$/,
+  ],
+  [
+    'matches only the success',
+    [failed('n1', refused, { isSurelyFailed: false }), failed('n2', absent)],
+    /responses of n2\. .* by \{ success: false \}$/,
+  ],
+  [
+    'matches only refusals',
+    [failed('n1', refused), failed('n2', {}, { status: 409 })],
+    /all nodes\. .* 15 s, raise defaults.recoveryMs$/,
+  ],
+  ['matches nothing', [failed('n1', refused, { isSurelyFailed: false }), failed('n2', {}, { status: 307 })], /^$/],
+])('if no node completes the trial, the advice says that surelyFailed %s', (_title, failures, advice) => {
+  expect(failuresAdvice(failures, 15_000)).toMatch(advice)
+})
