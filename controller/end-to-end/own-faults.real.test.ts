@@ -55,9 +55,10 @@ faults:
   silent: { begin: 'true' }
   missing: { begin: no-such-program }`,
   )
-  const { stdout } = await launch(['check-system', './store.yaml'], { cwd: root })
+  const { exitCode, stdout } = await launch(['check-system', './store.yaml'], { cwd: root })
+  expect(exitCode).toBe(3)
   expect(stdout).toContain('✔ the fault mark on n1 took effect: n1: by is n1')
-  expect(stdout).toContain('✘ the fault silent on n1 had no effect: n1: there was no output')
+  expect(stdout).toContain('! the fault silent on n1 had no effect: n1: there was no output')
   const how = orphanGuard().length > 0 ? 'exited with code 127' : 'could not be run' // 127 comes from setpriv.
   expect(stdout).toContain(`✘ the fault missing (${join(root, 'store.yaml')}) threw in begin: no-such-program ${how}`)
   expect(existsSync(join(root, 'ended-n1'))).toBe(true)

@@ -5,36 +5,35 @@ import type { Reply, Request } from '../../../cluster/system/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
 import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/baseline.ts'
 import { cutMs } from '../../responses/experiments.ts'
-import { say } from './steps.ts'
+import type { Checklist } from './checklist.ts'
 
-/** Says what a run cannot check on this system. Returns false if requests fail even without faults. */
-export function tellBaseline(baseline: Baseline): boolean {
+/** Says what a run cannot check on this system. The check fails if requests fail even without faults. */
+export function tellBaseline(checklist: Checklist, baseline: Baseline): void {
   const { refusals, unserved } = baseline
   const slow = 'If requests take longer than a second, raise --op-timeout'
-  if (unserved !== undefined) return say(false, `without any fault, ${unserved}. ${slow}`)
-  for (const note of baselineNotes(baseline)) say(false, note)
-  const advice = `A run would be stuck. ${slow}`
+  if (unserved !== undefined)
+    return checklist.fail(`without any fault, ${unserved}${unserved.includes('time-out') ? `. ${slow}` : ''}`)
+  for (const note of baselineNotes(baseline)) checklist.advise(note)
   const silent = refusals.filter(isSilent).map(({ node }) => node)
-  if (silent.length === 0) return true
-  return say(
-    false,
-    `${silent.join(', ')} did not respond to reads. ${advice}. Exclude an arbiter with \`servesClients\``,
+  if (silent.length === 0) return
+  checklist.fail(
+    `${silent.join(', ')} did not respond to reads. A run would be stuck. ${slow}. Exclude an arbiter with \`servesClients\``,
   )
 }
 
 /** If no node counts as leader, `leads` probably misreads their responses. */
-export async function quoteRoles(system: System): Promise<void> {
+export async function quoteRoles(checklist: Checklist, system: System): Promise<void> {
   const { access } = system
   if (access?.leadsResponse === undefined || system.leader?.() !== undefined) return
   const texts = await Promise.all(
     access.nodes.map((node) => Promise.race([access.leadsResponse?.(node), sleep(cutMs)])),
   )
   const lines = access.nodes.map(({ id }, at) => `\n  ${id}: ${texts[at] ?? 'no response'}`)
-  say(false, `no node is the leader according to \`leads\`. Compare it with their responses:${lines.join('')}`)
+  checklist.advise(`no node is the leader according to \`leads\`. Compare it with their responses:${lines.join('')}`)
 }
 
 /** Names each node of a running cluster at which no request succeeds. */
-export async function askEach(system: System, requests: readonly Request[]): Promise<void> {
+export async function askEach(checklist: Checklist, system: System, requests: readonly Request[]): Promise<void> {
   for (const node of servingNodesOf(system)) {
     const connection = system.connect(node)
     const errors: string[] = []
@@ -44,6 +43,6 @@ export async function askEach(system: System, requests: readonly Request[]): Pro
       errors.push(reply.error)
     }
     connection.close()
-    if (errors.length === requests.length) say(false, unservedNote(node, errors))
+    if (errors.length === requests.length) checklist.advise(unservedNote(node, errors))
   }
 }

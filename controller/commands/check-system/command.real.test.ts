@@ -29,10 +29,11 @@ operations:
   write: { request: 'PUT /{key}', body: '{value}' }
 `,
   )
-  const { stdout } = await launch(['check-system', './quiet.yaml'], { cwd: root })
+  const { exitCode, stdout } = await launch(['check-system', './quiet.yaml'], { cwd: root })
+  expect(exitCode).toBe(3)
   expect(stdout).toContain('connections can be cut: n1 and n2')
-  expect(stdout).toContain('these faults were not tried, as a node is down: restart')
-  expect(stdout).toMatch(/n1 was killed, and exited during its restart \(exit 3\).*I cannot read my files/s)
+  expect(stdout).toContain('these faults were not tried, as the cluster has not recovered: restart')
+  expect(stdout).toMatch(/✘ n1 was killed, and exited during its restart \(exit 3\).*I cannot read my files/s)
 })
 
 test('a system of one node passes, although it has no connections to cut', { tags: ['long'] }, async () => {
@@ -48,8 +49,32 @@ operations:
 `,
   )
   const { stdout } = await launch(['check-system', './single.yaml'], { cwd: root })
-  expect(stdout).not.toContain('✘')
+  expect(stdout).not.toMatch(/^[✘!]/m)
   expect(stdout).toContain('npx faultline run --system ./single.yaml')
+})
+
+test('a store that cannot fail over gets advice, and passes', { tags: ['long'] }, async () => {
+  const definition = join(import.meta.dirname, '../../fixtures/stores/primary.yaml')
+  const { exitCode, stdout } = await launch(['check-system', definition], { cwd: root })
+  expect(stdout).toMatch(/^! no failover: .*^Run a test/ms)
+  expect([exitCode, stdout.includes('✘')]).toEqual([0, false])
+})
+
+test('a node that fails to start without a network error gets no hint about namespaces', {
+  tags: ['long'],
+}, async () => {
+  writeFileSync(
+    join(root, 'broken.yaml'),
+    `ports: { http: both }
+start: sh -c 'echo error TS7016; exit 1'
+operations:
+  read: { request: 'GET /{key}' }
+  write: { request: 'PUT /{key}', body: '{value}' }
+`,
+  )
+  const { exitCode, stdout } = await launch(['check-system', './broken.yaml'], { cwd: root })
+  expect([exitCode, stdout]).toEqual([3, expect.stringMatching(/✘ the system did not start.*error TS7016/s)])
+  expect(stdout).not.toContain('Hint')
 })
 
 test('a node of a running cluster that completes no operation is named', { tags: ['long'] }, async () => {

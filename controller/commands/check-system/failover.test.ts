@@ -1,73 +1,82 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import type { Reply } from '../../../cluster/system/operation.ts'
-import type { NodeId, System } from '../../../cluster/system/system.ts'
+import { expect, test } from 'vitest'
+import { failoverBoundMs } from '../../../nemesis/examination/bound.ts'
 import { fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
+import { recordingChecklist, testbedWith } from './testbed.fixture.ts'
+import type { TestbedOptions } from './testbed.ts'
 
-let lines: string[]
-beforeEach(() => {
-  lines = []
-  vi.spyOn(console, 'log').mockImplementation((line) => lines.push(line))
-})
-afterEach(() => void vi.restoreAllMocks())
-
-/** Three nodes without `leads`. When the leader n2 is paused, n3 takes over after `electionMs`. */
-function cluster({ electionMs, forwards }: { electionMs: number; forwards: boolean }) {
-  const paused: NodeId[] = []
-  let [leader, fromMs] = ['n2', 0]
-  const system: Pick<System, 'connect' | 'controls' | 'nodes'> = {
-    nodes: ['n1', 'n2', 'n3'],
-    controls: {
-      pause: {
-        pause(node) {
-          paused.push(node)
-          if (node === leader) [leader, fromMs] = [node === 'n2' ? 'n3' : 'n2', performance.now() + electionMs]
-        },
-        resume: () => undefined,
-      },
-    },
-    connect: (node) => ({
-      call(_request, _timeoutMs, done) {
-        const serves = performance.now() >= fromMs && (forwards || node === leader)
-        const reply: Reply = serves ? { type: 'ok', output: {} } : { type: 'fail', error: 'not_leader' }
-        setImmediate(done, reply)
-      },
-      close: () => undefined,
-    }),
-  }
-  return { paused, options: { system: system as System, change: { f: 'write', key: 'k', value: 1 }, timeoutMs: 1000 } }
-}
+const never = { electionMs: Infinity }
+const raft = { protocol: 'raft' } as const
 
 test.each([
   { forwards: false, expected: ['n2', 'n3', 'n2'] },
   { forwards: true, expected: ['n1', 'n2', 'n3'] },
 ])('without leads, the leader is found and paused (nodes forward: $forwards)', async ({ expected, forwards }) => {
-  const { options, paused } = cluster({ electionMs: 50, forwards })
-  const failover = await measureFailover({ ...options, limitMs: 100_000 })
-  expect(paused).toEqual(expected)
+  const { removed, testbed } = testbedWith({ electionMs: 50, forwards }, {}, { adviceMs: 100_000 })
+  const failover = await measureFailover(testbed)
+  expect(removed).toEqual(expected)
   expect(failover?.ms).toBeGreaterThanOrEqual(50)
   expect(failover?.hasOneWriter).toBe(!forwards)
 })
 
-test('a system that does not fail over is tried once', async () => {
-  const { options, paused } = cluster({ electionMs: Infinity, forwards: false })
-  expect(await measureFailover({ ...options, limitMs: 200 })).toBeUndefined()
-  expect(paused).toEqual(['n2'])
-  expect(lines).toEqual([expect.stringContaining('no failover: while n2 was paused')])
+test.concurrent.each<[TestbedOptions['kind']]>([
+  [{}],
+  [{ ...raft, promises: { progress: false } }],
+  [{ ...raft, audit: { skip: ['commit-without-majority'] } }],
+])('with %j, a system that does not fail over is tried once, and gets advice', async (kind) => {
+  const { checklist, lines, removed, testbed } = testbedWith(never, kind, { failureMs: 600_000 })
+  expect(await measureFailover(testbed)).toBeUndefined()
+  expect(removed).toEqual(['n2', 'n2']) // It is paused, and then killed.
+  expect([checklist.exitCode, lines]).toEqual([0, [expect.stringMatching(/^! no failover: while n2 was paused/)]])
+})
+
+test.concurrent.each<[TestbedOptions['kind']]>([[raft], [{ promises: { progress: 'clean-partitions' } }]])(
+  'with %j, a system that does not fail over fails the check',
+  async (kind) => {
+    const { checklist, lines, testbed } = testbedWith(never, kind)
+    await measureFailover(testbed)
+    expect(checklist.exitCode).toBe(1)
+    expect(lines).toEqual([
+      expect.stringMatching(/^- waiting up to .* for a failover, while n2 is paused$/),
+      expect.stringMatching(/^✘ no failover: .*n3: not_leader.*may tolerate no failure/s),
+    ])
+  },
+)
+
+test.concurrent.each([
+  ['an election that outlasts the wait for advice', { electionMs: 60 }, 600_000],
+  ['changes that outlast the timeout of requests', { slowChangeMs: 20 }, 1000],
+])('a store with %s keeps its promise', { tags: ['slow'] }, async (_title, store, failureMs) => {
+  const { checklist, lines, testbed } = testbedWith(store, raft, { failureMs })
+  expect(await measureFailover(testbed)).toBeDefined()
+  expect([checklist.exitCode, lines.at(-1)]).toEqual([0, expect.stringMatching(/^✔ a failover took/)])
+})
+
+test('two nodes need not fail over', async () => {
+  const { checklist, removed, testbed } = testbedWith({ ...never, nodes: ['n1', 'n2'] }, raft)
+  await measureFailover(testbed)
+  expect([checklist.exitCode, removed]).toEqual([0, []])
 })
 
 test('if elections wait for a paused node, the failover is measured with kills', async () => {
-  const { options, paused } = cluster({ electionMs: 0, forwards: false })
-  const { connect, controls, nodes } = options.system
-  const system: Pick<System, 'absentNodes' | 'connect' | 'controls' | 'nodes'> = {
-    ...{ nodes, connect, absentNodes: () => [] },
-    controls: {
-      pause: { pause: () => undefined, resume: () => undefined },
-      crash: { kill: (node) => controls.pause?.pause(node), restart: () => undefined },
-    },
-  }
-  expect(await measureFailover({ ...options, system: system as System, limitMs: 300 })).toBeDefined()
-  expect(paused).toEqual(['n2', 'n3', 'n2', 'n3'])
+  const { checklist, lines, removed, testbed } = testbedWith({ waitsForPaused: true }, {}, { adviceMs: 300 })
+  expect(await measureFailover(testbed)).toBeDefined()
+  expect(removed).toEqual(['n2', 'n2', 'n3', 'n2', 'n3'])
   expect(lines).toEqual([expect.stringContaining('One did once n2 was killed'), expect.stringContaining('3 tries')])
+  expect(checklist.exitCode).toBe(0)
+})
+
+test('no failover after a restart by the check itself is not blamed on the store', async () => {
+  const { checklist, lines, testbed } = testbedWith(
+    { forgets: true },
+    { ...raft, vary: { faults: ['kill'] }, defaults: { faults: [] } },
+  )
+  await measureFailover(testbed)
+  expect(checklist.exitCode).toBe(3)
+  expect(lines.at(-1)).toMatch(/^✘ no failover: .*had restarted n2, .*`prepare` runs only once/s)
+})
+
+test('the bound on a failover is 120 s, unless the recovery may take long', () => {
+  expect([15_000, 60_000].map(failoverBoundMs)).toEqual([120_000, 240_000])
 })
 
 const slow = { ms: 7200, hasOneWriter: true }
@@ -85,7 +94,9 @@ test.each([
 })
 
 test('the settings are printed as a line of a definition, and become options of a run', () => {
-  expect(recommend({ faultLengthMs: 16_000, timeLimitS: 96 })).toEqual({ faultLengthMs: 16_000, durationMs: 96_000 })
+  const { checklist, lines } = recordingChecklist()
+  const options = recommend(checklist, { faultLengthMs: 16_000, timeLimitS: 96 })
+  expect([options, checklist.exitCode]).toEqual([{ faultLengthMs: 16_000, durationMs: 96_000 }, 0])
   expect(lines.join().split('\n').at(-1)).toBe('  defaults: { faultLengthMs: 16000, timeLimitS: 96 }')
 })
 

@@ -1,23 +1,13 @@
 /** The part of `check-system` that measures how long a failover takes, and recommends settings that fit. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { RunSettings } from '../../../cluster/base/settings.ts'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
-import { type NodeId, type System, servingNodesOf } from '../../../cluster/system/system.ts'
+import { type NodeId, servingNodesOf } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
-import { say, untilRecovered } from './steps.ts'
-
-export interface FailoverOptions {
-  readonly system: System
-  /** A request that only a working cluster serves. */
-  readonly change: Request
-  readonly timeoutMs: number
-  /** How long to wait for each failover. */
-  readonly limitMs: number
-  /** The faults that must not be used. */
-  readonly ruledOut?: readonly string[]
-}
+import type { Checklist } from './checklist.ts'
+import { isRuledOut } from './faults.ts'
+import { type Outage, seconds, type Testbed } from './testbed.ts'
 
 export interface Failover {
   /** The longest of the measured times. */
@@ -27,22 +17,32 @@ export interface Failover {
 }
 
 /** A way to take a node out of its cluster. */
-interface Outage {
-  begin(node: NodeId): void
-  end(node: NodeId): void | Promise<void>
+interface Removal {
+  readonly fault: 'pause' | 'kill'
   readonly state: string
+  begin(node: NodeId): void
+  end(node: NodeId): void
+}
+
+/** No other node accepted a change while this one was away. */
+interface NoFailover extends Outage {
+  readonly node: NodeId
+  readonly removal: Removal
+  /** The nodes that `check-system` had restarted before. */
+  readonly restarted: readonly NodeId[]
+  /** Whether one did after the paused node was killed. */
+  readonly isCuredByKill: boolean
 }
 
 /** Election timeouts are random, so one measurement says little. */
 const tries = 3
-const retryMs = 100
 /** The default faults last 1 to 4 s, and several of them outlast a failover below this time. */
 const slowFailoverMs = 3000
 const slowRestartMs = 2000
 
 /**
- * Some systems never fail over, so the wait must end. Most elect their first leader as slowly as later ones, so the time
- * of their start shows how long to wait.
+ * The wait for a system that does not promise a failover. Most elect their first leader as slowly as later ones, so the
+ * time of their start shows how long to wait.
  */
 export function failoverLimitMs(startMs: number, { faultLengthMs = 0 }: RunSettings): number {
   return Math.max(10_000, Math.min(4 * startMs, 60_000), 2 * faultLengthMs)
@@ -53,87 +53,128 @@ export function failoverLimitMs(startMs: number, { faultLengthMs = 0 }: RunSetti
  * to wait for their timeouts. If the leader is unknown, each node is paused in turn. If the election waits for the paused
  * node, the leader is killed instead. Returns `undefined` without a failover.
  */
-export async function measureFailover(options: FailoverOptions): Promise<Failover | undefined> {
-  const { ruledOut = [], system } = options
-  const { crash, pause } = system.controls
-  if (pause === undefined) return undefined
-  const pausing: Outage = { state: 'paused', begin: (node) => pause.pause(node), end: (node) => pause.resume(node) }
-  const killing: Outage | undefined = crash && {
-    state: 'down',
-    begin: (node) => crash.kill(node),
-    end(node) {
-      crash.restart(node)
-      return untilRecovered(system)
-    },
+export async function measureFailover(testbed: Testbed): Promise<Failover | undefined> {
+  const { checklist, kind, system } = testbed
+  if (kind.lacks?.includes('failover')) return void checklist.note('the system has no failover')
+  if (isPromised(testbed) && system.nodes.length < 3)
+    return void checklist.note('the failover was not tried, as a majority of fewer than 3 nodes needs all of them')
+  const [removal, fallback] = removalsOf(testbed)
+  let result = removal && (await measureWith(testbed, removal, fallback))
+  if (result && 'node' in result && result.isCuredByKill && fallback) {
+    const paused = result
+    result = await measureWith(testbed, fallback)
+    // Otherwise the kill did not help, and the failover is merely slower than the wait.
+    if (result && 'ms' in result && result.ms < limitMsOf(testbed)) {
+      const advice = `One did once ${paused.node} was killed. Elections may wait for every node, without a timeout`
+      checklist.advise(`${outageText(testbed, paused)}. ${advice}`)
+    }
   }
-  const fallback = ruledOut.includes('kill') ? undefined : killing
-  return ruledOut.includes('pause')
-    ? fallback && measureWith(options, fallback)
-    : measureWith(options, pausing, fallback)
+  if (result === undefined) return undefined
+  if ('node' in result) return void reportNoFailover(testbed, result)
+  checklist.pass(`a failover took up to ${(result.ms / 1000).toFixed(1)} s, in ${result.tries} tries`)
+  return result
 }
 
-/** `fallback` takes the place of `outage` if it brings about the failover that `outage` has not. */
-async function measureWith(options: FailoverOptions, outage: Outage, fallback?: Outage): Promise<Failover | undefined> {
-  const { limitMs, system } = options
+/** Whether the definition promises that any majority of the nodes serves. */
+function isPromised({ events, kind: { audit, promises, protocol } }: Testbed): boolean {
+  const groups = events.flatMap(
+    (each) => (each.type === 'trace' && each.event.type === 'role' && each.event.group) || [],
+  )
+  // Each shard has its own majority, and may have too few nodes for a failover.
+  if (new Set(groups).size > 1) return false
+  if (promises?.progress !== undefined) return promises.progress !== false
+  const { skip = [] } = audit || {}
+  // A store that skips these rules has other quorums than majorities.
+  return protocol === 'raft' && !skip.some((rule) => rule.endsWith('-majority'))
+}
+
+function limitMsOf(testbed: Testbed): number {
+  return isPromised(testbed) ? testbed.limits.failureMs : testbed.limits.adviceMs
+}
+
+/** The removals that the definition allows, the preferred one first. */
+function removalsOf({ kind, system }: Testbed): Removal[] {
+  const { crash, pause } = system.controls
+  if (pause === undefined) return []
+  const all: (Removal | undefined)[] = [
+    { fault: 'pause', state: 'paused', begin: (node) => pause.pause(node), end: (node) => pause.resume(node) },
+    crash && { fault: 'kill', state: 'down', begin: (node) => crash.kill(node), end: (node) => crash.restart(node) },
+  ]
+  return all.filter((each) => each !== undefined).filter(({ fault }) => !isRuledOut(kind, fault))
+}
+
+/** Stops at the first try without a failover, after it has tried `fallback` on the same node. */
+async function measureWith(
+  testbed: Testbed,
+  removal: Removal,
+  fallback?: Removal,
+): Promise<(Failover & { readonly tries: number }) | NoFailover | undefined> {
+  const { change, limits, system } = testbed
   const serving = servingNodesOf(system)
-  const limit = `${Math.round(limitMs / 1000)} s`
   const timesMs: number[] = []
   let hasOneWriter = false
   for (let round = 0, rounds = tries; round < rounds; round++) {
-    if (!(await isServed(options, serving))) {
-      say(false, `the failover time is unknown, because no node accepted a change for ${limit}, without any fault`)
-      return undefined
-    }
-    const accepted = await Promise.all(serving.map((node) => accepts(options, node)))
-    const writers = serving.filter((_node, at) => accepted[at])
+    if (change === undefined || testbed.isBroken) return undefined
+    const writers = await writersOf(testbed, change)
     hasOneWriter ||= writers.length === 1
     const leader = writers.length === 1 ? writers[0] : system.leader?.(round)
     if (leader === undefined) rounds = system.nodes.length
     const node = leader ?? system.nodes[round % system.nodes.length] ?? ''
     const others = serving.filter((each) => each !== node)
     if (others.length === 0) return undefined
+    const restarted = testbed.restartedNodes()
+    const awaited = isPromised(testbed) ? `a failover, while ${node} is ${removal.state}` : undefined
     const startMs = performance.now()
-    outage.begin(node)
-    if (await isServed(options, others)) {
-      timesMs.push(performance.now() - startMs)
-      await outage.end(node)
-      continue
-    }
-    fallback?.begin(node)
-    const helps = fallback && (await isServed({ ...options, limitMs: limitMs / 2 }, others))
-    await (fallback ?? outage).end(node)
-    const what = `while ${node} was ${outage.state} for ${limit}, no other node accepted a change`
-    if (helps) {
-      say(false, `${what}. One did once ${node} was killed. Elections may wait for every node, without a timeout`)
-      return measureWith(options, fallback)
-    }
-    const advice = `If a failover takes longer, write \`defaults: { faultLengthMs: ${2 * Math.round(limitMs / 1000) * 1000} }\` and check again`
-    say(false, `no failover: ${what}. ${advice}`)
-    return undefined
+    removal.begin(node)
+    const outage = await testbed.awaitService(others, limitMsOf(testbed), awaited)
+    timesMs.push(performance.now() - startMs)
+    const last = (outage && fallback) ?? removal
+    if (last !== removal) last.begin(node)
+    const killMs = isPromised(testbed) ? limits.adviceMs : limits.adviceMs / 2
+    const isCuredByKill = last !== removal && (await testbed.awaitService(others, killMs)) === undefined
+    last.end(node)
+    await testbed.recovers(last.fault)
+    if (outage) return { ...outage, node, removal, restarted, isCuredByKill }
   }
-  const ms = Math.max(...timesMs)
-  say(true, `a failover took up to ${(ms / 1000).toFixed(1)} s, in ${timesMs.length} tries`)
-  return { ms, hasOneWriter }
+  return { ms: Math.max(...timesMs), hasOneWriter, tries: timesMs.length }
 }
 
-/** Repeats the change at each node, until one accepts it or the time is up. */
-async function isServed(options: FailoverOptions, nodes: readonly NodeId[]): Promise<boolean> {
-  const endMs = performance.now() + options.limitMs
-  let isOver = false
-  const tryAt = async (node: NodeId): Promise<boolean> => {
-    for (; !isOver && performance.now() < endMs; await sleep(retryMs)) if (await accepts(options, node)) return true
-    return false
-  }
-  const result = await Promise.race(nodes.map(tryAt))
-  isOver = true
-  return result
+/** The nodes that accept the change now. */
+async function writersOf({ limits, system }: Testbed, change: Request): Promise<NodeId[]> {
+  const serving = servingNodesOf(system)
+  const replies = await Promise.all(
+    serving.map(async (node) => {
+      const connection = system.connect(node)
+      const reply = await new Promise<Reply>((resolve) => connection.call(change, limits.requestMs, resolve))
+      connection.close()
+      return reply
+    }),
+  )
+  return serving.filter((_node, at) => replies[at]?.type === 'ok')
 }
 
-async function accepts({ change, system, timeoutMs }: FailoverOptions, node: NodeId): Promise<boolean> {
-  const connection = system.connect(node)
-  const reply = await new Promise<Reply>((resolve) => connection.call(change, timeoutMs, resolve))
-  connection.close()
-  return reply.type === 'ok'
+function reportNoFailover(testbed: Testbed, found: NoFailover): void {
+  const { checklist, kind, limits } = testbed
+  const what = `no failover: ${outageText(testbed, found)}`
+  if (found.restarted.length > 0) {
+    const doubt = `check-system had restarted ${found.restarted.join(', ')}, which may not have rejoined the cluster`
+    const text = `${what}${found.errors}\n  ${doubt}${testbed.prepareHint()}`
+    return isPromised(testbed) ? checklist.fail(text) : checklist.advise(text)
+  }
+  if (!isPromised(testbed)) {
+    const line = `defaults: { faultLengthMs: ${2000 * Math.round(limits.adviceMs / 1000)} }`
+    return checklist.advise(`${what}. If a failover takes longer, write \`${line}\` and check again`)
+  }
+  const promise = kind.promises?.progress ? 'promises.progress' : 'protocol: raft'
+  checklist.failStore(
+    `${what}${found.errors}\n  The store may tolerate no failure, although \`${promise}\` promises that a majority serves.` +
+      `\n  If a failover takes longer, write \`defaults: { recoveryMs: ${limits.failureMs / 2} }\` to wait twice as long.` +
+      '\n  If the store is not meant to fail over, write `promises: { progress: false }`',
+  )
+}
+
+function outageText(testbed: Testbed, { node, removal }: NoFailover): string {
+  return `while ${node} was ${removal.state} for ${seconds(limitMsOf(testbed))}, no other node accepted a change`
 }
 
 /** The time that the last killed node needed to become ready again. Zero if no node was restarted. */
@@ -168,13 +209,13 @@ export function fittingPace(failover: Failover | undefined, restartMs: number, p
 }
 
 /** Prints the settings as a line for YAML or TypeScript, and returns them as options of a run. */
-export function recommend(pace: Pace): Partial<PlanOptions> {
+export function recommend(checklist: Checklist, pace: Pace): Partial<PlanOptions> {
   const fields = Object.entries(pace).map(([name, value]) => `${name}: ${value}`)
   if (fields.length > 0) {
     const problem = pace.faultLengthMs
       ? 'faults would end before a failover'
       : 'faults would begin before a restart ends'
-    say(false, `${problem}. Add these settings to the definition:\n  defaults: { ${fields.join(', ')} }`)
+    checklist.advise(`${problem}. Add these settings to the definition:\n  defaults: { ${fields.join(', ')} }`)
   }
   const { timeLimitS, ...others } = pace
   return { ...others, ...(timeLimitS !== undefined && { durationMs: timeLimitS * 1000 }) }

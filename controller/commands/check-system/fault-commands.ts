@@ -2,11 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
-import type { CommandedFault, FaultCommands, System } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { CommandedFault, FaultCommands } from '../../../cluster/system/system.ts'
 import { cutMs } from '../../responses/experiments.ts'
 import { noCutCommands, noKillCommands } from './faults.ts'
-import { restartMs, say, until } from './steps.ts'
+import { seconds, type Testbed, until } from './testbed.ts'
 
 /** Time in which a running cluster shows how it behaves without faults. */
 const calmMs = 1_000
@@ -19,15 +18,11 @@ interface Trial extends Pick<CommandedFault, 'control' | 'nodes' | 'links'> {
   end(): void
 }
 
-/** Begins and ends one fault of each kind. Returns whether the nodes confirmed each of them, and came back. */
-export async function tryCommands(
-  system: System,
-  commands: FaultCommands,
-  { events, clock }: { readonly events: readonly SystemEvent[]; readonly clock: Clock },
-): Promise<boolean> {
+/** Begins and ends one fault of each kind. The check fails unless the nodes confirm each of them, and come back. */
+export async function tryCommands(testbed: Testbed, commands: FaultCommands, clock: Clock): Promise<void> {
+  const { checklist, events, limits, system } = testbed
   const finished = (): Promise<void> => new Promise((resolve) => commands.whenFinished(resolve))
-  let works = true
-  for (const trial of trialsOf(system)) {
+  for (const trial of trialsOf(testbed)) {
     await sleep(calmMs)
     const seen = events.length
     trial.begin()
@@ -38,27 +33,25 @@ export async function tryCommands(
     trial.end()
     await finished()
     const failures = events.slice(seen).filter((event) => event.type === 'command-failed' || event.type === 'harness')
-    for (const { what } of failures) works = say(false, `${trial.commands}: ${what}`)
-    if (system.hasOpenFaults?.()) return false
-    const isBack = await until(() => system.absentNodes?.().length === 0, restartMs)
+    for (const { what } of failures) checklist.fail(`${trial.commands}: ${what}`)
+    if (system.hasOpenFaults?.()) return checklist.fail(`${trial.commands}: the fault has not ended`)
+    const isBack = await until(() => system.absentNodes?.().length === 0, limits.restartMs)
     const observed = commands.observed({ ...trial, fromUs, untilUs })
-    if (observed !== undefined) {
-      works = say(observed.result === 'confirmed', `${trial.commands}: ${observed.result}: ${observed.text}`) && works
-    }
+    if (observed?.result === 'confirmed') checklist.pass(`${trial.commands}: confirmed: ${observed.text}`)
+    else if (observed) checklist.fail(`${trial.commands}: ${observed.result}: ${observed.text}`)
     if (!isBack) {
       const absent = system.absentNodes?.().join(', ')
-      return say(false, `${trial.commands}: ${absent} did not come back within ${restartMs / 1000} s`)
+      return checklist.fail(`${trial.commands}: ${absent} did not come back within ${seconds(limits.restartMs)}`)
     }
   }
-  return works
 }
 
-function trialsOf({ controls, links, nodes }: System): Trial[] {
+function trialsOf({ checklist, system: { controls, links, nodes } }: Testbed): Trial[] {
   const { crash, links: cuts, pause } = controls
   const [node = ''] = nodes
   const atNode = { nodes: [node], links: [], forMs: 1_000 }
-  if (nodes.length > 1 && (cuts === undefined || links.length === 0)) say(false, noCutCommands)
-  if (crash === undefined) say(false, noKillCommands)
+  if (nodes.length > 1 && (cuts === undefined || links.length === 0)) checklist.advise(noCutCommands)
+  if (crash === undefined) checklist.advise(noKillCommands)
   const trials: (Trial | false | undefined)[] = [
     pause && {
       ...atNode,

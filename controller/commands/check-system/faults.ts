@@ -3,7 +3,6 @@
 import type { Clock } from '../../../cluster/base/clock.ts'
 import { tailOf } from '../../../cluster/processes/children.ts'
 import type { Fault } from '../../../cluster/system/fault.ts'
-import type { System } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { SystemKind } from '../../../cluster/system/system-kind.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
@@ -12,7 +11,8 @@ import { isExcluded } from '../../planner/candidates.ts'
 import { type CutCalls, cutMs } from '../../responses/experiments.ts'
 import type { Subject } from '../../responses/healthy.ts'
 import { callIsolated } from '../../responses/isolated.ts'
-import { restartMs, say, until, untilRecovered } from './steps.ts'
+import type { Checklist } from './checklist.ts'
+import { type Testbed, until } from './testbed.ts'
 
 const healMs = 10_000
 
@@ -38,60 +38,72 @@ export function isRuledOut(
  * responses too.
  */
 export async function cutLinks(
-  system: System,
-  events: readonly SystemEvent[],
+  { checklist, events, system }: Pick<Testbed, 'checklist' | 'events' | 'system'>,
   subject: Subject,
-): Promise<CutCalls & { readonly areCut: boolean }> {
-  const { links } = system.controls
-  if (system.nodes.length === 1) return { areCut: true, healthy: [], isolated: [] }
-  if (links === undefined) return { areCut: say(false, noCutCommands), healthy: [], isolated: [] }
+): Promise<CutCalls> {
   const calls = await callIsolated(system, subject)
+  if (system.nodes.length === 1) return calls
+  if (system.controls.links === undefined) {
+    checklist.advise(noCutCommands)
+    return calls
+  }
   await until(() => events.filter(({ type }) => type === 'link-healed').length === system.links.length, healMs)
-  return { areCut: tellUsedLinks(events), ...calls }
+  tellUsedLinks(checklist, events)
+  return calls
 }
 
-function tellUsedLinks(events: readonly SystemEvent[]): boolean {
+function tellUsedLinks(checklist: Checklist, events: readonly SystemEvent[]): void {
   const used = events
     .filter((event) => event.type === 'link-healed')
     .filter(({ held, destroyed }) => held + destroyed > 0)
     .map(({ link }) => [link.from, link.to].sort().join(' and '))
-  if (used.length > 0) return say(true, `connections can be cut: ${[...new Set(used)].join(', ')}`)
-  return say(
-    false,
+  if (used.length > 0) return checklist.pass(`connections can be cut: ${[...new Set(used)].join(', ')}`)
+  checklist.advise(
     `no data passed between nodes in ${cutMs / 1000} s. Unless they communicate less often, they bypass faultline's proxies, and partitions have no effect. ` +
       'Give each node the `shown` addresses of the others, not their `listen` addresses',
   )
 }
 
-export async function restart(system: System, events: readonly SystemEvent[], node: string): Promise<boolean> {
+/** Kills the first node, and starts it again. */
+export async function restart(testbed: Testbed): Promise<void> {
+  const { checklist, events, limits, system } = testbed
   const { crash } = system.controls
-  if (crash === undefined) return say(false, noKillCommands)
+  const [node = ''] = system.nodes
+  if (crash === undefined) return checklist.advise(noKillCommands)
   const seen = events.length
   const startMs = performance.now()
   crash.kill(node)
   crash.restart(node)
   const isEnd = (event: SystemEvent): boolean =>
-    event.type === 'node-ready' || event.type === 'harness' || (event.type === 'node-dead' && !event.wanted)
-  await until(() => events.slice(seen).some(isEnd), restartMs)
+    event.type === 'harness' ||
+    ((event.type === 'node-ready' || (event.type === 'node-dead' && !event.wanted)) && event.node === node)
+  await until(() => events.slice(seen).some(isEnd), limits.restartMs)
   const took = `${((performance.now() - startMs) / 1000).toFixed(1)} s`
   const end = events.slice(seen).find(isEnd)
-  if (end?.type === 'node-ready') return say(true, `${node} was killed, and was ready again after ${took}`)
-  if (end?.type === 'harness') return say(false, end.what)
+  if (end?.type === 'node-ready') {
+    checklist.pass(`${node} was killed, and was ready again after ${took}`)
+    return void (await testbed.recovers('kill'))
+  }
+  if (end?.type === 'harness') return testbed.reportBroken('kill', end.what)
   const what = end?.type === 'node-dead' ? `exited during its restart (${end.how})` : 'did not become ready again'
   const log = system.logs()[node] ?? ''
-  return say(false, `${node} was killed, and ${what} after ${took}. Its log ends with:\n${tailOf(log)}`)
+  testbed.reportBroken('kill', `${node} was killed, and ${what} after ${took}. Its log ends with:\n${tailOf(log)}`)
 }
 
-/** Begins and ends each fault, on a system that has recovered. Returns whether all took effect, and the nodes came back. */
-export async function tryFaults(faults: readonly Fault[], system: System, clock: Clock): Promise<boolean> {
-  let doAllWork = true
-  for (const fault of faults) {
-    await untilRecovered(system)
+/** Begins and ends each fault, until one leaves the cluster broken. */
+export async function tryFaults(testbed: Testbed, faults: readonly Fault[], clock: Clock): Promise<void> {
+  const { checklist, system } = testbed
+  for (const [at, fault] of faults.entries()) {
+    if (testbed.isBroken) {
+      const names = faults.slice(at).map(({ name }) => name)
+      return checklist.note(`these faults were not tried, as the cluster has not recovered: ${names.join(', ')}`)
+    }
+    await testbed.awaitLeader()
     const { text, works } = await tryFault(fault, system, clock)
-    doAllWork = say(works, text) && doAllWork
-    await until(() => system.absentNodes?.().length === 0, restartMs)
-    const absent = system.absentNodes?.() ?? []
-    if (absent.length > 0) return say(false, `${absent.join(', ')} did not come back after the fault ${fault.name}`)
+    if (works) checklist.pass(text)
+    // The trial has no clients, and a fault may need their requests to take effect.
+    else if (text.includes(' had no effect: ')) checklist.advise(text)
+    else checklist.fail(text)
+    await testbed.recovers(fault.name)
   }
-  return doAllWork
 }

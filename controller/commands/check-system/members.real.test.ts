@@ -8,6 +8,7 @@ import { workload } from '../../../cluster/fixtures/workload.ts'
 import { realClock } from '../../../cluster/processes/clock.ts'
 import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
 import { tryMembers } from './members.ts'
+import { recordingChecklist } from './testbed.fixture.ts'
 
 const store = join(import.meta.dirname, '../../../cluster/runtimes/third-party/fixtures/store.ts')
 
@@ -35,13 +36,9 @@ async function tried(members: Members<unknown>, limitMs: number) {
   })
   expect(await new Promise((resolve) => system.start(resolve))).toBeUndefined()
   for (const node of nodes) writeFileSync(join(directory, node, 'stale'), '')
-  const lines: string[] = []
-  const say = (works: boolean, text: string): boolean => {
-    lines.push(`${works ? 'ok' : 'not ok'}: ${text.replace(/[\d.]+ s/, 'TIME')}`)
-    return works
-  }
-  await tryMembers(system, say, limitMs)
-  return { directory, lines }
+  const { checklist, lines } = recordingChecklist()
+  await tryMembers(checklist, system, limitMs)
+  return { directory, lines: lines.map((line) => line.replace(/[\d.]+ s/, 'TIME')) }
 }
 
 const founders = () => new Map(['n1', 'n2', 'n3'].map((node) => [node, node]))
@@ -60,9 +57,9 @@ test('a node is removed, wiped and added as a new generation, and a list without
     600_000,
   )
   expect(lines).toEqual([
-    'ok: n3 was removed after TIME',
-    'ok: n3 was wiped, added again, and was ready after TIME',
-    expect.stringContaining('not ok: n1, n2, n3 listed the members while isolated.'),
+    '✔ n3 was removed after TIME',
+    '✔ n3 was wiped, added again, and was ready after TIME',
+    expect.stringContaining('! n1, n2, n3 listed the members while isolated.'),
   ])
   expect([...members.keys()]).toEqual(['n1', 'n2', 'n3.1'])
   expect(readdirSync(join(directory, 'n3'))).toEqual(['config'])
@@ -73,7 +70,7 @@ test('a node is removed, wiped and added as a new generation, and a list without
 test('a removal that fails is shown with its responses, and the node keeps its data', { tags: ['slow'] }, async () => {
   const refuse = () => Promise.reject(new Error('forbidden'))
   const { directory, lines } = await tried({ list: () => listOf(founders()), add: refuse, remove: refuse }, 1)
-  expect(lines).toEqual([expect.stringMatching(/members.remove did not remove n3 .*remove at n1: forbidden/s)])
+  expect(lines).toEqual([expect.stringMatching(/^✘ members.remove did not remove n3 .*remove at n1: forbidden/s)])
   expect(readdirSync(join(directory, 'n3'))).toContain('stale')
 })
 
@@ -95,5 +92,5 @@ test('a learner is promoted, also if the first request is refused', { tags: ['sl
   const promote = async (_client: unknown, id: string) =>
     attempts++ === 0 ? Promise.reject(new Error('not in sync')) : learners.delete(id)
   const { lines } = await tried({ ...requests, promote }, 600_000)
-  expect(lines[2]).toBe('ok: n3 joined as a learner, and was a voter after TIME')
+  expect(lines[2]).toBe('✔ n3 joined as a learner, and was a voter after TIME')
 })

@@ -5,9 +5,7 @@ import { tailOf } from '../../../cluster/processes/children.ts'
 import type { ChangeReply, Member, MembersControl, Via } from '../../../cluster/system/members.ts'
 import type { NodeId, System } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-
-/** Prints a line, and returns `works`. */
-type Say = (works: boolean, text: string) => boolean
+import type { Checklist } from './checklist.ts'
 
 const requestMs = 5_000
 const retryMs = 200
@@ -16,31 +14,45 @@ const isolationMs = 2_000
 
 class StepFailed extends Error {}
 
-/** Returns whether the node is a member again. Each step may take `limitMs`: etcd refuses changes in its first seconds. */
-export async function tryMembers(system: System, say: Say, limitMs = 30_000): Promise<boolean> {
+/** Each step may take `limitMs`: etcd refuses changes in its first seconds. */
+export async function tryMembers(checklist: Checklist, system: System, limitMs: number): Promise<void> {
   const control = system.controls.members
-  if (control === undefined) return true
+  if (control === undefined) return
   const node = system.nodes.findLast((each) => each !== system.leader?.())
-  if (node === undefined || system.nodes.length < 3) {
-    say(false, 'cannot remove a member: that needs at least 3 nodes')
-    return true
-  }
+  if (node === undefined || system.nodes.length < 3)
+    return checklist.advise('cannot remove a member: that needs at least 3 nodes')
   const trial = new Trial(system, control, limitMs)
   try {
     const member = await trial.find(node)
-    say(true, `${node} was removed after ${await secondsOf(trial.remove(member))}`)
-    say(true, `${node} was wiped, added again, and was ready after ${await secondsOf(trial.add(node))}`)
+    checklist.pass(`${node} was removed after ${await secondsOf(trial.remove(member))}`)
+    checklist.pass(`${node} was wiped, added again, and was ready after ${await secondsOf(trial.add(node))}`)
     if (trial.isLearner)
-      say(true, `${node} joined as a learner, and was a voter after ${await secondsOf(trial.promote(node))}`)
+      checklist.pass(`${node} joined as a learner, and was a voter after ${await secondsOf(trial.promote(node))}`)
     if ((await trial.find(node)).id === member.id)
-      say(false, `${node} reuses the id ${member.id}, so a delayed removal request can remove the new member`)
+      checklist.advise(`${node} reuses the id ${member.id}, so a delayed removal request can remove the new member`)
     const stale = await trial.listsWithoutQuorum()
-    if (stale.length === 0) return true
     const advice = 'A stale list can make a run wipe a member. Make a linearizable read first (in YAML: beforeList)'
-    return say(false, `${stale.join(', ')} listed the members while isolated. ${advice}`)
+    if (stale.length > 0) checklist.advise(`${stale.join(', ')} listed the members while isolated. ${advice}`)
   } catch (error) {
-    if (error instanceof StepFailed) return say(false, error.message)
-    throw error
+    if (!(error instanceof StepFailed)) throw error
+    checklist.fail(error.message)
+  } finally {
+    trial.close()
+  }
+}
+
+/**
+ * Waits until all nodes are listed as voters. In some systems, the nodes first join as learners, and cannot replace the
+ * leader until then. If the list does not work, `tryMembers` reports that.
+ */
+export async function awaitVoters(system: System, limitMs: number): Promise<void> {
+  const control = system.controls.members
+  if (control === undefined) return
+  const trial = new Trial(system, control, limitMs)
+  try {
+    await trial.find(system.nodes[0] ?? '')
+  } catch (error) {
+    if (!(error instanceof StepFailed)) throw error
   } finally {
     trial.close()
   }

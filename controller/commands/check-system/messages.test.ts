@@ -40,3 +40,12 @@ test('gRPC without its schema gets the line that names it', () => {
     { works: false, text: expect.stringMatching(/^the audit .* any rule, .*`messages: \{ proto: FILE.proto \}`$/) },
   ])
 })
+
+test('the rules that the check itself switches off by a wipe are not reported', () => {
+  const { audit } = new Script().begin()
+  const before = judgeMessages(audit, { protocol: 'raft' })
+  const wipe = { type: 'member', node: 'n3', state: 'wiped', why: 'check-system', timeUs: 9e9 } as const
+  audit.observe(wipe)
+  expect(judgeMessages(audit, { protocol: 'raft' })).not.toEqual(before)
+  expect(judgeMessages(audit, { protocol: 'raft' }, [wipe])).toEqual(before)
+})

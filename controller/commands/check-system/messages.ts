@@ -3,11 +3,13 @@ import type { MessageAudit } from '../../../cluster/audit/messages/audit.ts'
 import { quoteOf } from '../../../cluster/audit/messages/quote.ts'
 import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
 import { messageKinds } from '../../../cluster/system/audit-settings.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { SystemKind } from '../../../cluster/system/system-kind.ts'
 import { count, plural } from '../../../results/report/figures.ts'
 import { visible } from '../../../results/report/html.ts'
 import { auditNotes } from '../../judge/rules/message-notes.ts'
 
+/** A line that has passed, or else advice. A run reports a broken rule, so it does not fail the check. */
 export interface Verdict {
   readonly works: boolean
   readonly text: string
@@ -16,7 +18,11 @@ export interface Verdict {
 const lackingProto =
   'the nodes use gRPC between them, and the definition lacks the .proto file of that service. To decode their messages, add `messages: { proto: FILE.proto }`'
 
-export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'protocol' | 'audit'>): Verdict[] {
+export function judgeMessages(
+  audit: MessageAudit,
+  kind: Pick<SystemKind, 'protocol' | 'audit'>,
+  events: readonly SystemEvent[] = [],
+): Verdict[] {
   // This command has no main phase, so all its times lie before the start, and none is printed.
   const result = audit.result(Number.POSITIVE_INFINITY)
   const { broken, messages, understood } = result
@@ -30,7 +36,9 @@ export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'proto
     return has('vote') && has('append') ? [{ works: true, text }] : []
   }
   if (kind.audit === false) return []
-  const notes = auditNotes(result).map((text) => ({ works: false, text: visible(text) }))
+  const own = ownBlindSpots(audit, events)
+  const switchedOff = result.switchedOff.filter(({ why }) => !own.includes(why))
+  const notes = auditNotes({ ...result, switchedOff }).map((text) => ({ works: false, text: visible(text) }))
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
   const isKnown = kinds.some(({ example }) => example.library)
@@ -45,6 +53,14 @@ export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'proto
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,
     })),
   ]
+}
+
+/** The reasons of the blind spots that began when `check-system` itself killed a node or changed the members. */
+function ownBlindSpots(audit: MessageAudit, events: readonly SystemEvent[]): string[] {
+  const own = events.filter((event) => event.type === 'member' || (event.type === 'node-dead' && event.wanted))
+  return audit
+    .result()
+    .switchedOff.flatMap(({ fromUs, why }) => (own.some(({ timeUs }) => timeUs === fromUs) ? why : []))
 }
 
 /** `append  1,200  term, prevIndex: prev_log_index`, and an example. */

@@ -1,27 +1,203 @@
-/** What the steps of `check-system` share: printing a result, and waiting for the system. */
+/** The steps of `check-system` on real processes, in their order. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
-import pc from 'picocolors'
-import { masked } from '../../../cluster/base/secrets.ts'
-import type { System } from '../../../cluster/system/system.ts'
+import type { MessageAudit } from '../../../cluster/audit/messages/audit.ts'
+import type { Clock } from '../../../cluster/base/clock.ts'
+import { DefinitionError } from '../../../cluster/base/definition-error.ts'
+import { isObject } from '../../../cluster/base/schema.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { TrialError } from '../../../cluster/clients/trial.ts'
+import type { Fault } from '../../../cluster/system/fault.ts'
+import type { RealRuntime } from '../../../cluster/system/runtime.ts'
+import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import { scratchRequests } from '../../../cluster/system/workload-spec.ts'
+import { type Baseline, measureBaseline, probesOf } from '../../../nemesis/baseline.ts'
+import { failoverBoundMs } from '../../../nemesis/examination/bound.ts'
+import type { Plan } from '../../../nemesis/plan.ts'
+import { restartFaults } from '../../../nemesis/registry.ts'
+import { plural } from '../../../results/report/figures.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import { misspellingNotes } from '../../../workloads/index.ts'
+import type { PlanOptions } from '../../plan/options.ts'
+import { partsOf } from '../../plan/parts.ts'
+import { repeatCommand } from '../../plan/repeat.ts'
+import { subjectOf, supportOf } from '../../plan/subject.ts'
+import { checkHealthy, type Subject } from '../../responses/healthy.ts'
+import { judgeIsolated } from '../../responses/verdicts.ts'
+import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
+import type { Checklist } from './checklist.ts'
+import { type Failover, failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
+import { tryCommands } from './fault-commands.ts'
+import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
+import { grpcAdvice } from './grpc.ts'
+import { awaitVoters, tryMembers } from './members.ts'
+import { judgeMessages } from './messages.ts'
+import { trySimulation } from './simulation.ts'
+import { seconds, Testbed } from './testbed.ts'
 
-export const restartMs = 30_000
-
-/** Prints a line, and returns `works`. */
-export function say(works: boolean, text: string): boolean {
-  console.log(`${works ? pc.green('✔') : pc.yellow('✘')} ${masked(text)}`)
-  return works
+/** A system that was created, but not started yet. */
+export interface Check {
+  readonly checklist: Checklist
+  /** The options of the command, which the commands that it proposes repeat. */
+  readonly given: Omit<PlanOptions, 'seed'>
+  readonly plan: Plan
+  readonly kind: SystemKind
+  readonly workload: Workload
+  readonly runtime: RealRuntime
+  readonly system: System
+  readonly clock: Clock
+  readonly events: readonly SystemEvent[]
+  readonly audit: MessageAudit
 }
 
-export async function untilRecovered(system: System): Promise<void> {
-  await until(() => system.absentNodes?.().length === 0 && system.hasOneLeader?.() !== false, restartMs)
-}
+const minRestartMs = 30_000
 
-export async function until(isTrue: () => boolean, limitMs: number): Promise<boolean> {
-  const endMs = performance.now() + limitMs
-  while (!isTrue()) {
-    if (performance.now() > endMs) return false
-    await sleep(20)
+export async function runSteps(check: Check): Promise<void> {
+  const { checklist, clock, events, given, kind, plan, system } = check
+  const startMs = await start(check)
+  if (startMs === undefined || !(await worksWithoutFaults(check))) return
+  const testbed = await testbedOf(check, startMs)
+  let failover: Failover | undefined
+  if (system.commands === undefined) {
+    if (!(await worksIsolated(check, testbed))) return
+    failover = await tryFailoverAndKill(check, testbed)
+  } else {
+    await tryCommands(testbed, system.commands, clock)
+    if (checklist.exitCode !== 0)
+      return console.log('\nA run would prove nothing about these faults. Fix or remove their commands.')
   }
+  const restartMs = restartMsIn(events)
+  await tryFaults(testbed, otherFaults(check), clock)
+  if (hasMembership(check) && !testbed.isBroken) {
+    await testbed.awaitLeader()
+    await tryMembers(checklist, system, testbed.limits.restartMs + 2 * (failover?.ms ?? 0))
+  }
+  for (const { text, works } of system.nodes.length > 1 ? judgeMessages(check.audit, kind, events) : []) {
+    if (works) checklist.pass(text)
+    else checklist.advise(text)
+  }
+  if (kind.runtimes.sim?.isolation) await trySimulation(checklist, plan)
+  const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset))
+  if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, ...pace })}`)
+  else console.log('\nFix what has failed, and check again.')
+}
+
+/** Starts the nodes, which includes the trial of the operations. Returns how long that took, if it has succeeded. */
+async function start({ checklist, kind, plan, system, workload }: Check): Promise<number | undefined> {
+  const startMs = performance.now()
+  const error = await new Promise<Error | undefined>((resolve) => system.start(resolve))
+  if (error instanceof UsageError) throw error
+  if (error) {
+    const hasStarted = error instanceof TrialError || error instanceof DefinitionError
+    checklist.fail(hasStarted ? error.message : `the system did not start: ${error.message}`)
+    const advice = await grpcAdvice(plan.system.name, system.access?.nodes[0])
+    if (advice) checklist.advise(advice)
+    return undefined
+  }
+  const tookMs = performance.now() - startMs
+  const took = `${(tookMs / 1000).toFixed(1)} s`
+  const started = `${plural(plan.system.nodes, 'node')} started`
+  const tried = Object.keys(workload.operations)
+    .filter((name) => kind.operations.includes(name))
+    .join(', ')
+  if (workload.trial) checklist.pass(`${started}, and ${tried} worked, after ${took}`)
+  else checklist.pass(`${started} after ${took}; ${tried} will be tried by the first run`)
+  for (const note of misspellingNotes(workload, kind.operations)) checklist.advise(note)
+  if (!kind.retries && scratchOf({ kind, workload }).change)
+    checklist.pass('the client does not retry a request whose response was lost')
+  return tookMs
+}
+
+/** Measures the baseline, and tests what the responses of the healthy cluster mean. */
+async function worksWithoutFaults(check: Check): Promise<boolean> {
+  const { checklist, clock, kind, plan, runtime, system, workload } = check
+  const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
+  const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
+  tellBaseline(checklist, baseline)
+  if (checklist.exitCode !== 0) return false
+  if (!baseline.hasOneLeader) await quoteRoles(checklist, system)
+  checklist.addFindings(await checkHealthy(system, subjectOfResponses(check)))
+  if (checklist.exitCode !== 0) {
+    tellMisread(check, [])
+    return false
+  }
+  const { change, read } = scratchOf(check)
+  const requests = [read, change].filter((each) => each !== undefined)
+  if (!runtime.startsNodes && requests.length > 0) await askEach(checklist, system, requests)
   return true
+}
+
+/** Tries the change before any fault, because only then can a later refusal of it be blamed on a fault. */
+async function testbedOf(check: Check, startMs: number): Promise<Testbed> {
+  const { checklist, given, kind, plan, system } = check
+  const { preset } = subjectOf(given)
+  const limits = {
+    requestMs: subjectOfResponses(check).timeoutMs,
+    restartMs: Math.max(minRestartMs, 2 * plan.recoveryMs, 2 * startMs),
+    adviceMs: failoverLimitMs(startMs, preset),
+    failureMs: Math.max(failoverBoundMs(plan.recoveryMs), failoverLimitMs(startMs, preset)),
+  }
+  const hasPrepare = 'definition' in kind && isObject(kind.definition) && Boolean(kind.definition.prepare)
+  const options = { ...check, hasPrepare, limits, change: scratchOf(check).change }
+  const testbed = new Testbed(options)
+  const serve = () => testbed.awaitService(servingNodesOf(system), limits.adviceMs)
+  // A store may accept the same change only once.
+  const outage = (await serve()) ?? (await serve())
+  if (outage === undefined) return testbed
+  const what = `no node accepted a repeated ${options.change?.f} for ${seconds(limits.adviceMs)}`
+  checklist.advise(`the failover and the recovery are not checked, because ${what}:${outage.errors}`)
+  return new Testbed({ ...options, change: undefined })
+}
+
+/** Cuts the links, and tests what the responses of isolated nodes mean. */
+async function worksIsolated(check: Check, testbed: Testbed): Promise<boolean> {
+  const refusal = judgeIsolated(await cutLinks(testbed, subjectOfResponses(check)))
+  if (refusal !== undefined) {
+    check.checklist.fail(refusal.text)
+    tellMisread(check, ['partition'])
+    return false
+  }
+  await testbed.recovers('partition')
+  return true
+}
+
+/** The failover comes first. A restarted node that has not rejoined would make a correct store look as if it had none. */
+async function tryFailoverAndKill(check: Check, testbed: Testbed): Promise<Failover | undefined> {
+  const { checklist, kind, runtime, system } = check
+  const ruledOut = ['kill', 'pause', ...Object.keys(restartFaults)].filter((fault) => isRuledOut(kind, fault))
+  if (ruledOut.length > 0) checklist.note(`not tried, as the definition rules them out: ${ruledOut.join(', ')}`)
+  let failover: Failover | undefined
+  if (runtime.startsNodes && system.nodes.length > 1 && !testbed.isBroken) {
+    if (hasMembership(check)) await awaitVoters(system, testbed.limits.restartMs)
+    failover = await measureFailover(testbed)
+  }
+  if (!ruledOut.includes('kill') && !testbed.isBroken) await restart(testbed)
+  return failover
+}
+
+/** The faults of the definition, and the orderly restarts that it allows. */
+function otherFaults({ given, kind, plan }: Check): Fault[] {
+  const whyNot = supportOf(subjectOf(given), plan.system)
+  const known = partsOf(plan).faults
+  const restarts = Object.values(restartFaults).filter(
+    (fault) => known[fault.name] === fault && !isRuledOut(kind, fault.name) && whyNot(fault.name) === undefined,
+  )
+  return [...(kind.faults ?? []), ...restarts]
+}
+
+function hasMembership({ plan, runtime }: Check): boolean {
+  return runtime.whyNot('membership', plan.system) === undefined
+}
+
+function tellMisread({ given }: Check, faults: readonly string[]): void {
+  console.log(`\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults })}`)
+}
+
+function subjectOfResponses({ kind: { operations }, plan, workload }: Check): Subject {
+  return { workload, operations, timeoutMs: probesOf(plan, workload, operations).timeoutMs }
+}
+
+function scratchOf({ kind, workload }: Pick<Check, 'kind' | 'workload'>) {
+  return scratchRequests(workload, kind.operations, { key: 'faultline-check', number: 1 })
 }

@@ -1,0 +1,181 @@
+/** The cluster on which `check-system` tries its faults. Waits for it to serve, and knows when a fault has broken it. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { tailOf } from '../../../cluster/processes/children.ts'
+import type { Reply, Request } from '../../../cluster/system/operation.ts'
+import { type Connection, type NodeId, type System, servingNodesOf } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import { nameIn } from '../../../nemesis/registry.ts'
+import type { Checklist } from './checklist.ts'
+
+export interface TestbedOptions {
+  readonly system: System
+  readonly kind: Pick<SystemKind, 'audit' | 'defaults' | 'lacks' | 'promises' | 'protocol' | 'vary'>
+  /** Whether the definition has `prepare`. */
+  readonly hasPrepare: boolean
+  readonly checklist: Checklist
+  /** All events of the system so far. The list grows. */
+  readonly events: readonly SystemEvent[]
+  /** A request that only a working cluster serves. Absent if the workload has none that can be repeated. */
+  readonly change: Request | undefined
+  readonly limits: Limits
+}
+
+export interface Limits {
+  readonly requestMs: number
+  /** How long to wait for a node to become ready, or for a change of members. */
+  readonly restartMs: number
+  /** How long to wait for service if a lack of it is only worth advice. */
+  readonly adviceMs: number
+  /** How long to wait for service if a lack of it fails the check. */
+  readonly failureMs: number
+}
+
+/** The nodes have accepted no change. */
+export interface Outage {
+  /** The last error of each node, on lines that begin with a newline. */
+  readonly errors: string
+}
+
+const retryMs = 100
+/** Most clusters serve again within this time, so a shorter wait is not announced. */
+const quietMs = 5_000
+
+export class Testbed {
+  readonly system: System
+  readonly kind: TestbedOptions['kind']
+  readonly checklist: Checklist
+  readonly events: readonly SystemEvent[]
+  readonly change: Request | undefined
+  readonly limits: Limits
+  readonly #hasPrepare: boolean
+  #isBroken = false
+
+  constructor(options: TestbedOptions) {
+    this.system = options.system
+    this.kind = options.kind
+    this.checklist = options.checklist
+    this.events = options.events
+    this.change = options.change
+    this.limits = options.limits
+    this.#hasPrepare = options.hasPrepare
+  }
+
+  /** Whether the cluster has not recovered from a fault. Further faults would only repeat that failure. */
+  get isBroken(): boolean {
+    return this.#isBroken
+  }
+
+  /** Reports that the cluster has not recovered from a fault. That is only advice if `defaults.faults` leaves it out. */
+  reportBroken(fault: string, text: string): void {
+    this.#isBroken = true
+    const exclude = `\`vary: { exclude: { ${fault}: REASON } }\``
+    if (this.#isDefault(fault)) this.checklist.fail(text)
+    else
+      this.checklist.advise(
+        `${text}\n  defaults.faults leaves ${fault} out, but campaigns draw it. To prevent that, add ${exclude}`,
+      )
+  }
+
+  /** Waits until all nodes are back from a fault that has ended, and one accepts a change. Otherwise reports why not. */
+  async recovers(fault: string): Promise<boolean> {
+    const { limits, system } = this
+    if (this.#isBroken) return false
+    await until(() => !system.absentNodes?.().length, limits.restartMs)
+    const absent = system.absentNodes?.() ?? []
+    if (absent.length > 0) {
+      const log = system.logs()[absent[0] ?? '']
+      const logEnd = log === undefined ? '' : `. The log of ${absent[0]} ends with:\n${tailOf(log)}`
+      this.reportBroken(fault, `${absent.join(', ')} did not come back after the fault ${fault}${logEnd}`)
+      return false
+    }
+    const restarted = this.restartedNodes().join(', ')
+    const isRestart = ['kill', 'restart', 'upgrade'].includes(fault) && restarted !== ''
+    const cause = isRestart ? `restarted ${restarted}` : `tried the fault ${fault}`
+    const isFailure = this.#isDefault(fault)
+    const limitMs = isFailure ? limits.failureMs : limits.adviceMs
+    const announcement = isFailure ? `the cluster to serve again, after check-system ${cause}` : undefined
+    const outage = await this.awaitService(servingNodesOf(system), limitMs, announcement)
+    if (outage === undefined) return true
+    const what = `the cluster has not served since check-system ${cause}. No node accepted a change for ${seconds(limitMs)}`
+    this.reportBroken(fault, `${what}:${outage.errors}${this.prepareHint()}`)
+    return false
+  }
+
+  /** Gives the nodes time to agree on a leader, at which the next fault may aim. */
+  async awaitLeader(): Promise<void> {
+    await until(() => this.system.hasOneLeader?.() !== false, this.limits.restartMs)
+  }
+
+  /**
+   * Repeats the change at each node, until one accepts it or the time is up. With `awaited`, a wait that becomes long is
+   * announced. The nodes then also get requests with a long timeout, so that a slow store is not taken for a dead one.
+   */
+  async awaitService(nodes: readonly NodeId[], limitMs: number, awaited?: string): Promise<Outage | undefined> {
+    const { change, checklist, limits, system } = this
+    if (change === undefined) return undefined
+    const errors = new Map<NodeId, string>()
+    const connections = new Set<Connection>()
+    let state: 'waiting' | 'served' | 'over' = 'waiting'
+    const repeatAt = async (node: NodeId, timeoutMs: number): Promise<void> => {
+      for (; state === 'waiting'; await sleep(retryMs)) {
+        const connection = system.connect(node)
+        connections.add(connection)
+        const reply = await new Promise<Reply>((resolve) => connection.call(change, timeoutMs, resolve))
+        connection.close()
+        connections.delete(connection)
+        if (reply.type === 'ok') state = 'served'
+        else errors.set(node, reply.error)
+      }
+    }
+    const servedWithin = (ms: number): Promise<boolean> => until(() => state === 'served', ms)
+    try {
+      // Closing the connections ends the calls that still wait.
+      for (const node of nodes) void repeatAt(node, limits.requestMs)
+      const firstMs = awaited === undefined ? limitMs : Math.min(quietMs, limitMs / 4)
+      if (await servedWithin(firstMs)) return undefined
+      if (awaited !== undefined) {
+        checklist.note(`waiting up to ${seconds(limitMs)} for ${awaited}`)
+        for (const node of nodes) void repeatAt(node, limitMs / 4)
+        if (await servedWithin(limitMs - firstMs)) return undefined
+      }
+      return { errors: nodes.map((node) => `\n  ${node}: ${errors.get(node) ?? 'no response'}`).join('') }
+    } finally {
+      state = 'over'
+      for (const connection of connections) connection.close()
+    }
+  }
+
+  /** The nodes that `check-system` has killed or shut down so far. */
+  restartedNodes(): NodeId[] {
+    return [
+      ...new Set(this.events.flatMap((event) => (event.type === 'node-dead' && event.wanted ? event.node : []))),
+    ].sort()
+  }
+
+  /** A line for an outage after a restart. It is empty unless `prepare` may be the cause. */
+  prepareHint(): string {
+    if (!this.#hasPrepare || this.restartedNodes().length === 0) return ''
+    return '\n  `prepare` runs only once, and not after a restart. A node must keep its effect on disk, or get it from `start`'
+  }
+
+  #isDefault(fault: string): boolean {
+    // A node that was killed before may be the reason why the cluster does not survive an orderly restart.
+    const causes = fault === 'restart' ? [fault, 'kill'] : [fault]
+    return this.kind.defaults?.faults?.some((each) => causes.includes(nameIn(each))) ?? true
+  }
+}
+
+export async function until(isTrue: () => boolean, limitMs: number): Promise<boolean> {
+  const endMs = performance.now() + limitMs
+  while (!isTrue()) {
+    if (performance.now() > endMs) return false
+    await sleep(20)
+  }
+  return true
+}
+
+export function seconds(ms: number): string {
+  return `${Math.round(ms / 1000)} s`
+}
