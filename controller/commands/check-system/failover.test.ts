@@ -51,6 +51,20 @@ test.concurrent.each([
   expect([checklist.exitCode, lines.at(-1)]).toEqual([0, expect.stringMatching(/^✔ a failover took/)])
 })
 
+test('a node is not paused before the previous one has rejoined', { tags: ['slow'] }, async () => {
+  const { removed, testbed } = testbedWith({ forwards: true, rejoinMs: 50 }, {}, { adviceMs: 600_000 })
+  const { pause } = testbed.system.controls
+  const awayAtPause: boolean[] = []
+  const begin = pause!.pause
+  pause!.pause = (node) => {
+    const previous = testbed.system.connect(removed.at(-1) ?? node)
+    previous.call({ f: 'write', key: 'k' }, 10, (reply) => awayAtPause.push(reply.type !== 'ok'))
+    begin(node)
+  }
+  await measureFailover(testbed)
+  expect(awayAtPause).toEqual([false, false, false])
+})
+
 test('two nodes need not fail over', async () => {
   const { checklist, removed, testbed } = testbedWith({ ...never, nodes: ['n1', 'n2'] }, raft)
   await measureFailover(testbed)

@@ -135,22 +135,22 @@ async function measureWith(
     last.end(node)
     await testbed.recovers(last.fault)
     if (outage) return { ...outage, node, removal, restarted, isCuredByKill }
+    // A node may need time to rejoin. Until then, the next try would leave no majority.
+    if (writers.length > 1 && writers.includes(node)) await testbed.awaitService([node], limits.adviceMs)
   }
   return { ms: Math.max(...timesMs), hasOneWriter, tries: timesMs.length }
 }
 
-/** The nodes that accept the change now. */
+/** The nodes that accept the change now. They get it in turn, because concurrent transactions may abort each other. */
 async function writersOf({ limits, system }: Testbed, change: Request): Promise<NodeId[]> {
-  const serving = servingNodesOf(system)
-  const replies = await Promise.all(
-    serving.map(async (node) => {
-      const connection = system.connect(node)
-      const reply = await new Promise<Reply>((resolve) => connection.call(change, limits.requestMs, resolve))
-      connection.close()
-      return reply
-    }),
-  )
-  return serving.filter((_node, at) => replies[at]?.type === 'ok')
+  const writers: NodeId[] = []
+  for (const node of servingNodesOf(system)) {
+    const connection = system.connect(node)
+    const reply = await new Promise<Reply>((resolve) => connection.call(change, limits.requestMs, resolve))
+    connection.close()
+    if (reply.type === 'ok') writers.push(node)
+  }
+  return writers
 }
 
 function reportNoFailover(testbed: Testbed, found: NoFailover): void {

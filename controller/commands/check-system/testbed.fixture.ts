@@ -16,6 +16,8 @@ export interface Store {
   readonly waitsForPaused?: boolean
   /** Whether a restarted node has lost the effect of `prepare`, and so responds with 503. */
   readonly forgets?: boolean
+  /** The time that a node needs to rejoin after it was away. */
+  readonly rejoinMs?: number
   /** The time that a change takes while a node is away. */
   readonly slowChangeMs?: number
 }
@@ -45,10 +47,12 @@ export function testbedWith(store: Store, kind: TestbedOptions['kind'] = {}, lim
     if (node === leader && elects) [leader, fromMs] = [node === 'n2' ? 'n3' : 'n2', performance.now() + electionMs]
   }
   const bringBack = (node: NodeId): void => {
-    away.delete(node)
+    if (store.rejoinMs === undefined) away.delete(node)
+    else setTimeout(() => away.delete(node), store.rejoinMs)
     if (electionMs === Number.POSITIVE_INFINITY) [leader, fromMs] = ['n2', 0]
   }
   const replyOf = (node: NodeId): Reply => {
+    if (away.has(node)) return { type: 'info', error: 'time-out' }
     if (lost.has(node)) return { type: 'fail', error: 'status 503' }
     const hasQuorum = 2 * (nodes.length - new Set([...away, ...lost]).size) > nodes.length
     const serves = hasQuorum && !away.has(leader) && performance.now() >= fromMs && (forwards || node === leader)
