@@ -8,8 +8,14 @@ import { Schedule } from './schedule.ts'
 const forMs = 1_000
 const pollUs = 20_000
 
-/** Begins the fault at its first target, and ends it. Says whether it took effect, and with which evidence or error. */
-export async function tryFault(fault: Fault, system: System, clock: Clock): Promise<{ works: boolean; text: string }> {
+export interface FaultTrial {
+  readonly result: 'effect' | 'no effect' | 'error'
+  /** The result in words, with the evidence or the error. */
+  readonly text: string
+}
+
+/** Begins the fault at its first target, and ends it. */
+export async function tryFault(fault: Fault, system: System, clock: Clock): Promise<FaultTrial> {
   // The trial is too short for a rolling upgrade of all nodes.
   const [pick = 'one'] = fault === upgrade ? ['one'] : Object.keys(fault.picks)
   const mistakes: string[] = []
@@ -25,9 +31,12 @@ export async function tryFault(fault: Fault, system: System, clock: Clock): Prom
   schedule.heal()
   while (schedule.hasOpenFaults()) await new Promise<void>((resolve) => clock.after(pollUs, resolve))
   schedule.stop()
-  if (mistakes.length > 0) return { works: false, text: mistakes.join('; ') }
+  if (mistakes.length > 0) return { result: 'error', text: mistakes.join('; ') }
   const [{ effect, resolved, skipped, unconfirmed } = {}] = schedule.evidence()
   const why = unconfirmed ?? skipped ?? 'begin returned no evidence'
-  const result = effect === undefined ? `had no effect: ${why}` : `took effect: ${effect}`
-  return { works: effect !== undefined, text: `the fault ${fault.name} on ${resolved?.text ?? pick} ${result}` }
+  const how = effect === undefined ? `had no effect: ${why}` : `took effect: ${effect}`
+  return {
+    result: effect === undefined ? 'no effect' : 'effect',
+    text: `the fault ${fault.name} on ${resolved?.text ?? pick} ${how}`,
+  }
 }

@@ -4,6 +4,7 @@ import type { RunSettings } from '../../../cluster/base/settings.ts'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
 import { type NodeId, servingNodesOf } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import { promisedProgress } from '../../../cluster/system/system-kind.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import type { Checklist } from './checklist.ts'
 import { isRuledOut } from './faults.ts'
@@ -76,16 +77,12 @@ export async function measureFailover(testbed: Testbed): Promise<Failover | unde
 }
 
 /** Whether the definition promises that any majority of the nodes serves. */
-function isPromised({ events, kind: { audit, promises, protocol } }: Testbed): boolean {
+function isPromised({ events, kind }: Testbed): boolean {
   const groups = events.flatMap(
     (each) => (each.type === 'trace' && each.event.type === 'role' && each.event.group) || [],
   )
   // Each shard has its own majority, and may have too few nodes for a failover.
-  if (new Set(groups).size > 1) return false
-  if (promises?.progress !== undefined) return promises.progress !== false
-  const { skip = [] } = audit || {}
-  // A store that skips these rules has other quorums than majorities.
-  return protocol === 'raft' && !skip.some((rule) => rule.endsWith('-majority'))
+  return new Set(groups).size <= 1 && Boolean(promisedProgress(kind))
 }
 
 function limitMsOf(testbed: Testbed): number {

@@ -99,10 +99,10 @@ export async function tryFaults(testbed: Testbed, faults: readonly Fault[], cloc
       return checklist.note(`these faults were not tried, as the cluster has not recovered: ${names.join(', ')}`)
     }
     await testbed.awaitLeader()
-    const { text, works } = await tryFault(fault, system, clock)
-    if (works) checklist.pass(text)
+    const { result, text } = await tryFault(fault, system, clock)
+    if (result === 'effect') checklist.pass(text)
     // The trial has no clients, and a fault may need their requests to take effect.
-    else if (text.includes(' had no effect: ')) checklist.advise(text)
+    else if (result === 'no effect') checklist.advise(text)
     else checklist.fail(text)
     await testbed.recovers(fault.name)
   }
