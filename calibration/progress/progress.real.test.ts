@@ -43,6 +43,13 @@ test('a leader without heartbeats gives a hint', { tags: ['long'] }, async () =>
   expect(explanationOf(outcome)).toContain('a leader that sends no heartbeats')
 })
 
+test('watching for stalls changes no byte of a run without one', { tags: ['slow'] }, async () => {
+  const [plan] = plansOf('kv.yaml --nodes 3 --faults partition --time 6 --seed v3-2')
+  const digestOf = async (ignoresStalls: boolean) =>
+    (await runSimulated(plan!, { repeats: 'never', isDiscarded: true, ignoresStalls })).digest
+  expect(await digestOf(false)).toBe(await digestOf(true))
+})
+
 function plansOf(options: string) {
   const [system = '', ...words] = options.split(' ')
   return plansOfCommand(['simulate', '--system', join(import.meta.dirname, system), ...words])

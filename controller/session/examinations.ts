@@ -58,6 +58,7 @@ export class Examinations {
   readonly #examiner: Examiner
   readonly #service: Service
   readonly #examinesStalls: boolean
+  #nextWatchUs: number
   #cancelWatch: Cancel = () => undefined
   /** When the clients last had reason to expect no further wait. */
   #servedUs = 0
@@ -81,7 +82,7 @@ export class Examinations {
       excuseFor: (absence) => this.#excuseFor(absence),
     })
     this.#examinesStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !patience.hasGivenUp
-    if (this.#examinesStalls) this.#watch()
+    this.#nextWatchUs = this.#examinesStalls ? 0 : Infinity
   }
 
   get examined(): readonly Examined[] {
@@ -105,13 +106,15 @@ export class Examinations {
 
   /** Must be called with each event of the history. */
   observe(event: HistoryEvent): void {
-    if (this.#options.parts.workload.operations[event.f]?.readOnly) return
-    if (event.type === 'ok') this.#servedUs = event.timeUs
-    if (this.#examiner.isBusy && !onlyReads(event)) this.#service.observe?.(event)
+    const isChange = !this.#options.parts.workload.operations[event.f]?.readOnly
+    if (isChange && event.type === 'ok') this.#servedUs = event.timeUs
+    if (isChange && this.#examiner.isBusy && !onlyReads(event)) this.#service.observe?.(event)
+    if (event.timeUs >= this.#nextWatchUs) this.#watch(event.timeUs)
   }
 
   /** Ends the examination in progress, and watches no further stall. */
   endMain(): void {
+    this.#nextWatchUs = Infinity
     this.#cancelWatch()
     this.#examiner.abandon()
   }
@@ -152,27 +155,37 @@ export class Examinations {
     return isSeen ? undefined : outages[0]
   }
 
-  /** The history is searched only while no write succeeds, and less often the longer that lasts. */
-  #watch(): void {
-    const { clock } = this.#options
-    const waitedMs = (this.#nowUs - this.#servedUs) / 1000
-    if (waitedMs > stallMs(0) && !this.#examiner.isBusy) this.#examineStall()
-    this.#cancelWatch = clock.after(1000 * Math.max(watchMs, Math.round(waitedMs / 16)), () => this.#watch())
+  /**
+   * The history is searched only while no write succeeds, and less often the longer that lasts. A timer would change every
+   * simulated run, so the events of the history trigger this.
+   */
+  #watch(nowUs: number): void {
+    const waitedMs = (nowUs - this.#servedUs) / 1000
+    if (waitedMs <= stallMs(0)) return
+    this.#nextWatchUs = nowUs + 1000 * Math.max(watchMs, Math.round(waitedMs / 16))
+    if (this.#openStall() === undefined) return
+    // Not synchronously, because a client has called this. A fault may begin or end meanwhile.
+    this.#cancelWatch = this.#options.clock.after(0, () => {
+      const stall = this.#openStall()
+      if (stall) this.#examiner.prolong(stall.majority, stall.fromUs)
+    })
   }
 
-  #examineStall(): void {
+  /** The present stall, if waiting can decide it. Remembers one that only the calm cluster can decide. */
+  #openStall(): { readonly majority: Majority; readonly fromUs: number } | undefined {
+    if (this.#examiner.isBusy) return undefined
     const { events, kind, plan, schedule } = this.#options
     const nowUs = this.#nowUs
     const { examined: examinations } = this
     const evidence = schedule.evidence()
     const scene = sceneOf({ plan, events, evidence, examinations, changes: this.#changes(), endUs: nowUs })
     const stall = stallsIn(scene).find(({ toUs }) => toUs === nowUs)
-    if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, kind)) return
-    if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return
+    if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, kind)) return undefined
+    if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return undefined
     const { fromUs, toUs: _toUs, ...majority } = stall
     const excuse = this.#excuseFor({ ...stall, refusals: [] })
     if (excuse?.needsCalm) this.#undecided ??= majority
-    else if (excuse === undefined) this.#examiner.prolong(majority, fromUs)
+    return excuse === undefined ? { majority, fromUs } : undefined
   }
 
   #excuseFor(absence: Absence): Excuse | undefined {
