@@ -12,7 +12,7 @@ import type { FileCall } from '../cluster/system/disk-steps.ts'
 import type { Action, StepDeath } from '../cluster/system/fault.ts'
 import type { Target } from '../cluster/system/fault-target.ts'
 import type { NodeId, System } from '../cluster/system/system.ts'
-import type { SystemEvent } from '../cluster/system/system-event.ts'
+import { isWipe, type SystemEvent } from '../cluster/system/system-event.ts'
 import { FilePatterns } from './disk-steps/file-patterns.ts'
 import type { FaultEvidence } from './plan.ts'
 import type { SharedControls } from './shared-controls.ts'
@@ -126,7 +126,7 @@ export class StepDeaths {
 
   /** Must be called with every event of the system. */
   observe(event: SystemEvent): void {
-    if (event.type === 'member' && event.state === 'wiped') this.#fresh.add(event.node)
+    if (isWipe(event)) this.#fresh.add(event.node)
     if (event.type === 'node-ready') this.#fresh.delete(event.node)
     const returned = event.type === 'link-healed' ? event.link.to : event.type === 'node-resumed' && event.node
     if (returned) this.#stateOf(returned).catchingUpUntilUs = event.timeUs + catchUpUs

@@ -50,6 +50,8 @@ export type SystemEvent = { readonly timeUs: number } & (
     }
   /** The node starts with the second version of the system, for the first time. */
   | ({ readonly type: 'node-upgraded'; readonly node: NodeId } & Versions)
+  /** The node is dead, and its data was deleted. It stays a member, and returns empty under its old name. */
+  | { readonly type: 'node-wiped'; readonly node: NodeId }
   | { readonly type: 'node-paused'; readonly node: NodeId }
   | { readonly type: 'node-resumed'; readonly node: NodeId }
   | { readonly type: 'link-cut'; readonly link: Link }
@@ -109,6 +111,11 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly isInDefinition?: true
     }
 )
+
+/** Whether a dead node has lost all its data, after its removal or as a member. */
+export function isWipe(event: SystemEvent): event is Extract<SystemEvent, { type: 'member' | 'node-wiped' }> {
+  return event.type === 'node-wiped' || (event.type === 'member' && event.state === 'wiped')
+}
 
 /** Events that a node reports about itself. They trigger faults, show their effects, and appear in the report. */
 export type ReportedEvent =

@@ -1,6 +1,6 @@
 /** What the examinations of a run know about its nodes. */
 import type { NodeId } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { isWipe, type SystemEvent } from '../../cluster/system/system-event.ts'
 
 export class Health {
   /** Whether the healthy cluster applies equally much at all nodes. `undefined`: the next catch-up has to show that. */
@@ -30,7 +30,7 @@ export class Health {
     if (event.type === 'node-dead' || event.type === 'member')
       this.#changes.set(event.node, this.changesOf([event.node]) + 1)
     if (event.type === 'node-dead' && !event.wanted && !event.wasJoining) this.#lost.add(event.node)
-    if (event.type === 'member' && event.state === 'wiped') this.#lost.delete(event.node)
+    if (isWipe(event)) this.#lost.delete(event.node)
     if (event.type === 'disk-broken' && (event.how === 'flip' || event.how === 'truncate')) this.#lost.add(event.node)
     else if (event.type === 'disk-broken' && event.how !== 'slow') {
       this.#failingDisks.add(event.node)

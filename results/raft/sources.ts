@@ -1,7 +1,7 @@
 /** Decides how far a run's messages can be read as the state of Raft. */
 import type { MessageRule } from '../../cluster/system/audit-settings.ts'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { isWipe, type SystemEvent } from '../../cluster/system/system-event.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import type { Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
@@ -35,7 +35,7 @@ export function raftData(run: Pick<LoadedRun, 'events' | 'messages' | 'outcome' 
     unclear: dependentRules.flatMap(([part, rule]) => (unchecked.includes(rule) ? part : [])),
     ...(doubtsUs.length > 0 && { falseAcksFromUs: Math.min(...doubtsUs) }),
     ...(badElection && { sharedFromTerm: badElection.term }),
-    wipes: events.flatMap((event) => (event.type === 'member' && event.state === 'wiped' ? event : [])),
+    wipes: events.filter(isWipe),
     deaths: events.flatMap((event) => (event.type === 'node-dead' ? { node: event.node, timeUs: event.timeUs } : [])),
     snapshots: events.flatMap((each) => {
       if (each.type !== 'trace') return []
@@ -53,6 +53,6 @@ export function brokenRules(outcome: Outcome | undefined): readonly BrokenInvari
 
 /** Once a node has lost synced data, the audit of messages no longer notices a false acknowledgement. */
 function endsAudit(event: SystemEvent): boolean {
-  if (event.type === 'member') return event.state === 'wiped'
+  if (isWipe(event)) return true
   return event.type === 'disk-broken' && (event.how === 'flip' || event.how === 'truncate')
 }

@@ -13,6 +13,8 @@ export function describeEvent(event: SystemEvent): string {
       return `down (${event.how})${counted([event.lostBytes, 'unsynced byte', 'lost'], [event.undoneNames?.length, 'unsynced name change', 'undone'])}`
     case 'node-upgraded':
       return `upgraded to ${event.to}`
+    case 'node-wiped':
+      return 'lost all its data'
     case 'node-paused':
       return 'paused'
     case 'node-resumed':

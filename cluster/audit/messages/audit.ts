@@ -8,7 +8,7 @@ import { rolesOfKind } from '../../messages/raft/roles.ts'
 import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
 import type { BrokenInvariant, NodeId, QuotedLine, Reading } from '../../system/system.ts'
-import type { SystemEvent } from '../../system/system-event.ts'
+import { isWipe, type SystemEvent } from '../../system/system-event.ts'
 import { factsOf, rules } from '../rules.ts'
 import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
 import { type Assumption, assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
@@ -90,10 +90,8 @@ export class MessageAudit implements WireListener {
       this.#cluster.node(event.node).pausedUntilUs = event.timeUs
     if (event.type === 'disk-broken') this.#cluster.node(event.node).slowDiskUntilUs = Number.POSITIVE_INFINITY
     if (event.type === 'disk-healed') this.#cluster.node(event.node).slowDiskUntilUs = event.timeUs
-    if (event.type === 'member') {
-      assumptions.end('members', from('the members changed'))
-      if (event.state === 'wiped') assumptions.end('storage', from(`${event.node} was wiped`))
-    }
+    if (event.type === 'member') assumptions.end('members', from('the members changed'))
+    if (isWipe(event)) assumptions.end('storage', from(`${event.node} was wiped`))
     if (event.type === 'disk-broken' && event.how !== 'slow') {
       if (event.how === 'flip' || event.how === 'truncate')
         assumptions.end('storage', from(`a fault damaged a file of ${event.node}`))

@@ -7,7 +7,7 @@
 import { Election, termWentBack } from '../../../cluster/audit/elections.ts'
 import { factsOf } from '../../../cluster/audit/rules.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import { isWipe, type SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Suspicion } from './suspicion.ts'
 
 /** A node has reported that it leads a term. It did so at some moment before `timeUs`. */
@@ -87,10 +87,6 @@ function reignIn(event: SystemEvent): Reign | undefined {
   if (role !== 'leader' || isAmbiguous || !Number.isSafeInteger(Number(term)) || term <= 0) return undefined
   // A definition in JavaScript may pass on the term as the string that its node has sent.
   return { node: event.node, timeUs: event.timeUs, term: Number(term), group, isLogged }
-}
-
-function isWipe(event: SystemEvent): event is Extract<SystemEvent, { type: 'member' }> {
-  return event.type === 'member' && event.state === 'wiped'
 }
 
 function inShard(group: string | undefined): string {
