@@ -1,7 +1,7 @@
-/** The faults that change who is a member, and who leads. */
+/** The faults that an operator causes: they change who is a member, who leads, and which member still has its data. */
 
 import { defineFault } from '../cluster/faults/define-fault.ts'
-import { knownPick, leaderOf, type MemberChange, shuffled } from '../cluster/system/fault.ts'
+import { knownPick, leaderOf, type MemberChange, resolveNodes, shuffled } from '../cluster/system/fault.ts'
 
 const changes: Readonly<Record<MemberChange, number>> = {
   remove: 25,
@@ -47,4 +47,18 @@ export const moveLeader = defineFault({
   action: () => ({ control: 'leadership' }),
   // The response proves it: see `Transfer.evidence`.
   effect: () => undefined,
+})
+
+/** It takes place in the next examination: see `examinations/wipe.ts`. `idle` hits a follower while no client sends. */
+export const wipe = defineFault({
+  name: 'wipe',
+  summary: 'delete all data of a member, and restart it under its old name',
+  picks: { follower: 2, leader: 1, idle: 2 },
+  minNodes: 3,
+  resolve: (target, view) => resolveNodes({ ...target, pick: target.pick === 'leader' ? 'leader' : 'follower' }, view),
+  action: () => ({ control: 'wipe' }),
+  effect: ({ nodes: [node] }, events) =>
+    events.some((event) => event.type === 'node-wiped' && event.node === node)
+      ? `${node} lost all its data`
+      : undefined,
 })

@@ -38,8 +38,8 @@ export interface DirectorOptions {
   begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
   /** Whether the last list of members contradicts an earlier one. */
   hasOddList(): boolean
-  /** Begins an examination, during which `clock` stands still. */
-  examine?(examination: Examination): void
+  /** Called after each scenario. Begins its examination, if any, during which `clock` stands still. */
+  examine?(examination: Examination | undefined): void
   /** The examination before the first scenario. */
   readonly opening?: Examination | undefined
 }
@@ -125,7 +125,7 @@ export class Director {
         yield* healthy()
         if (this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
         yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
-        if (scenario.examination) examine?.(scenario.examination)
+        examine?.(scenario.examination)
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }
       }
     }

@@ -94,6 +94,8 @@ export interface Excuse {
 export interface Idleness extends Period {
   /** The nodes that had not caught up at its end, in words. */
   readonly behind: readonly string[]
+  /** The node that had lost its disk when the period began. */
+  readonly wiped?: NodeId
 }
 
 /** Whether the majority has served without its leader. */

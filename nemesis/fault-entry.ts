@@ -64,7 +64,9 @@ function effectOf(
   entry: Entry,
   resolved: ResolvedTarget,
   run: RunSoFar,
-): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'loss' | 'diskSteps'> | undefined {
+):
+  | Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'isUnsimulated' | 'loss' | 'diskSteps'>
+  | undefined {
   const { clock, system } = run
   const { fault, planned } = entry
   if ('code' in fault) return entry.occurrence?.evidence

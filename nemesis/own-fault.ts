@@ -10,6 +10,7 @@ import { readable } from '../cluster/processes/program-output.ts'
 import type { DefinedNode } from '../cluster/system/defined-node.ts'
 import type { Action, OwnFault } from '../cluster/system/fault.ts'
 import { AttemptFailed, type FaultContext, type Hold, isAttemptFailed } from '../cluster/system/fault-code.ts'
+import { SimulationRefused } from '../cluster/system/runtime.ts'
 import { membersOf, type NodeAccess, type NodeId, type System } from '../cluster/system/system.ts'
 import { describeThrown, isOverTime, withinTime } from '../cluster/system/user-code.ts'
 import type { FaultEvidence } from './plan.ts'
@@ -30,7 +31,12 @@ export interface OccurrenceOptions {
 }
 
 /** How a call of `begin` or `end` went. */
-type Called = { readonly returned: unknown } | { readonly failure: string } | { readonly mistake: string }
+type Called =
+  | { readonly returned: unknown }
+  | { readonly failure: string }
+  | { readonly mistake: string }
+  /** The code has done something that the simulation lacks. */
+  | { readonly refusal: string }
 
 const attemptMs = 5_000
 /** Pause before `end` is called again. */
@@ -41,7 +47,7 @@ const controls = { kill: 'crash', pause: 'pause', partition: 'links' } as const
 
 /** One occurrence of a fault. It begins when it is created. */
 export class Occurrence {
-  evidence: Pick<FaultEvidence, 'effect' | 'unconfirmed' | 'mistake'> | undefined
+  evidence: Pick<FaultEvidence, 'effect' | 'unconfirmed' | 'mistake' | 'isUnsimulated'> | undefined
   readonly #options: OccurrenceOptions
   /** Aborted when the fault has ended, or was abandoned. */
   readonly #over = new AbortController()
@@ -92,7 +98,9 @@ export class Occurrence {
   async #run(): Promise<void> {
     const { code } = this.#options.fault
     const erasers = this.#nodes(this.#options.nodes).map((node) => this.#access.record?.(this.#options.fault, node))
-    this.#learn(await this.#call('begin'))
+    const called = await this.#call('begin')
+    this.#learn(called)
+    if ('refusal' in called) return
     // A fault that leaves nothing to undo is over when `begin` returns.
     if (code.end !== undefined || this.#holds.length > 0) await this.#due
     if (code.end !== undefined && !(await this.#callEnd())) return
@@ -101,7 +109,8 @@ export class Occurrence {
 
   #learn(called: Called): void {
     if ('mistake' in called) return this.#report(called.mistake)
-    if ('failure' in called) this.evidence = { unconfirmed: readable(called.failure, longestText) }
+    if ('refusal' in called) this.evidence = { unconfirmed: readable(called.refusal, longestText), isUnsimulated: true }
+    else if ('failure' in called) this.evidence = { unconfirmed: readable(called.failure, longestText) }
     else if (typeof called.returned === 'string' && called.returned !== '')
       this.evidence = { effect: readable(called.returned.trim().replace(/\s*\n\s*/g, ' '), longestText) }
     else if (called.returned) this.#report('returned no string from begin; expected the evidence as a sentence')
@@ -112,12 +121,15 @@ export class Occurrence {
     while (this.isOpen) {
       const called = await this.#call('end')
       if ('returned' in called) return true
-      if ('mistake' in called || this.#isEndLate) {
-        if ('mistake' in called) this.#report(called.mistake)
-        else this.#report(`could not be healed: ${called.failure}`, false)
-        break
+      if ('mistake' in called) this.#report(called.mistake)
+      else if ('refusal' in called)
+        this.#report(`could not be healed: ${called.refusal}. Add it to vary.exclude`, false)
+      else if (this.#isEndLate) this.#report(`could not be healed: ${called.failure}`, false)
+      else {
+        await this.#sleep(retryUs)
+        continue
       }
-      await this.#sleep(retryUs)
+      break
     }
     return false
   }
@@ -147,10 +159,12 @@ export class Occurrence {
     const hung = { mistake: `hung: ${late}` }
     const run = async (): Promise<Called> => {
       const call = () => code[step]?.(this.#context(signal, attempts))
+      const { guard = (guarded) => guarded() } = this.#access
       try {
         // This limit stops an endless loop before the first `await`.
-        return { returned: await withinTime(call, code.timeoutMs) }
+        return { returned: await guard(async () => withinTime(call, code.timeoutMs)) }
       } catch (error) {
+        if (error instanceof SimulationRefused) return { refusal: error.message }
         if (isAttemptFailed(error)) return { failure: error.message }
         if (isOverTime(error)) return hung
         const what = error instanceof DefinitionError ? error.message : describeThrown(error)
@@ -309,7 +323,7 @@ export class Occurrence {
   }
 
   get #access(): NodeAccess {
-    return this.#options.system.access ?? assert.fail('a plan with own faults needs real processes')
+    return this.#options.system.access ?? assert.fail('the runtime cannot run the code of faults')
   }
 }
 

@@ -181,6 +181,8 @@ export interface FaultEvidence {
   readonly refuted?: string
   /** Why it is not known whether the fault happened: its commands showed no effect, or an attempt of its code failed. */
   readonly unconfirmed?: string
+  /** Its code does something that the simulation lacks, so the run did without it. */
+  readonly isUnsimulated?: true
   /** How its code threw or hung. It may have left any damage, so the run cannot blame the system. */
   readonly mistake?: string
   /** Why the fault never began, for example because the system has no such control or its trigger never came. */

@@ -5,7 +5,7 @@ import { type Fault, nodePicks, type OwnFault } from '../cluster/system/fault.ts
 import type { Place, Target } from '../cluster/system/fault-target.ts'
 import type { NodeId } from '../cluster/system/system.ts'
 import type { SystemKind } from '../cluster/system/system-kind.ts'
-import { membership, moveLeader } from './change-faults.ts'
+import { membership, moveLeader, wipe } from './change-faults.ts'
 import { diskStep } from './disk-steps/fault.ts'
 import { hold } from './hold-fault.ts'
 import { partition, weather } from './link-faults.ts'
@@ -31,7 +31,7 @@ export const restartFaults = { restart, upgrade }
  * The faults that change a cluster as an operator does. Plans draw them only if they are named, or with `--changes`. A
  * fault of a user or a definition may have one of these names, and then replaces it.
  */
-export const changes = { membership, 'move-leader': moveLeader } satisfies Record<string, Fault>
+export const changes = { membership, 'move-leader': moveLeader, wipe } satisfies Record<string, Fault>
 
 /** An own fault may also take the name `disk-step` or `hold`. */
 export const builtInFaults: Readonly<Record<string, Fault>> = {

@@ -1,4 +1,4 @@
-/** The faults `restart` and `upgrade`. They use only the API of own faults, so they need real processes. */
+/** The faults `restart` and `upgrade`. They use only the API of own faults. */
 
 import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'

@@ -10,6 +10,7 @@ import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fau
 import { membersOf, type NodeId, type System } from '../cluster/system/system.ts'
 import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
+import { wipe } from './change-faults.ts'
 import { type DirectedFault, Director } from './director.ts'
 import { type Examination, isOfExamination } from './examination.ts'
 import { type Entry, evidenceOf } from './fault-entry.ts'
@@ -34,8 +35,8 @@ export interface ScheduleOptions {
   readonly opening?: { readonly examination: Examination; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
-  /** Called when an examination is due, with the nodes that faults have hit since the last one. */
-  readonly examine?: (examination: Examination, struck: readonly NodeId[]) => void
+  /** Called when an examination is due. */
+  readonly examine?: (examination: Examination, aftermath: Aftermath) => void
   readonly system: System
   /** The clients, for the steps of scenarios. */
   readonly cues?: Cues
@@ -44,6 +45,21 @@ export interface ScheduleOptions {
   readonly startUs: number
   /** Called when the code of a fault throws, hangs, or cannot end it. It must end the run. */
   readonly onMistake?: (what: string) => void
+}
+
+/** What the faults since the last examination have left for the next one. */
+export interface Aftermath {
+  /** The nodes that they have hit. */
+  readonly struck: readonly NodeId[]
+  readonly wipe?: DueWipe | undefined
+}
+
+/** A planned `wipe` that waits for the next examination. */
+export interface DueWipe {
+  /** No request may reach the cluster between the node's death and its return. */
+  readonly isIdle: boolean
+  /** Kills the node. It restarts when the fault ends. */
+  begin(): { readonly node: NodeId; end(): void } | undefined
 }
 
 /** The usual lengths of faults and runs suffice for a failover of this time. */
@@ -66,6 +82,7 @@ export class Schedule {
   /** The examination that waits for the end of all faults, and the time of the last one. */
   #due: Examination | undefined
   #examinedUs = 0
+  #dueWipe: Entry | undefined
   #cancelOpening: Cancel = () => {}
   #isHeld = false
   #isHealed = false
@@ -97,7 +114,7 @@ export class Schedule {
         cues: options.cues,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.examination,
-        examine: (examination) => this.#examine(examination),
+        examine: (examination) => (examination || this.#dueWipe) && this.#examine(examination ?? []),
         hasOddList: () => this.#membership?.hasContradiction === true,
       })
   }
@@ -213,7 +230,7 @@ export class Schedule {
       if (this.#options.system.access !== undefined) return entry
       throw new UsageError({
         given: `the fault ${planned.fault} in a simulation`,
-        expected: 'built-in faults; your own faults run only on real processes',
+        expected: 'built-in faults; the simulation of the built-in nodes runs no faults with code',
         type: 'npx faultline run',
       })
     }
@@ -252,7 +269,27 @@ export class Schedule {
   }
 
   #beginAt(entry: Entry, atUs: number): void {
-    entry.cancel = this.after(Math.max(0, atUs - this.#planClock.nowUs()), () => this.#begin(entry))
+    entry.cancel = this.after(Math.max(0, atUs - this.#planClock.nowUs()), () => this.#beginOrPostpone(entry))
+  }
+
+  /** A wipe needs a cluster without other faults, so the next examination begins it. */
+  #beginOrPostpone(entry: Entry): void {
+    if (entry.fault !== wipe) return this.#begin(entry)
+    if (this.#dueWipe) return skip(entry, 'an earlier wipe had not begun')
+    entry.state = 'triggered'
+    this.#dueWipe = entry
+    if (this.#director === undefined) this.#examineIfDue(entry)
+  }
+
+  #beginWipe(entry: Entry): ReturnType<DueWipe['begin']> {
+    this.#dueWipe = undefined
+    this.#begin(entry)
+    const [node] = entry.resolved?.nodes ?? []
+    const end = (): void => {
+      entry.cancel()
+      if (entry.state === 'active') this.#end(entry)
+    }
+    return node === undefined ? undefined : { node, end }
   }
 
   /** Begins a fault of a scenario or an examination. Its evidence shows it as if its times had been planned. */
@@ -262,7 +299,7 @@ export class Schedule {
     const untilEndMs = Math.max(0, (this.#options.scenarios?.durationMs ?? 0) - atMs)
     const entry = this.#entry({ ...fault, begin: { atMs }, forMs: untilEndMs })
     this.#entries.push(entry)
-    if (entry.state === 'planned') this.#begin(entry)
+    if (entry.state === 'planned') this.#beginOrPostpone(entry)
     const end = (): void => {
       if (entry.state !== 'active') return
       entry.cancel()
@@ -367,7 +404,7 @@ export class Schedule {
   }
 
   #examineIfDue({ planned }: Entry): void {
-    const due = planned.examination ?? this.#due
+    const due = planned.examination ?? this.#due ?? (this.#dueWipe && [])
     this.#due = due
     if (due === undefined || this.#isHeld || this.#isHealed || this.#isStopped || this.active().length > 0) return
     this.#examine(due)
@@ -382,7 +419,9 @@ export class Schedule {
     )
     this.#due = undefined
     this.#examinedUs = this.#options.clock.monotonicUs()
-    examine?.(examination, struck)
+    const due = this.#dueWipe
+    const dueWipe = due && { isIdle: due.planned.target.pick === 'idle', begin: () => this.#beginWipe(due) }
+    examine?.(examination, { struck, wipe: dueWipe })
   }
 
   /** Stops the time of the plan until the commands have finished, and records when they did. */

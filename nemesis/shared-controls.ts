@@ -24,6 +24,7 @@ export interface BegunFault {
 const states = {
   crash: 'dead',
   stop: 'dead',
+  wipe: 'dead',
   power: 'dead',
   pause: 'frozen',
   crashPoint: 'armed',
@@ -89,6 +90,7 @@ export class SharedControls {
     const { crash, power, pause, links: cuts, clock } = this.#controls
     switch (action.control) {
       case 'crash':
+      case 'wipe':
         for (const node of nodes) if (intactNodes.includes(node) || this.#isStopping(node)) crash?.kill(node)
         break
       case 'stop':
@@ -143,6 +145,7 @@ export class SharedControls {
     switch (action.control) {
       case 'crash':
       case 'stop':
+      case 'wipe':
       case 'power':
         for (const node of nodes) if (!this.#is('dead', node)) this.#restart(node)
         break

@@ -47,3 +47,6 @@ export function commandFor(command: string, context: object): string[] {
       .join(''),
   )
 }
+
+/** The values of `members` and `moveLeader` that are known to run commands, which no simulation can do. */
+export const fieldsWithCommands = new WeakSet<object>()

@@ -223,6 +223,11 @@ export interface SystemDefinition<Client = unknown> {
   readonly messages?: MessageFormats
   /** How to list, add and remove members, for the fault `membership`. `start` must then heed `joins` of its node. */
   readonly members?: Members<Client>
+  /**
+   * Asks the leader to hand over to the node `other`, for the fault `move-leader`. A system may ignore `other`, and choose
+   * the successor itself. It may respond before the election.
+   */
+  moveLeader?(client: Client, other: DefinedNode): unknown
   /** Your own faults, made by `defineFault`. `--faults NAME` finds them, and campaigns draw them. */
   readonly faults?: readonly Fault<NoInfer<Client>>[]
   /** Default settings of its runs: workload, faults, time. */

@@ -20,6 +20,12 @@ export function prepareDirectory(definition: SystemDefinition, node: DefinedNode
   return missing.map(([name]) => name)
 }
 
+export function nodeNamed(id: NodeId, nodes: readonly DefinedNode[]): DefinedNode {
+  const node = nodes.find((each) => each.id === id)
+  if (node === undefined) throw new Error(`there is no node ${id}`)
+  return node
+}
+
 export const loopback = '127.0.0.1'
 
 /** Whether the definition gives the numbers of its ports. Otherwise the tester chooses them. */

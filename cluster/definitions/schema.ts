@@ -150,6 +150,10 @@ export const promises = object({
     'All members apply every committed entry without any further request.',
     v.optional(v.boolean()),
   ),
+  rejoinsEmpty: described(
+    'A member that has lost all its data catches up again under its old name, also without any request.',
+    v.optional(v.boolean()),
+  ),
   exactlyOnce: described('A write that is repeated with its ids takes effect only once.', v.optional(v.boolean())),
   syncsDirectories: described(
     'A node syncs a directory before it relies on a changed name in it.',
@@ -265,6 +269,7 @@ export const systemSchema = object({
   startsInOrder: v.nullish(v.boolean()),
   logEvents: v.nullish(v.pipe(record(v.unknown()), v.record(oneOf(logEventNames), regularExpression))),
   members: v.optional(members),
+  moveLeader: v.optional(v.function()),
   messages: v.optional(messages),
   ...stopFields,
   upgrade: v.optional(upgradeField(v.function(), clientFields.version)),

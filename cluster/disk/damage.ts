@@ -21,6 +21,8 @@ export interface VulnerableFiles {
   damage(how: 'flip' | 'truncate'): string | undefined
   /** Undoes the last damage, for a node that refuses to start with it. */
   repair(): void
+  /** All files were deleted. */
+  wiped?(): void
 }
 
 interface Damage {

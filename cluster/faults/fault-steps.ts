@@ -34,6 +34,7 @@ export function codeOfSteps<Client>(steps: Steps<Client>): FaultCode<Client> {
   return {
     file,
     timeoutMs: 3 * timeoutMs, // Each of at most two steps reaches its own limit first.
+    runsCommands: [begin, end, evidence.step].some(commandOf),
     ...(!hasRequests && {
       commands: { begin: commandOf(begin), evidence: commandOf(evidence.step), end: commandOf(end) },
     }),

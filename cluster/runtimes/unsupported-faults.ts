@@ -31,7 +31,21 @@ export const noPeerPort = "the definition has no port for 'peers' or 'both', so 
 export const fixedCluster = {
   membership: 'it cannot add and remove nodes without `members` in its definition',
   'move-leader': 'faultline does not know how to transfer its leadership',
+  wipe: 'faultline can wipe only the nodes of a definition that it starts',
 } satisfies Reasons
+
+/** Why a definition does not allow the faults that change its cluster. Each reason names the field that it lacks. */
+export function unsupportedChanges(definition: SystemDefinition, options: Options): Reasons {
+  const { applied, leads, logEvents, members, moveLeader, promises, upgrade } = definition
+  const lacks = (field: string): string => `its definition has no \`${field}\``
+  const knowsLeader = (leads ?? logEvents?.['leader-elected']) !== undefined
+  return {
+    membership: members ? undefined : fixedCluster.membership,
+    'move-leader': moveLeader ? (knowsLeader ? undefined : lacks('leads')) : lacks('moveLeader'),
+    wipe: promises?.rejoinsEmpty ? (applied ? undefined : lacks('applied')) : lacks('promises: { rejoinsEmpty: true }'),
+    upgrade: upgrade ? undefined : whyNoUpgrade(definition.options ?? {}, options),
+  }
+}
 
 const onlyFiles = 'faultline sees only the writes, syncs and renames of a third-party program'
 

@@ -19,6 +19,7 @@ export interface Controls {
   readonly clock: ClockControl
   readonly members: MembersControl
   readonly leadership: LeadershipControl
+  readonly wipe?: WipeControl
 }
 
 /** Kills nodes as `kill -9` does, and restarts them with the data on their disks. Repeated calls have no effect. */
@@ -133,8 +134,13 @@ export interface HoldControl {
 }
 
 export interface LeadershipControl {
-  /** Asks a node to transfer its leadership to another one. `ok` means that the other one leads. */
-  transfer(via: Via, to: NodeId, done: (reply: ChangeReply) => void): void
+  /** Asks a node to transfer its leadership to another one. `ok` means that `successor` leads, by default the other one. */
+  transfer(via: Via, to: NodeId, done: (reply: ChangeReply, successor?: NodeId) => void): void
+}
+
+export interface WipeControl {
+  /** Kills a member and deletes its data, then calls `done`. `crash.restart` starts it again. */
+  erase(node: NodeId, done: () => void): void
 }
 
 /** All links between nodes. */

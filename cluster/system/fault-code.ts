@@ -57,6 +57,8 @@ export interface FaultCode<Client = unknown> {
   readonly file: string
   /** Time limit of each call of `begin` and `end`. */
   readonly timeoutMs: number
+  /** Whether one of its steps is a command, which no simulation can run. Default: false. */
+  readonly runsCommands?: boolean
   /** Exists if the fault consists only of commands, with placeholders. These run in the directory of `file`. */
   readonly commands?: Readonly<Record<'begin' | 'evidence' | 'end', string | undefined>>
   begin(context: FaultContext<Client>): Evidence | Promise<Evidence>

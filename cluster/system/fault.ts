@@ -31,8 +31,8 @@ export interface ClusterView {
 
 /** What a fault does to its nodes or links until it ends, named after the control of the system that it uses. */
 export type Action =
-  /** `crash`, `stop` and `power` keep nodes dead. */
-  | { readonly control: 'crash' | 'stop' | 'pause' | 'links' }
+  /** `crash`, `stop`, `wipe` and `power` keep nodes dead. */
+  | { readonly control: 'crash' | 'stop' | 'wipe' | 'pause' | 'links' }
   | { readonly control: 'power'; readonly undoesNames?: boolean }
   | { readonly control: 'weather'; readonly weather: LinkWeather }
   | { readonly control: 'holds'; readonly hold: Hold }
@@ -76,7 +76,7 @@ interface FaultTargets {
   resolve(target: Target, view: ClusterView): ResolvedTarget
 }
 
-/** A fault with code of a user or a definition. It works only on real processes. */
+/** A fault with code of a user or a definition. */
 export interface OwnFault<Client = unknown> extends FaultTargets {
   readonly code: FaultCode<Client>
 }

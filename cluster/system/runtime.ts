@@ -48,8 +48,10 @@ export interface RealRuntime extends Runtime {
   create(setup: RealSetup): System | Promise<System>
 }
 
-/** A runtime in virtual time. Equal setups must give equal runs. It runs no faults with user code. */
+/** A runtime in virtual time. Equal setups must give equal runs. */
 export interface SimulatedRuntime extends Runtime {
+  /** It runs faults with code, as far as that only sends requests. Default: false. */
+  readonly runsCode?: boolean
   /** It only imitates the real runtime, to measure faultline itself. Nightly campaigns leave it out. Default: false. */
   readonly isImitation?: boolean
   /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */

@@ -85,6 +85,8 @@ export interface Promises {
   readonly stableLeader?: boolean | undefined
   /** All members apply every committed entry without any further request. */
   readonly catchesUpIdle?: boolean | undefined
+  /** A member that has lost all its data catches up again under its old name. This enables the fault `wipe`. */
+  readonly rejoinsEmpty?: boolean | undefined
   /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
   readonly syncsDirectories?: boolean | undefined
   /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Only YAML can promise it. */

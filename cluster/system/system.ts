@@ -152,6 +152,11 @@ export interface NodeAccess {
   readonly nodes: readonly DefinedNode[]
   /** Opens a client of the system's definition. */
   open(node: DefinedNode): { readonly client: Promise<unknown>; close(): void }
+  /**
+   * Exists in a simulation, and runs code that only a fault needs. If that does something which is not simulated, this
+   * rejects with `SimulationRefused`, and the simulation goes on.
+   */
+  readonly guard?: <Result>(run: () => Promise<Result>) => Promise<Result>
   /** What the node responds to the question `leads`, or the error. Absent if the definition has no `leads`. */
   leadsResponse?(node: DefinedNode): Promise<string>
   /**
@@ -168,7 +173,7 @@ export interface System {
   /** The links that a fault may cut, in a fixed order. */
   readonly links: readonly Link[]
   readonly controls: Partial<Controls>
-  /** Known once the system has started. Absent in simulation. */
+  /** Known once the system has started. Absent in the simulation of the built-in nodes. */
   readonly access?: NodeAccess | undefined
   /** Starts all nodes. Calls `done` when all are ready. */
   start(done: (error?: Error) => void): void

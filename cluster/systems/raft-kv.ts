@@ -104,6 +104,7 @@ export const blackBoxRuntime: SimulatedRuntime = {
         restart: noSignals,
         upgrade: noSignals,
         'move-leader': fixedCluster['move-leader'],
+        wipe: fixedCluster.wipe,
       },
       fault,
     ),
@@ -132,7 +133,10 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
       'crash-point:before-rename': notMarked,
       'disk-step': notMarked,
     }
-    return reasonIn({ ...traced, ...unsupported(cluster), ...more }, fault)
+    return reasonIn(
+      { ...traced, wipe: 'its Raft does not survive the loss of a disk', ...unsupported(cluster), ...more },
+      fault,
+    )
   }
   return {
     ...kind,

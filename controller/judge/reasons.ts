@@ -262,6 +262,7 @@ export function vacuousReasons(
   return kinds.flatMap((kind) => {
     const ofKind = evidence.filter(({ planned }) => planned.fault === kind)
     if (ofKind.some(({ effect }) => effect !== undefined)) return []
+    if (effects > 0 && ofKind.some(({ isUnsimulated }) => isUnsimulated)) return []
     if (effects > 0 && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
     const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
     if (unconfirmed !== undefined)

@@ -20,6 +20,8 @@ export interface Subject {
   /** All faults that its plans may name. */
   readonly known: Readonly<Record<string, Fault>>
   readonly inline: Inline
+  /** Why the planner of an older seed treats a fault as unsupported. */
+  readonly whyUndrawn?: WhyNot
 }
 
 /** Throws a `UsageError` for an unknown system or bug, or for a system without such a runtime. */
@@ -48,17 +50,28 @@ export function subjectOf(options: Pick<PlanOptions, 'system' | 'bug' | 'isSimul
 /** Returns why a fault, given as `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`, does not work; `undefined` if it does. */
 export type WhyNot = (fault: string) => string | undefined
 
-export function supportOf({ kind, known, mode, runtime }: Subject, cluster: ClusterSettings): WhyNot {
+export function supportOf({ kind, known, mode, runtime, whyUndrawn }: Subject, cluster: ClusterSettings): WhyNot {
   return (choice) => {
     const name = nameIn(choice)
+    const undrawn = whyUndrawn?.(name)
+    if (undrawn !== undefined) return undrawn
     // An own fault may have replaced the built-in one of its name.
-    if (known[name] !== builtInFaults[name]) return mode === 'sim' ? 'its code needs real processes' : undefined
+    if (known[name] !== builtInFaults[name]) return mode === 'sim' ? whyNotSimulated(known[name], kind) : undefined
     if (name === 'hold')
       return whyNoHold(kind, mode) ?? runtime.whyNot('weather', cluster) ?? runtime.whyNot(name, cluster)
     const { minNodes = 1 } = known[name] ?? {}
     const tooFew = cluster.nodes < minNodes ? `it needs at least ${minNodes} nodes` : undefined
     return runtime.whyNot(choice.split(':', 2).join(':'), cluster) ?? tooFew
   }
+}
+
+export const needsRealProcesses = 'its code needs real processes'
+
+function whyNotSimulated(fault: Fault | undefined, { runtimes }: SystemPart): string | undefined {
+  if (!runtimes.sim?.runsCode) return needsRealProcesses
+  return fault && 'code' in fault && fault.code.runsCommands
+    ? 'it runs a command, and only requests are simulated'
+    : undefined
 }
 
 /** A hold needs links that can delay messages, and must be able to read them there. */

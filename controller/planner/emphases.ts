@@ -6,6 +6,8 @@
 import type { Random } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { followerScenarios } from '../../nemesis/scenarios/follower-scenarios.ts'
+import { memberScenarios, nodeScenarios } from '../../nemesis/scenarios/life-scenarios.ts'
+import type { Scenario } from '../../nemesis/scenarios/script.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
 import { elections, lateMessages, progress, staleLeaders, strikes, votes } from './message-emphases.ts'
@@ -18,6 +20,8 @@ export interface Emphasis {
   readonly scenarios?: readonly string[]
   /** Faults for these scenarios that other runs never have. A list of faults or an exclusion still rules them out. */
   readonly adds?: readonly string[]
+  /** Its scenarios change the cluster. Default: false. */
+  readonly changesCluster?: boolean
   /** A further condition for drawing the row. */
   applies?(ranges: Ranges): boolean
   /** Returns the ranges to replace. It must keep to what the user and the definition have set. */
@@ -41,6 +45,22 @@ export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
   diskSteps: { weight: 2, ...diskSteps },
   diskErrors: { weight: 1, ...diskErrors },
   followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
+}
+
+export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
+  ...emphasesOfV3,
+  memberLife: { weight: 4, ...ofChanges(memberScenarios) },
+  nodeLife: { weight: 4, ...ofChanges(nodeScenarios) },
+}
+
+function ofChanges(scenarios: Readonly<Record<string, Scenario>>): Omit<Emphasis, 'weight'> {
+  return {
+    scenarios: Object.keys(scenarios),
+    adds: ['membership', 'move-leader', 'restart', 'wipe', 'hold'],
+    changesCluster: true,
+    applies: ({ changes, given, subject }) =>
+      changes.includes(true) || (given.faults ?? subject.kind.vary?.faults) !== undefined,
+  }
 }
 
 function drawsMembership(ranges: Ranges): boolean {

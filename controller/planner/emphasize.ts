@@ -9,7 +9,7 @@ import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
-import { supportOf } from '../plan/subject.ts'
+import { supportOf, type WhyNot } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
 import { keepsToDefaults } from './candidates.ts'
 import { drawPlan } from './draw-plan.ts'
@@ -72,16 +72,21 @@ function keptScenarios(ranges: Ranges, emphases: readonly Emphasis[]): string[] 
 
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   const { given, subject } = ranges
-  if (ranges.onlyScenarios || !ranges.scenarios.includes(true) || !ranges.changes.includes(false)) return []
-  // Ops on cue would distort the share of successes, and these scenarios play no change of members.
-  if (given.availability !== undefined || given.faults?.some((fault) => isMembership(fault, subject))) return []
+  // Ops on cue would distort the share of successes.
+  if (ranges.onlyScenarios || !ranges.scenarios.includes(true) || given.availability !== undefined) return []
+  const needsChanges = !ranges.changes.includes(false) || given.faults?.some((fault) => isMembership(fault, subject))
+  if (needsChanges && !row.changesCluster) return []
   const nodes = Math.max(...ranges.nodes)
-  const whyNot = supportOf(subject, checkedSystem(subject, { ...given, nodes }).stored)
+  const whyNot = supportAtLargest(ranges)
   const allowed = [...new Set(ranges.workloads)].flatMap((name) =>
     allowedFaults(ranges, row, workloadFor(subject.kind, name, subject.inline)),
   )
   const hasFault = (fault: string): boolean => allows(allowed, fault) && !whyNot(fault)
   return (row.scenarios ?? []).filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
+}
+
+function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
+  return supportOf(subject, checkedSystem(subject, { ...given, nodes: Math.max(...nodes) }).stored)
 }
 
 function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Workload): string[] {
@@ -95,7 +100,10 @@ function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Worklo
 /** Gives the run the scenarios of the row, with the faults and nodes that they need. */
 function withScenarios(ranges: Ranges, row: Emphasis): Ranges {
   const scenarios = (row.scenarios ?? []).map((name) => scenarioNamed(name))
-  const needs = [...new Set(scenarios.flatMap((scenario) => scenario.needs))]
+  const whyNot = supportAtLargest(ranges)
+  const needs = [
+    ...new Set(scenarios.flatMap(({ needs, uses = [] }) => [...needs, ...uses.filter((each) => !whyNot(each))])),
+  ]
   const fewest = Math.min(...scenarios.map(minNodesOf))
   const cued = ranges.workloads.filter((name) => takesCues(ranges, name))
   return {

@@ -13,7 +13,7 @@ import { withFinalRestart } from './disk-emphases.ts'
 import { emphasisOf } from './emphasize.ts'
 import { rangesOf } from './ranges.ts'
 import { namingVary } from './vary-errors.ts'
-import { drawByVersion, emphasesOf } from './versions.ts'
+import { drawByVersion, emphasesOf, knownToSeed } from './versions.ts'
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
@@ -32,13 +32,13 @@ export function hasOwnScenarios(given: PlanOptions): boolean {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
   const emphases = emphasesOf(seed)
   if (seed === undefined || emphases === undefined) return false
-  const subject = restricted(subjectOf(withOneBug(given)), given.without ?? [], new Set())
+  const subject = restricted(knownToSeed(subjectOf(withOneBug(given)), given), given.without ?? [], new Set())
   return emphasisOf(rangesOf(subject, given, true), seed, emphases).row.scenarios !== undefined
 }
 
 function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
-  const subject = restricted(subjectOf(options), options.without ?? [], lacking)
+  const subject = restricted(knownToSeed(subjectOf(options), options), options.without ?? [], lacking)
   const drawn = namingVary(subject, (each) => drawByVersion(each, options))
   const plan = withAudit(withFinalRestart(drawn), subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }

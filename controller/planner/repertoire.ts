@@ -22,7 +22,7 @@ import type { Emphasis } from './emphases.ts'
 import { emphasesFor, replacementOf } from './emphasize.ts'
 import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
-import { emphasesOf } from './versions.ts'
+import { emphasesOf, knownToSeed } from './versions.ts'
 
 /** The ranges of a campaign, with what follows from them. */
 interface Drawn {
@@ -64,7 +64,8 @@ function offersOf(given: PlanOptions, seed: Seed | undefined, emphases?: readonl
 
 function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly Emphasis[] | undefined): Drawn {
   const isVaried = seed?.isVaried ?? given.isVaried === true
-  const subject = subjectOf({ ...given, ...(given.bug !== undefined && { bug: given.bug.split(',', 1).join() }) })
+  const bug = given.bug?.split(',', 1).join()
+  const subject = knownToSeed(subjectOf({ ...given, ...(bug !== undefined && { bug }) }), given)
   const ranges = rangesOf(subject, given, isVaried)
   const mayChange = ranges.changes.includes(true)
   const mayGrow = changesMembers(ranges, {
@@ -154,8 +155,9 @@ function whyFaultLeftOut(name: string, drawn: Drawn): string {
   const { given, subject } = drawn.ranges
   if (given.faults !== undefined && drawn.isVaried) return 'Not in `--faults`.'
   if (!drawn.isVaried || drawn.ranges.isExcluded(name)) return whyLeftOut(name, 'faults', drawn)
-  const why = drawn.whyNot(name)
+  const why = supportOf({ ...subject, whyUndrawn: () => undefined }, drawn.system)(name)
   if (why !== undefined) return `Not supported: ${why}.`
+  if (drawn.whyNot(name) !== undefined) return 'Seeds before `v4` do not draw it. Omit `--first-seed`.'
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
   if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)

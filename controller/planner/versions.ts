@@ -2,12 +2,15 @@
  * The planner of each version of the seeds. The row of a released version never changes, and `pinned.test.ts` fails if its
  * plans do. A new version gets a new row, which refers to the older code for all that stays the same.
  */
+import { fixedCluster } from '../../cluster/runtimes/unsupported-faults.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
+import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, type Seed, type SeedVersion } from '../plan/seed.ts'
-import type { Subject } from '../plan/subject.ts'
+import { needsRealProcesses, type Subject } from '../plan/subject.ts'
 import { drawPlan } from './draw-plan.ts'
-import { type Emphasis, emphasesOfV3 } from './emphases.ts'
+import { type Emphasis, emphasesOfV3, emphasesOfV4 } from './emphases.ts'
 import { drawEmphasizedPlan } from './emphasize.ts'
 import { examined } from './examined.ts'
 import { refuseNamedScenarios } from './needs.ts'
@@ -17,14 +20,16 @@ import { planOfV1 } from './v1/planner.ts'
 interface Planner {
   /** Each varied run concentrates on one of these. Default: the runs have no emphasis. */
   readonly emphases?: readonly Emphasis[]
+  /** Why it draws a fault only on request, although the runtime has it by now. */
+  whyUndrawn?(fault: string, subject: Subject): string | undefined
   /** Adds to the drawn plan. */
   complete?(plan: Plan, ranges: Ranges, seed: Seed): Plan
 }
 
 const planners: Readonly<Record<SeedVersion, Planner>> = {
-  2: {},
-  3: { emphases: Object.values(emphasesOfV3) },
-  4: { emphases: Object.values(emphasesOfV3), complete: examined },
+  2: { whyUndrawn: lackedUntilV3 },
+  3: { emphases: Object.values(emphasesOfV3), whyUndrawn: lackedUntilV3 },
+  4: { emphases: Object.values(emphasesOfV4), complete: examined },
 }
 
 /** Draws the plan with the planner that the seed names. Seeds without a version have their own, in `v1/`. */
@@ -40,7 +45,28 @@ export function drawByVersion(subject: Subject, options: PlanOptions): Plan {
   return planners[seed.version].complete?.(plan, ranges, seed) ?? plan
 }
 
+/** The subject as the planner of the seed knows it. The faults that the options name are never withheld. */
+export function knownToSeed(
+  subject: Subject,
+  { faults = [], scenarios = [], seed, startsWith = [] }: PlanOptions,
+): Subject {
+  const { whyUndrawn } = planners[parseSeed(seed)?.version ?? 2]
+  const needs = [...scenarios, ...startsWith].flatMap((name) => allScenarios[name]?.needs ?? name)
+  const named = [...faults, ...needs].map(nameIn)
+  return { ...subject, whyUndrawn: (fault) => (named.includes(fault) ? undefined : whyUndrawn?.(fault, subject)) }
+}
+
 /** Returns `undefined` if the run of this seed has no emphasis. */
 export function emphasesOf(seed: Seed | undefined): readonly Emphasis[] | undefined {
   return seed?.isVaried ? planners[seed.version].emphases : undefined
+}
+
+/** The reasons are part of the released plans. */
+function lackedUntilV3(fault: string, { kind, known, mode }: Subject): string | undefined {
+  const runsPrograms = mode === 'sim' && kind.runtimes.sim?.runsCode
+  if (known[fault] !== builtInFaults[fault]) return runsPrograms ? needsRealProcesses : undefined
+  if (fault === 'wipe') return 'seeds before v4 do not draw it'
+  if (fault === 'move-leader' && kind.isBlackBox) return fixedCluster[fault]
+  const isNew = runsPrograms && ['membership', 'restart', 'upgrade'].includes(fault)
+  return isNew ? 'the simulation of Node.js programs does not have it' : undefined
 }

@@ -9,7 +9,6 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import type { Cancel } from '../../cluster/base/clock.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
 import type { Baseline } from '../../nemesis/baseline.ts'
@@ -25,7 +24,7 @@ import { stallMs } from '../../nemesis/examinations/bound.ts'
 import { Examiner } from '../../nemesis/examinations/examiner.ts'
 import type { Patience } from '../../nemesis/examinations/patience.ts'
 import { type Service, serviceFor } from '../../nemesis/examinations/service.ts'
-import type { Schedule } from '../../nemesis/schedule.ts'
+import type { Aftermath, Schedule } from '../../nemesis/schedule.ts'
 import { isTransaction, matchedOperations } from '../../results/store/operations.ts'
 import { reignsOf } from '../../results/store/reigns.ts'
 import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
@@ -94,12 +93,12 @@ export class Examinations {
   }
 
   /** Performs an examination of the plan. */
-  examine(examination: Examination, struck: readonly NodeId[]): void {
+  examine(examination: Examination, aftermath: Aftermath): void {
     const { baseline, plan } = this.#options
     // A probe that failed before any fault says nothing about the system.
     if (this.#examiner.isBusy || baseline?.unserved !== undefined) return
     const isCalm = examination === plan.examination
-    this.#examiner.examine(examination, { struck, isCalm }, () => {
+    this.#examiner.examine(examination, { ...aftermath, isCalm }, () => {
       this.#servedUs = this.#nowUs
     })
   }

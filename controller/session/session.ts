@@ -243,7 +243,7 @@ export class Session {
       scenarios,
       opening: openingOf(plan),
       hasOpenPace: plan.hasOpenPace,
-      examine: (examination, struck) => this.#examinations?.examine(examination, struck),
+      examine: (examination, aftermath) => this.#examinations?.examine(examination, aftermath),
       system,
       clock,
       startUs,
@@ -355,9 +355,9 @@ export class Session {
   }
 
   #probes(): ReturnType<typeof probesOf> {
-    const { plan, kind, system } = this.#options
-    // The built-in nodes get small values, on which their stored simulations depend.
-    const probes = probesOf(plan, this.#workload, kind.operations, system.access && probeValue)
+    const { isSimulated, kind, plan } = this.#options
+    // Simulated nodes get small values, on which their stored runs depend.
+    const probes = probesOf(plan, this.#workload, kind.operations, isSimulated ? undefined : probeValue)
     // A probe that failed before any fault says nothing about the recovery.
     if (this.#baseline?.unserved !== undefined) return { ...probes, probes: () => [] }
     return kind.isBlackBox ? probes : { ...probes, timeoutMs: 1000 }

@@ -49,6 +49,17 @@ export function* prolong(exam: ActiveExamination, majority: Majority, fromUs: nu
   if (absence && hasFailed(absence)) exam.giveUp(failure)
 }
 
+/** Returns whether the others have served while a fault keeps this node dead. */
+export function* serveWithout(exam: ActiveExamination, dead: NodeId, leader: NodeId | undefined): Waiting<boolean> {
+  const fromUs = exam.nowUs
+  yield* exam.settle()
+  const nodes = membersOf(exam.context.system).filter((node) => node !== dead)
+  const majority = { nodes, absent: [dead], faults: [{ fault: 'kill', text: dead }], ...(leader && { leader }) }
+  const absence = yield* awaitMajority(exam, majority, fromUs)
+  if (absence && hasFailed(absence)) return exam.giveUp(failure)
+  return absence?.servedBy !== undefined
+}
+
 const failure = 'a connected majority did not serve'
 
 function* ended(exam: ActiveExamination, absence: Absence | undefined): Waiting<boolean> {

@@ -45,22 +45,26 @@ export class ActiveExamination {
   readonly context: Context
   readonly absences: Absence[] = []
   idle: Idleness | undefined
+  /** The node that has lost its disk. */
+  wiped: NodeId | undefined
   pace = 1
+  /** The main phase ends with this examination. */
+  isLast = false
   /** The node that has served since the last fault ended. */
   servedBy: NodeId | undefined
   readonly #id: string
   readonly #fromUs: number
-  readonly #faults: DirectedFault[] = []
+  readonly #faults: Pick<DirectedFault, 'end'>[] = []
   readonly #cleanups: Cancel[]
-  #isLast = false
+  #endSilence: Cancel | undefined
 
   /** Stops the time of the plan, and silences the clients. */
   constructor(id: string, context: Context) {
-    const { cues, schedule, service } = context
     this.context = context
     this.#id = id
     this.#fromUs = this.nowUs
-    this.#cleanups = [schedule.hold(), ...(service.needsClients ? [] : [cues.silence()])]
+    this.#cleanups = [context.schedule.hold(), () => this.#endSilence?.()]
+    this.#silence()
   }
 
   /** The time of the history. */
@@ -78,17 +82,37 @@ export class ActiveExamination {
       toUs,
       absences,
       ...(idle && { idle }),
-      ...(this.#isLast && { isLast: true }),
+      ...(this.isLast && { isLast: true }),
       ...(pace > 1 && { pace }),
     }
   }
 
   /** Ends the main phase, so that no later write or election cures the system before its recovery is checked. */
   giveUp(reason: string): false {
-    this.#isLast = true
+    this.isLast = true
     this.context.patience.waitedInVain()
     this.context.endMain(reason)
     return false
+  }
+
+  /** Ends this fault together with those that the examination has begun itself. */
+  own<Fault extends Pick<DirectedFault, 'end'>>(fault: Fault | undefined): Fault | undefined {
+    if (fault) this.#faults.push(fault)
+    return fault
+  }
+
+  /** Lets the clients send requests meanwhile. */
+  *withClients<Result>(code: Waiting<Result>): Waiting<Result> {
+    this.#endSilence?.()
+    this.#endSilence = undefined
+    const result = yield* code
+    this.#silence()
+    return result
+  }
+
+  #silence(): void {
+    const { cues, service } = this.context
+    if (!service.needsClients) this.#endSilence = cues.silence()
   }
 
   ask(nodes: readonly NodeId[]): Attempt {
@@ -118,13 +142,19 @@ export class ActiveExamination {
 
   /** Begins a fault on these nodes, and then ends the earlier ones. */
   *hit({ draw, fault }: FaultTask, nodes: readonly NodeId[]): Waiting {
-    const { schedule, system } = this.context
+    const { schedule } = this.context
     const earlier = [...this.#faults]
     const id = `${this.#id}.${earlier.length + 1}`
     this.#faults.push(
       schedule.beginNow({ id, composite: examinationName, fault, target: { pick: 'these', draw, nodes } }),
     )
     for (const each of earlier) each.end()
+    yield* this.settle()
+  }
+
+  /** Waits until the last faults have taken effect. */
+  *settle(): Waiting {
+    const { system } = this.context
     let isInEffect = system.commands === undefined
     system.commands?.whenFinished(() => {
       isInEffect = true

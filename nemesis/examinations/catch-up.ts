@@ -57,20 +57,30 @@ function awayMs({ context, nowUs }: ActiveExamination): number {
   return (nowUs - context.health.caughtUpUs) / 1000
 }
 
-/** The highest count of applied entries in each group. */
+/** A count of applied entries for each group. */
 type Targets = ReadonlyMap<string | undefined, number>
 
-function* highestApplied(system: System): Waiting<Targets> {
+function highestApplied(system: System): Waiting<Targets> {
+  return appliedAt(system, servingNodesOf(system), Math.max)
+}
+
+/** `choose` decides between the counts of two nodes of a group. */
+export function* appliedAt(system: System, nodes: readonly NodeId[], choose: typeof Math.max): Waiting<Targets> {
   const targets = new Map<string | undefined, number>()
-  for (const status of (yield* statusesOf(system)).values())
-    if (status) targets.set(status.group, Math.max(status.applied, targets.get(status.group) ?? 0))
+  for (const status of (yield* statusesOf(system, nodes)).values())
+    if (status) targets.set(status.group, choose(status.applied, targets.get(status.group) ?? status.applied))
   return targets
 }
 
 /** Waits until each node has reached the target of its group. Returns the others after `limitMs`, in words. */
-function* stillBehind(system: System, targets: Targets, limitMs: number): Waiting<string[]> {
+export function* stillBehind(
+  system: System,
+  targets: Targets,
+  limitMs: number,
+  nodes?: readonly NodeId[],
+): Waiting<string[]> {
   for (let waitedMs = 0; ; ) {
-    const statuses = [...(yield* statusesOf(system))]
+    const statuses = [...(yield* statusesOf(system, nodes ?? servingNodesOf(system)))]
     const behind = statuses.flatMap(([node, status]) => {
       if (status === undefined) return `${node}: no response`
       const target = targets.get(status.group) ?? 0
@@ -84,8 +94,7 @@ function* stillBehind(system: System, targets: Targets, limitMs: number): Waitin
   }
 }
 
-function* statusesOf(system: System): Waiting<Map<NodeId, NodeStatus | undefined>> {
-  const nodes = servingNodesOf(system)
+function* statusesOf(system: System, nodes: readonly NodeId[]): Waiting<Map<NodeId, NodeStatus | undefined>> {
   const statuses = new Map<NodeId, NodeStatus | undefined>()
   for (const node of nodes) system.status?.(node, statusTimeoutMs, (status) => statuses.set(node, status))
   yield* polling(() => statuses.size === nodes.length, 2 * statusTimeoutMs)

@@ -1,13 +1,15 @@
 /** Performs the examinations of a run, one at a time. It records what the system did, and the judge decides what that means. */
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { membersOf, type NodeId } from '../../cluster/system/system.ts'
+import { membersOf } from '../../cluster/system/system.ts'
 import { Coroutine, type Waiting } from '../coroutine.ts'
 import { type Examination, type Examined, type Majority, measuredFailoverUs, type Task } from '../examination.ts'
+import type { Aftermath } from '../schedule.ts'
 import { prolong, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveExamination, type Context } from './active.ts'
 import { catchUp, stayIdle } from './catch-up.ts'
 import { Health } from './health.ts'
+import { wipeMember } from './wipe.ts'
 
 export interface ExaminerOptions extends Omit<Context, 'health'> {
   /** See `Health`. */
@@ -15,9 +17,7 @@ export interface ExaminerOptions extends Omit<Context, 'health'> {
 }
 
 /** What the last faults have done. */
-export interface Occasion {
-  /** The nodes that they have hit. */
-  readonly struck: readonly NodeId[]
+export interface Occasion extends Aftermath {
   /** The cluster has had time to recover from all faults. */
   readonly isCalm: boolean
 }
@@ -73,6 +73,7 @@ export class Examiner {
 
 function* performAll(exam: ActiveExamination, examination: Examination, occasion: Occasion): Waiting {
   if (!(yield* exam.heal())) return
+  if (occasion.wipe && !(yield* wipeMember(exam, occasion.wipe))) return
   for (const task of examination) if (!(yield* perform(exam, task, occasion))) return
   const failoverUs = occasion.isCalm ? measuredFailoverUs(exam.absences) : undefined
   if (failoverUs !== undefined) exam.pace = exam.context.schedule.measured(failoverUs / 1000)
@@ -82,7 +83,7 @@ function* performAll(exam: ActiveExamination, examination: Examination, occasion
 function* perform(exam: ActiveExamination, task: Task, { isCalm, struck }: Occasion): Waiting<boolean> {
   if (!('fault' in task)) return yield* (task.task === 'idle' ? stayIdle : catchUp)(exam)
   const members = membersOf(exam.context.system)
-  const hit = struck.filter((node) => members.includes(node))
+  const hit = (exam.wiped ? [exam.wiped] : struck).filter((node) => members.includes(node))
   const node = seededRandom(task.draw).pick(hit.length > 0 ? hit : members)
   if (task.task !== 'restart') return yield* isCalm ? takeFromCalm(exam, task) : takeBeside(exam, task, node)
   yield* exam.hit(task, [node])

@@ -34,11 +34,11 @@ export class Transfer {
     const { clock, control, nodes } = this.#options
     const [node, to] = nodes(attempt)
     if (node === undefined || to === undefined) return
-    control.transfer({ node, timeoutMs }, to, (reply) => {
+    control.transfer({ node, timeoutMs }, to, (reply, successor = to) => {
       this.isDone = reply.type === 'ok'
       this.evidence =
         reply.type === 'ok'
-          ? { effect: `${to} took over from ${node}` }
+          ? { effect: `${successor} took over from ${node}` }
           : { unconfirmed: `${node} did not hand over to ${to}: ${reply.error}` }
       if (!this.isDone && !this.#isEnded) this.#cancel = clock.after(retryUs, () => this.#send(attempt + 1))
     })

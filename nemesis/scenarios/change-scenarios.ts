@@ -169,8 +169,11 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 }
 
 /** Hands the leadership to a node. Without a transfer, only this node can reach a majority during the next election. */
-function makeLeader(s: Script, node: Label): void {
-  if (s.has('move-leader')) return void s.hit('move-leader', node)
+export function makeLeader(s: Script, node: Label, { waits = false } = {}): void {
+  if (s.has('move-leader')) {
+    const transfer = s.hit('move-leader', node)
+    return waits ? s.finish(transfer, 3) : undefined
+  }
   const old = s.choose('leader', 1, [node])
   const cuts = [s.hit('partition', old)]
   for (const apart = [node, old]; apart.length < s.nodes - 1; ) {

@@ -13,6 +13,7 @@ import { diskScenarios } from './disk-scenarios.ts'
 import { followerScenarios } from './follower-scenarios.ts'
 import { lateScenarios } from './late-scenarios.ts'
 import { leaderScenarios } from './leader-scenarios.ts'
+import { memberScenarios, nodeScenarios } from './life-scenarios.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 import { strikeScenarios } from './strike-scenarios.ts'
 import { voteScenarios } from './vote-scenarios.ts'
@@ -234,6 +235,8 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...voteScenarios,
   ...lateScenarios,
   ...leaderScenarios,
+  ...memberScenarios,
+  ...nodeScenarios,
 }
 
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
@@ -317,7 +320,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
       script.drawn(script.random.pick(requestFaults), 'all')
     write(script)
     // A second change of members would take the size that a scenario has prepared.
-    const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own
+    const extra = needs.includes('membership') ? own.filter((choice) => !isMembership(choice, options)) : own
     // The scenarios for disks place `disk-step` themselves.
     const isOfDisks = Object.hasOwn(diskScenarios, name) || needs.includes('disk-step:kill')
     if (extra.length > 0 && !isOfDisks && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))

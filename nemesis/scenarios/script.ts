@@ -39,6 +39,8 @@ export interface DrawScenariosOptions extends FaultNames {
 export interface Scenario {
   /** The faults that it cannot do without. */
   readonly needs: readonly string[]
+  /** Further faults that it uses if the run has them. A run of an emphasis gets them. Default: none. */
+  readonly uses?: readonly string[]
   /** Default: 3. */
   readonly minNodes?: number
   /** No slow links are added to it, because its steps depend on the delay of the links. */

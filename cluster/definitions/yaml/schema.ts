@@ -359,6 +359,10 @@ export const systemFile = object({
   logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),
   messages: described('How to decode the messages between nodes, if they are not JSON.', v.optional(messages)),
   members: described('How to list, add and remove members, for the fault membership.', v.optional(members)),
+  moveLeader: described(
+    'Asks the leader to hand over, for the fault move-leader. {other.id} is the successor, if the system takes one.',
+    v.optional(sender),
+  ),
   ...clientFields,
   ...generalFields,
 })

@@ -16,7 +16,7 @@ import { loadFormats } from '../../messages/decode-file.ts'
 import type { AuditSettings } from '../../system/audit-settings.ts'
 import type { Received } from '../../system/operation.ts'
 import { describesMaelstrom } from '../check-definition.ts'
-import { words } from '../command-words.ts'
+import { fieldsWithCommands, words } from '../command-words.ts'
 import type {
   DefinedNode,
   Group,
@@ -86,6 +86,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
       messages: loadFormats({ proto: fields.proto, ...fields.messages }, directory),
     }),
     ...(members && { members: membersOf(members, fields, methodsOf(fields, directory)) }),
+    ...(fields.moveLeader && { moveLeader: moveLeaderOf(fields.moveLeader, fields, methodsOf(fields, directory)) }),
     ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => patternOf(`logEvents.${name}`, text)) }),
   }
   return definition as SystemDefinition // Only the functions of this definition use its clients.
@@ -223,7 +224,7 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields,
     node: extract(entry, node),
     isLearner: isLearner !== undefined && extract(entry, isLearner) === true,
   })
-  return {
+  const members: Members<Client> = {
     async list(client) {
       await beforeList?.(client)
       const entries = await list(client)
@@ -236,6 +237,19 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields,
       promote: (client, member, other) => promote(client, { member }, { other: withLists(other, lists ?? {}) }),
     }),
   }
+  noteCommands(members, [fields.list, fields.beforeList, fields.add, fields.remove, fields.promote])
+  return members
+}
+
+function moveLeaderOf(request: Sender, { lists, surelyFailed }: SystemFields, methods: Methods) {
+  const send = senderOf('moveLeader', request, { methods, surelyFailed })
+  const moveLeader = (client: Client, other: DefinedNode) => send(client, {}, { other: withLists(other, lists ?? {}) })
+  noteCommands(moveLeader, [request])
+  return moveLeader
+}
+
+function noteCommands(field: object, requests: readonly (Sender | undefined)[]): void {
+  if (requests.some((request) => request?.command !== undefined)) fieldsWithCommands.add(field)
 }
 
 /** Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. */

@@ -6,34 +6,34 @@ import type { Random } from '../../base/random.ts'
 import type { PowerLoss, VulnerableFiles } from '../../disk/damage.ts'
 import { type SyncWatcher, TracedDisk } from '../../disk/tracer/traced-disk.ts'
 import type { Exit } from '../../processes/children.ts'
-import type { StopSignal } from '../../processes/process-tree.ts'
-import { type Death, isDefect, isListed, isProgramError } from '../../system/crashes.ts'
 import type { StepObserver } from '../../system/disk-steps.ts'
 import type { NodeId } from '../../system/system.ts'
 import type { ReportedEvent } from '../../system/system-event.ts'
+import {
+  type Circumstances,
+  deathAfter,
+  lateStop,
+  type NodeDeath,
+  restartDelayUs,
+  type Stop,
+  type StopOptions,
+  stopOf,
+} from '../exits.ts'
 import { type LastWords, watchLog } from './last-words.ts'
 import { Machine, type MachineEvent } from './machine.ts'
 import type { NodeProcess, NodeRunner } from './node-runner.ts'
-
-type NodeDeath = Omit<Death, 'node' | 'timeUs'>
 
 /** A system event of this node, without its name and time. */
 export type NodeEvent =
   | { readonly type: 'node-started' }
   | { readonly type: 'node-ready' }
-  | NodeDeath
+  | ({ readonly type: 'node-dead' } & NodeDeath)
   | { readonly type: 'node-paused' }
   | { readonly type: 'node-resumed' }
   | MachineEvent
   | { readonly type: 'disk-broken'; readonly how: 'flip' | 'truncate'; readonly where: string }
   | { readonly type: 'trace'; readonly event: ReportedEvent }
   | { readonly type: 'harness'; readonly what: string }
-
-/** How a node is asked to shut down, and the time after which it is killed. */
-export interface StopOptions {
-  readonly stopSignal?: StopSignal | undefined
-  readonly stopTimeoutMs?: number | undefined
-}
 
 export interface NodeChildOptions {
   /** Calls `spawn` when no other node is being started. */
@@ -61,9 +61,6 @@ export interface NodeChildOptions {
 /** Interval and number of the checks whether SIGSTOP or SIGCONT has taken effect. */
 const POLL_US = 2000
 const MAX_POLLS = 1000
-const defaultStopMs = 10_000
-/** The time after which a node that has failed to join, or has crashed as expected, is started again. */
-const restartDelayUs = 1_000_000
 
 /** The methods return at once and may be repeated; events report their effects. */
 export class NodeChild {
@@ -79,13 +76,11 @@ export class NodeChild {
   #isReady = false
   #isKilled = false
   /** Exists from the signal that asks the node to shut down until its death. */
-  #stopping:
-    | { readonly signal: StopSignal; readonly limitMs: number; readonly cancel: Cancel; isLate: boolean }
-    | undefined
+  #stopping: (Stop & { readonly cancel: Cancel; isLate: boolean }) | undefined
   /** Whether the processes have exited. Their death is reported when the tracer has ended too. */
   #hasExited = false
   #isRestartWanted = false
-  /** Whether a third-party node has not been ready since its wipe. Many programs exit if they cannot reach a member. */
+  /** See `Circumstances`. */
   #isJoining = false
   #waitsToStart = false
   #hasLostPower = false
@@ -157,7 +152,8 @@ export class NodeChild {
   }
 
   /** Asks the node to shut down. It takes requests until it exits, and any exit code is accepted. */
-  stop({ stopSignal: signal = 'SIGTERM', stopTimeoutMs: limitMs = defaultStopMs }: StopOptions): void {
+  stop(options: StopOptions): void {
+    const { limitMs, signal } = stopOf(options)
     this.#isRestartWanted = false
     const running = this.#process
     if (running === undefined || this.#isKilled || this.#hasExited || this.#stopping) return
@@ -333,39 +329,23 @@ export class NodeChild {
       emit(atCrashPoint)
       if (this.#hasLostPower) this.#reportPowerCut()
     } else if (this.#isKilled && this.#hasLostPower) this.#reportPowerCut()
-    else if (stopping?.isLate) {
-      const how = `killed, as it had not exited ${stopping.limitMs / 1000} s after ${stopping.signal}`
-      emit({ ...death, how, cause: 'stop', stop: 'killed' })
-    } else if (this.#isKilled) emit(killed)
+    else if (stopping?.isLate) emit({ ...death, ...lateStop(stopping) })
+    else if (this.#isKilled) emit(killed)
     else if (crashPoint) {
       // The node was told too late that it is no longer armed.
       if (!crashPoint.isStillArmed && !stopping) this.#isRestartWanted = true
       emit(atCrashPoint)
-    } else if (stopping) {
-      const how = exit.how === stopping.signal ? exit.how : `${exit.how} after ${stopping.signal}`
-      const stopped = { ...death, how, cause: 'stop', stop: 'exited' } as const
-      const crashed = { ...stopped, ...this.#lastWords?.(exit) }
-      emit(hasBadDisk || !isProgramError(crashed) ? stopped : this.#asCrash(crashed))
-    } else if (hasBadDisk) emit({ ...death, how: `disk: ${exit.how}`, cause: 'disk' })
-    else this.#onOwnExit({ ...death, cause: 'itself', ...this.#lastWords?.(exit) })
+    } else this.#onOwnExit(exit, { stop: stopping, hasBadDisk })
     if (!this.#isKilled && !stopping) this.#onceDead(() => this.#repair())
   }
 
-  /** A joining node may give up, also with a panic, if it cannot reach a member. */
-  #onOwnExit(death: NodeDeath): void {
-    const { emit, isNeeded } = this.#options
-    if (this.#isJoining && !isDefect(death)) {
-      this.#startLater()
-      return emit({ ...death, how: `${death.how} before it had joined`, wasJoining: true })
-    }
-    const crash = this.#asCrash(death)
-    if (crash.isExpected) this.#startLater(isNeeded)
-    emit(crash)
-  }
-
-  #asCrash(death: NodeDeath): NodeDeath {
-    const isExpected = isListed(death, this.#options.expectedCrashes ?? [])
-    return { ...death, wanted: isExpected, ...(isExpected && { isExpected }) }
+  #onOwnExit(exit: Exit, known: Pick<Circumstances, 'stop' | 'hasBadDisk'>): void {
+    const { emit, expectedCrashes, isNeeded } = this.#options
+    const lastWords = () => this.#lastWords?.(exit)
+    const death = deathAfter(exit, { ...known, expectedCrashes, lastWords, isJoining: this.#isJoining })
+    if (death.wasJoining) this.#startLater()
+    else if (death.isExpected && !known.stop) this.#startLater(isNeeded)
+    emit({ type: 'node-dead', ...death })
   }
 
   /** A kill cancels the next start, like any other. */

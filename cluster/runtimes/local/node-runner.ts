@@ -9,11 +9,10 @@ import type { DiskEffect } from '../../disk/disk.ts'
 import type { LinkProxies, NodePorts } from '../../network/links.ts'
 import type { Exit } from '../../processes/children.ts'
 import type { StopSignal } from '../../processes/process-tree.ts'
-import type { LeadershipControl } from '../../system/controls.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
-import type { Member, MemberRequests } from '../../system/members.ts'
 import type { Connection, MessageCounts, NodeAccess, NodeId, NodeStatus } from '../../system/system.ts'
 import type { ReportedEvent } from '../../system/system-event.ts'
+import type { Changes } from '../change-controls.ts'
 import type { MachineFaults } from './host.ts'
 
 /** Where the nodes of a system run. */
@@ -28,6 +27,8 @@ export interface RunnerSite {
   readonly ports: NodePorts
   /** The log file of a node. */
   log(node: NodeId): string
+  /** The newest leader that the events show. */
+  leader(): NodeId | undefined
   /** Reports a failure of the tester or its environment. */
   harness(what: string): void
   /** Reports an event of a runner's own `network`. */
@@ -62,18 +63,7 @@ export interface ProcessEvents {
   exit(exit: Exit): void
 }
 
-/** The runner's part of `MembersControl`. The system itself kills a node, empties its directory and starts it again. */
-export interface RunnerMembers extends MemberRequests {
-  /** The node's processes are gone and its directory is empty. Called before the node is added again. */
-  wiped?(node: NodeId): void
-  /** Called before the first start of a wiped node. `members` includes it. Its later restarts keep their data. */
-  joins(node: NodeId, members: readonly Member[]): void
-}
-
-export interface NodeRunner {
-  readonly leadership?: LeadershipControl | undefined
-  /** Exists if the members of the cluster can change. */
-  readonly members?: RunnerMembers | undefined
+export interface NodeRunner extends Changes {
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
   readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> &
     Partial<Pick<LinkProxies, 'beforeStart' | 'stop'>> & {

@@ -27,8 +27,9 @@ import {
   type System,
 } from '../../system/system.ts'
 import type { SystemEvent } from '../../system/system-event.ts'
-import { processMembers } from './members.ts'
-import { NodeChild, type NodeEvent, type StopOptions } from './node-child.ts'
+import { changeControls } from '../change-controls.ts'
+import type { StopOptions } from '../exits.ts'
+import { NodeChild, type NodeEvent } from './node-child.ts'
 import type { NodeRunner, RunnerSite } from './node-runner.ts'
 
 export interface ProcessSystemOptions extends StopOptions {
@@ -208,11 +209,12 @@ class ProcessSystem implements System {
       ports,
       directory: this.#directory,
       log: (node) => this.#log(node),
+      leader: () => this.leader(),
       harness: (what) => this.#emit({ type: 'harness', what }),
       emit: (event) => this.#emit(event),
     })
     this.#runner = runner
-    this.controls = { ...this.controls, ...this.#clusterControls(runner) }
+    this.controls = { ...this.controls, ...this.#changeControls(runner) }
     if (runner.status) {
       this.status = (node, timeoutMs, done) => {
         if (this.#child(node).takesRequests && !this.#stopped) runner.status?.(node, timeoutMs, done)
@@ -228,20 +230,15 @@ class ProcessSystem implements System {
     await runner.prepare?.()
   }
 
-  #clusterControls({ leadership, members }: NodeRunner): Partial<Controls> {
-    return {
-      ...(leadership && { leadership }),
-      ...(members && {
-        members: processMembers({
-          runner: members,
-          directory: this.#directory,
-          wiped: this.#wiped,
-          damaged: this.#damaged,
-          retire: (node, done) => this.#child(node).retire(done),
-          emit: (event) => this.#emit(event),
-        }),
-      }),
-    }
+  #changeControls(runner: NodeRunner): Partial<Controls> {
+    return changeControls(runner, {
+      directory: this.#directory,
+      wiped: this.#wiped,
+      damaged: this.#damaged,
+      retire: (node, done) => this.#child(node).retire(done),
+      emptied: (node) => this.#options.files?.get(node)?.wiped?.(),
+      emit: (event) => this.#emit(event),
+    })
   }
 
   stop(done: () => void): void {

@@ -113,11 +113,14 @@ function optionsOf(definition: MaelstromDefinition, setup: RealSetup | Simulated
 function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
   const always: Reasons = {
     ...unsimulatedFaults,
+    ...fixedCluster,
+    upgrade: 'the simulation of programs for Maelstrom does not have it',
     'weather:duplicating': unsupported['weather:duplicating'],
     'crash-point:before-send': notTcp,
     'crash-point:after-send': notTcp,
   }
   return {
+    runsCode: true,
     isolation: isolationOf({ ports: {}, start: definition.start }, definition.directory),
     whyNot: (fault, { nodes, options }) =>
       reasonIn(

@@ -1,20 +1,22 @@
 /** One simulated node: starts its programs, waits until they are ready, and lets faults hit them. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Clock } from '../../base/clock.ts'
+import type { Cancel, Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { eventsInLine } from '../../clients/node-monitor.ts'
 import { checksOf, commandsOf } from '../../definitions/check-definition.ts'
 import type { CommandLine, DefinedNode, ReadyCheck, SystemDefinition } from '../../definitions/definition.ts'
 import { prepareDirectory } from '../../definitions/nodes.ts'
 import { MachineClock } from '../../faults/clock.ts'
+import type { Exit } from '../../processes/children.ts'
 import { lineSplitter } from '../../processes/program-output.ts'
 import type { CrashPoint } from '../../system/controls.ts'
-import { type Death, isListed } from '../../system/crashes.ts'
 import type { StepObserver } from '../../system/disk-steps.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Observers } from '../../system/runtime.ts'
+import { deathAfter, lateStop, type NodeDeath, restartDelayUs, type Stop, stopOf } from '../exits.ts'
 import { lastWordsIn } from '../local/last-words.ts'
 import { isReady, type LineRouter } from '../third-party/process.ts'
+import { type SecondVersion, upgradeNode } from '../third-party/second-version.ts'
 import { programOf } from './command.ts'
 import { standardInput } from './guest/globals.ts'
 import type { Loop } from './guest/loop.ts'
@@ -43,6 +45,8 @@ export interface NodeOptions extends Programs, Pick<Machine, 'files' | 'network'
   readonly random: Random
   readonly log: Log
   readonly onTrace: Observers['onTrace']
+  /** Whether the node is started again after an expected crash. */
+  isNeeded(): boolean
   emit(event: EventWithoutTime): void
 }
 
@@ -54,11 +58,11 @@ interface Life {
   isReady: boolean
   isPaused: boolean
   hasDiskFailed: boolean
+  /** Exists from the signal that asks the node to shut down. `exit` is that of its first process to follow it. */
+  stopping?: Stop & { readonly cancel: Cancel; exit?: Exit; isRestartWanted: boolean }
 }
 
 const readyPollMs = 50
-/** The time after which a node that has crashed as expected is started again. */
-const restartDelayUs = 1_000_000
 
 export class SimulatedNode implements Machine {
   readonly id: string
@@ -71,6 +75,11 @@ export class SimulatedNode implements Machine {
   problem = ''
   readonly #options: NodeOptions
   readonly #trueClock: Clock
+  #definition: SystemDefinition
+  /** The version for its next start, if that is another one. */
+  #next: SecondVersion | undefined
+  /** See `Circumstances`. */
+  #isJoining = false
   #life: Life | undefined
   #starts = 0
   #armed: CrashPoint | undefined
@@ -78,6 +87,7 @@ export class SimulatedNode implements Machine {
 
   constructor(options: NodeOptions) {
     this.#options = options
+    this.#definition = options.definition
     this.#trueClock = options.loop.clock
     this.id = options.view.id
     this.clock = new MachineClock(this.#trueClock)
@@ -90,8 +100,10 @@ export class SimulatedNode implements Machine {
     return this.#life?.isReady ?? false
   }
 
+  /** A node that is shutting down starts again when it has exited. */
   start(): void {
     this.#armed = undefined
+    if (this.#life?.stopping) this.#life.stopping.isRestartWanted = true
     if (this.#life) return
     const { emit, log, tester } = this.#options
     const life = { processes: [], firstLine: log.count, isReady: false, isPaused: false, hasDiskFailed: false }
@@ -102,6 +114,32 @@ export class SimulatedNode implements Machine {
 
   kill(): void {
     this.#die({ wanted: true, how: 'SIGKILL', cause: 'kill' })
+  }
+
+  /** Asks the node to shut down. It takes requests until it exits, and a paused node continues. */
+  stop(): void {
+    const life = this.#life
+    this.#cancelRestart()
+    if (life?.stopping) life.stopping.isRestartWanted = false
+    if (life === undefined || life.stopping) return
+    const stop = stopOf(this.#definition)
+    const cancel = this.#trueClock.after(stop.limitMs * 1000, () => this.#die(lateStop(stop), { mayRestart: true }))
+    life.stopping = { ...stop, cancel, isRestartWanted: false }
+    this.setPaused(false)
+    if (life.processes.length === 0) this.kill()
+    for (const each of life.processes) each.signal(stop.signal)
+  }
+
+  /** Kills the node for a wipe. */
+  retire(): void {
+    this.kill()
+    this.watch?.names.commitAll()
+    this.#isJoining = true
+  }
+
+  /** All later starts run this version. */
+  upgrade(second: SecondVersion): void {
+    if (this.#definition !== second.definition) this.#next = second
   }
 
   /** As for real processes, a node that is dead already is reported dead again. */
@@ -144,7 +182,10 @@ export class SimulatedNode implements Machine {
   }
 
   #dieAt(point: string): void {
-    this.#die({ wanted: true, how: `crash point ${point}`, cause: 'crash-point', crashPoint: point })
+    this.#die(
+      { wanted: true, how: `crash point ${point}`, cause: 'crash-point', crashPoint: point },
+      { mayRestart: true },
+    )
   }
 
   setPaused(isPaused: boolean): void {
@@ -171,19 +212,33 @@ export class SimulatedNode implements Machine {
 
   /** Starts each process once the one before it is ready. */
   async #startAll(life: Life): Promise<void> {
-    const { definition, emit, view } = this.#options
-    prepareDirectory(definition, view)
+    const { emit, view } = this.#options
+    const definition = this.#upgraded()
+    const goesOn = (): boolean => this.#life === life && life.stopping === undefined
+    if (goesOn()) prepareDirectory(definition, view)
     for (const [name, command] of Object.entries(commandsOf(definition.start(view)))) {
-      if (this.#life !== life) return
+      if (!goesOn()) return
       const bootUs = this.#options.random.between(30_000, 90_000)
       this.#spawn(life, { name, command, bootUs })
       await sleep(bootUs / 1000 + 5)
       for (const check of checksOf(definition, name))
-        while (this.#life === life && !(await this.#passes(check))) await sleep(readyPollMs)
+        while (goesOn() && !(await this.#passes(check))) await sleep(readyPollMs)
     }
-    if (this.#life !== life) return
+    if (!goesOn()) return
     life.isReady = true
+    this.#isJoining = false
     emit({ type: 'node-ready', node: this.id })
+  }
+
+  /** Returns the definition for the next start. Must be called as the tester. */
+  #upgraded(): SystemDefinition {
+    const next = this.#next
+    if (next === undefined) return this.#definition
+    this.#next = undefined
+    this.#definition = next.definition
+    upgradeNode(this.#options.view, next)
+    this.#options.emit({ type: 'node-upgraded', node: this.id, ...next.versions })
+    return next.definition
   }
 
   async #passes(check: ReadyCheck): Promise<boolean> {
@@ -216,7 +271,7 @@ export class SimulatedNode implements Machine {
         program: programOf(command, cwd),
         random: random.fork(`start ${this.#starts}`),
         onOutput: (fd, bytes) => (fd === 1 ? stdout : stderr)(bytes),
-        onExit: (exitCode) => this.#onExit(life, { exitCode, how: `exit ${exitCode}${name && ` of ${name}`}` }),
+        onExit: (end) => this.#onExit(life, exitOf(end, name)),
       },
       bootUs,
     )
@@ -229,27 +284,49 @@ export class SimulatedNode implements Machine {
     })
   }
 
-  #onExit(life: Life, exit: { readonly exitCode: number; readonly how: string }): void {
-    const { definition, log } = this.#options
-    if (life.hasDiskFailed || this.disk.counts.failed > 0)
-      return this.#die({ ...exit, wanted: true, how: `disk: ${exit.how}`, cause: 'disk' })
-    const death = { ...exit, ...lastWordsIn(log.since(life.firstLine), exit) }
-    const isExpected = isListed(death, definition.expectedCrashes ?? [])
-    this.#die({ ...death, cause: 'itself', wanted: isExpected, ...(isExpected && { isExpected }) })
-    if (isExpected) this.#cancelRestart = this.#trueClock.after(restartDelayUs, () => this.start())
+  /** If one process exits, the others are killed. In a shutdown they may finish. */
+  #onExit(life: Life, own: Exit): void {
+    const { definition, isNeeded, log } = this.#options
+    const { stopping: stop } = life
+    if (stop) stop.exit ??= own
+    if (stop && life.processes.some(({ isDead }) => !isDead)) return
+    const exit = stop?.exit ?? own
+    const death = deathAfter(exit, {
+      stop,
+      hasBadDisk: life.hasDiskFailed || this.disk.counts.failed > 0,
+      isJoining: this.#isJoining,
+      expectedCrashes: definition.expectedCrashes,
+      lastWords: () => lastWordsIn(log.since(life.firstLine), exit),
+    })
+    this.#die(death, { mayRestart: true })
+    if (death.wasJoining || (death.isExpected && !stop))
+      this.#cancelRestart = this.#trueClock.after(
+        restartDelayUs,
+        () => (death.wasJoining || isNeeded()) && this.start(),
+      )
   }
 
-  #die(death: Omit<Death, 'type' | 'node' | 'timeUs'>): void {
+  /** With `mayRestart`, a start that was requested during a shutdown follows. */
+  #die(death: NodeDeath, { mayRestart = false } = {}): void {
+    const isRestartWanted = mayRestart && this.#life?.stopping?.isRestartWanted
     if (this.#end()) this.#options.emit({ type: 'node-dead', node: this.id, ...death })
+    if (isRestartWanted) this.#cancelRestart = this.#trueClock.after(0, () => this.start())
   }
 
   /** Returns whether the node was alive. */
   #end(): boolean {
     const life = this.#life
     this.#cancelRestart()
+    life?.stopping?.cancel()
     this.#life = undefined
     for (const each of life?.processes ?? []) each.kill()
     if (life) this.#options.router?.detach(this.id)
     return life !== undefined
   }
+}
+
+/** `name` is that of the process, if the node has several. */
+function exitOf(end: number | NodeJS.Signals, name: string): Exit {
+  const of = name && ` of ${name}`
+  return typeof end === 'number' ? { exitCode: end, how: `exit ${end}${of}` } : { signal: end, how: `${end}${of}` }
 }

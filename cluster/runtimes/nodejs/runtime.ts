@@ -1,10 +1,19 @@
 /** Simulates the nodes of a definition, if they are Node.js programs. See docs/node-simulation.md. */
 import { obstacleToNodeSimulation } from '../../base/platform.ts'
 import { commandsOf } from '../../definitions/check-definition.ts'
+import { fieldsWithCommands } from '../../definitions/command-words.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
-import { type Reasons, reasonIn, type SimulatedRuntime, SimulationRefused } from '../../system/runtime.ts'
+import type { Roster } from '../../definitions/nodes.ts'
+import {
+  type ClusterSettings,
+  type Reasons,
+  reasonIn,
+  type SimulatedRuntime,
+  SimulationRefused,
+} from '../../system/runtime.ts'
 import type { SystemKind } from '../../system/system-kind.ts'
-import { fixedCluster, hiddenByTcp, noLinks, noPeerPort, requestMapping } from '../unsupported-faults.ts'
+import { unnamedSecondVersion } from '../third-party/second-version.ts'
+import { hiddenByTcp, noLinks, noPeerPort, requestMapping, unsupportedChanges } from '../unsupported-faults.ts'
 import { programOf } from './command.ts'
 import { guestFlags } from './guest/flags.ts'
 import { simulatedNodes } from './views.ts'
@@ -13,10 +22,6 @@ const onlyReal = 'the simulation of Node.js programs does not have it'
 const noSnapshots = 'faultline does not see when a third-party program takes a snapshot'
 
 export const unsimulatedFaults: Reasons = {
-  ...fixedCluster,
-  membership: onlyReal,
-  restart: onlyReal,
-  upgrade: onlyReal,
   'disk:flip': onlyReal,
   'disk:truncate': onlyReal,
   'crash-point:before-snapshot': noSnapshots,
@@ -29,17 +34,19 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
   const noPeers = Object.values(definition.ports).every((use) => use === 'clients') ? noPeerPort : undefined
   const sim: SimulatedRuntime = {
     isolation: isolationOf(definition),
-    whyNot: (fault, { nodes }) =>
+    runsCode: true,
+    whyNot: (fault, { nodes, options }) =>
       reasonIn(
         {
           ...unsimulatedFaults,
+          ...unsupportedChanges(definition, options),
           ...(requestMapping(definition) ? {} : hiddenByTcp),
           partition: noPeers,
           weather: noPeers,
           ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
         },
         fault,
-      ),
+      ) ?? whyNotSimulated(fault, definition, { nodes, options }),
     // Requests take most of the processor time, and most bugs need only a few of them during each fault. Races need more.
     rates: [2, 2, 3, 4, 10],
     drawWorld: (random) => ({
@@ -59,12 +66,37 @@ export function isolationOf(
 ): NonNullable<SimulatedRuntime['isolation']> {
   return {
     flags: guestFlags,
-    check({ nodes: count, options }) {
-      const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
-      for (const node of simulatedNodes(definition, { nodes, options }))
-        for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, workingDirectory)
+    check(cluster) {
+      checkPrograms(definition, cluster, { workingDirectory })
       const obstacle = obstacleToNodeSimulation()
       if (obstacle) throw new SimulationRefused(obstacle.why)
     },
   }
+}
+
+/** A fault may need commands that an ordinary start does not. */
+function whyNotSimulated(fault: string, definition: SystemDefinition, cluster: ClusterSettings): string | undefined {
+  const [name] = fault.split(':')
+  const field = name === 'membership' ? definition.members : name === 'move-leader' ? definition.moveLeader : undefined
+  if (field && fieldsWithCommands.has(field)) return 'its definition uses a command, and only requests are simulated'
+  try {
+    const second = name === 'upgrade' ? unnamedSecondVersion(definition, cluster.options) : undefined
+    if (second) checkPrograms(second.definition, { ...cluster, options: second.options })
+    if (name === 'membership') checkPrograms(definition, cluster, { roster: { generations: new Map([['n1', 1]]) } })
+    return undefined
+  } catch (error) {
+    if (error instanceof SimulationRefused) return error.message
+    throw error
+  }
+}
+
+/** Throws `SimulationRefused` unless all commands run Node.js programs. */
+function checkPrograms(
+  definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start'>,
+  { nodes: count, options }: ClusterSettings,
+  { workingDirectory = process.cwd(), ...more }: { readonly workingDirectory?: string; readonly roster?: Roster } = {},
+): void {
+  const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
+  for (const node of simulatedNodes(definition, { ...more, nodes, options }))
+    for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, workingDirectory)
 }

@@ -7,10 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { seededRandom } from '../../base/random.ts'
 import { ClientConnection } from '../../clients/client-connection.ts'
+import { nodeAccess } from '../../clients/node-access.ts'
 import { NodeMonitor } from '../../clients/node-monitor.ts'
 import { prepareSystem } from '../../clients/trial.ts'
 import type { DefinedNode } from '../../definitions/definition.ts'
-import { servingNodes } from '../../definitions/nodes.ts'
+import { nodeNamed, type Roster, servingNodes } from '../../definitions/nodes.ts'
 import { MessageHolds } from '../../faults/message-holds.ts'
 import { decodingTap } from '../../messages/decode/tap.ts'
 import { Batches } from '../../messages/raft/batches.ts'
@@ -19,21 +20,33 @@ import { readable } from '../../processes/program-output.ts'
 import { type Controls, type Link, peerLinks } from '../../system/controls.ts'
 import { CrashAtStart, type Death, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
+import type { MemberState } from '../../system/members.ts'
 import type { SimulatedSetup, Simulation } from '../../system/runtime.ts'
-import { type Connection, type NodeId, replyToUnreachable, type System } from '../../system/system.ts'
+import {
+  type Connection,
+  membersOf,
+  type NodeAccess,
+  type NodeId,
+  replyToUnreachable,
+  type System,
+} from '../../system/system.ts'
 import type { SystemEvent } from '../../system/system-event.ts'
 import { describeThrown } from '../../system/user-code.ts'
+import { changeControls } from '../change-controls.ts'
+import { definedChanges } from '../defined-changes.ts'
+import { unnamedSecondVersion } from '../third-party/second-version.ts'
 import { holdMapping, requestMapping } from '../unsupported-faults.ts'
 import { realFiles } from './guest/fs.ts'
 import { inspectAt } from './guest/inspect.ts'
 import { Loop } from './guest/loop.ts'
 import { Process } from './guest/process.ts'
+import { guarded } from './guest/refusals.ts'
 import { Log } from './log.ts'
 import { Disk } from './machine/disk.ts'
 import { FileTree } from './machine/files.ts'
 import { Network, type Segment } from './machine/network.ts'
 import { type Programs, SimulatedNode } from './node.ts'
-import { simulatedNodes } from './views.ts'
+import { simulatedDirectory, simulatedNodes } from './views.ts'
 
 /** What the tester offers to a router. */
 export interface Site {
@@ -81,6 +94,7 @@ class NodeSystem implements System {
   /** Its timers run as the tester. */
   readonly clock: Clock
   readonly status?: NonNullable<System['status']>
+  readonly access: NodeAccess
   readonly files = new FileTree(realFiles)
   readonly #setup: SimulatedSetup
   readonly #loop: Loop
@@ -92,6 +106,8 @@ class NodeSystem implements System {
   readonly #logs = new Map<string, Log>()
   readonly #monitor: NodeMonitor
   readonly #connections = new Set<Connection>()
+  /** The nodes that must not be started. */
+  readonly #wiped = new Set<NodeId>()
   readonly #stopped = new AbortController()
 
   constructor(setup: SimulatedSetup, loop: Loop, programsAt: (site: Site) => Programs) {
@@ -136,18 +152,21 @@ class NodeSystem implements System {
         loop.clock.after(brokenTesterUs, () => loop.refuse(`the run could not end, because in the tester ${what}`))
       },
     })
-    this.#views = simulatedNodes(definition, setup)
+    const roster: Roster = { generations: new Map() }
+    this.#views = simulatedNodes(definition, { ...setup, roster })
     for (const view of this.#views) {
       const own = { view, random: random.fork(view.id), log: this.#log(view.id), onTrace: setup.onTrace }
+      const isNeeded = (): boolean => this.memberState(view.id) !== 'removed'
       network.addMachine(view.id, view.host, Object.values(view.port))
       this.#nodes.set(
         view.id,
-        new SimulatedNode({ ...this.#programs, ...own, loop, tester: this.#tester, files, network, emit }),
+        new SimulatedNode({ ...this.#programs, ...own, loop, tester: this.#tester, files, network, isNeeded, emit }),
       )
     }
     this.servingNodes = servingNodes(definition, this.#views).map(({ id }) => id)
     this.#monitor = new NodeMonitor(definition, this.#views, this.clock)
-    this.controls = deferred(loop.clock, this.#controls(router ?? network, holds))
+    this.access = { ...nodeAccess(definition, this.#views), guard: (run) => guarded(this.#tester, run) }
+    this.controls = this.#withChanges(deferred(loop.clock, this.#controls(router ?? network, holds)), roster)
     if (definition.applied) {
       this.status = (id, timeoutMs, done) => this.#asTester(() => this.#monitor.status(this.#view(id), timeoutMs, done))
     }
@@ -158,7 +177,8 @@ class NodeSystem implements System {
     return {
       crash: {
         kill: (id) => node(id).kill(),
-        restart: (id) => this.#stopped.signal.aborted || node(id).start(),
+        restart: (id) => this.#stopped.signal.aborted || this.#wiped.has(id) || node(id).start(),
+        stop: (id) => node(id).stop(),
         arm: (id, point) => node(id).arm(point),
       },
       pause: { pause: (id) => node(id).setPaused(true), resume: (id) => node(id).setPaused(false) },
@@ -183,6 +203,35 @@ class NodeSystem implements System {
         reset: (id) => this.#emit({ type: 'clock-reset', node: id, jumpedUs: node(id).clock.reset() }),
       },
     }
+  }
+
+  /** Adds the controls that return a result, or send requests as the tester. */
+  #withChanges({ crash, ...others }: Partial<Controls>, roster: Roster): Partial<Controls> {
+    const { definition } = this.#programs
+    const second = unnamedSecondVersion(definition, this.#setup.options)
+    const upgrade = (id: NodeId): boolean => {
+      if (second) this.#node(id).upgrade(second)
+      return second !== undefined
+    }
+    const emit = (event: EventWithoutTime): void => this.#emitAsTester(event)
+    const changes = definedChanges({
+      definition,
+      roster,
+      emit,
+      views: { inside: this.#views, outside: this.#views },
+      clock: this.clock,
+      signal: this.#stopped.signal,
+      guard: this.access.guard,
+      leader: () => this.leader(),
+    })
+    const retire = (id: NodeId, done: () => void): void => {
+      this.#loop.clock.after(0, () => {
+        this.#node(id).retire()
+        this.clock.after(0, done)
+      })
+    }
+    const system = { directory: simulatedDirectory, wiped: this.#wiped, damaged: new Set<NodeId>(), retire, emit }
+    return { ...others, ...(crash && { crash: { ...crash, upgrade } }), ...changeControls(changes, system) }
   }
 
   start(done: (error?: Error) => void): void {
@@ -280,12 +329,16 @@ class NodeSystem implements System {
     return this.#events.steppedDown()
   }
 
+  memberState(node: NodeId): MemberState {
+    return this.#events.memberState(node)
+  }
+
   hasOneLeader(): boolean {
     return this.#programs.definition.leads === undefined || this.#monitor.hasOneLeader()
   }
 
   absentNodes(): readonly NodeId[] {
-    return this.nodes.filter((id) => !this.#node(id).isReady)
+    return membersOf(this).filter((id) => !this.#node(id).isReady)
   }
 
   messageCounts(): ReturnType<NonNullable<System['messageCounts']>> {
@@ -309,14 +362,16 @@ class NodeSystem implements System {
 
   /** Listeners run as the tester, also if a node has caused the event. */
   #emit(event: EventWithoutTime): void {
-    this.clock.after(0, () => {
-      if (event.type === 'node-dead') this.#monitor.forget(this.#view(event.node))
-      if (event.type === 'node-ready') {
-        const { node } = event
-        this.#monitor.follow(this.#view(node), (reported) => this.#emit({ type: 'trace', node, event: reported }))
-      }
-      this.#events.emit(event)
-    })
+    this.clock.after(0, () => this.#emitAsTester(event))
+  }
+
+  #emitAsTester(event: EventWithoutTime): void {
+    if (event.type === 'node-dead') this.#monitor.forget(this.#view(event.node))
+    if (event.type === 'node-ready') {
+      const { node } = event
+      this.#monitor.follow(this.#view(node), (reported) => this.#emit({ type: 'trace', node, event: reported }))
+    }
+    this.#events.emit(event)
   }
 
   #trace({ from, to }: Link, segment: Segment): void {
@@ -343,9 +398,7 @@ class NodeSystem implements System {
   }
 
   #view(id: NodeId): DefinedNode {
-    const view = this.#views.find((each) => each.id === id)
-    if (view === undefined) throw new Error(`there is no node ${id}`)
-    return view
+    return nodeNamed(id, this.#views)
   }
 }
 

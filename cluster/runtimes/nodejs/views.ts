@@ -3,6 +3,8 @@ import type { DefinedNode, SystemDefinition } from '../../definitions/definition
 import { assignPorts, definedNodes, hasNumbers, type Roster } from '../../definitions/nodes.ts'
 import type { NodeId } from '../../system/system.ts'
 
+export const simulatedDirectory = '/faultline'
+
 export function simulatedNodes(
   definition: Pick<SystemDefinition, 'hosts' | 'ports'>,
   given: { readonly nodes: readonly NodeId[]; readonly options: DefinedNode['options']; readonly roster?: Roster },
@@ -11,7 +13,7 @@ export function simulatedNodes(
   const ports = assignPorts(definition, given.nodes, unused)
   const areHosts = definition.hosts !== false || hasNumbers(definition)
   return definedNodes(
-    { ...given, definition, directory: '/faultline', ports, shared: {} },
+    { ...given, definition, directory: simulatedDirectory, ports, shared: {} },
     areHosts ? '127.1.0.' : undefined,
   )
 }

@@ -11,12 +11,14 @@ import type { Scene } from './scene.ts'
 const manyElections = 3
 
 export function judgeIdleLag({ idle }: Scene, { promises = {} }: Promising): (Problem | Warning)[] {
-  const lagging = idle.find(({ behind }) => behind.length > 0)
+  const lagging = idle.find(({ wiped }) => wiped) ?? idle.find(({ behind }) => behind.length > 0)
   if (lagging === undefined) return []
-  const sentence = `${idleText(lagging)}, and some nodes had still not caught up (${lagging.behind.join('; ')}).`
-  if (!promises.catchesUpIdle)
+  const { behind, wiped } = lagging
+  const who = wiped === undefined ? 'some nodes' : `${wiped}, which had returned without its data,`
+  const sentence = `${idleText(lagging)}, and ${who} had still not caught up (${behind.join('; ')}).`
+  if (!promises.catchesUpIdle && wiped === undefined)
     return [{ kind: 'idle-lag', sentence, excuse: 'the definition has no `promises: { catchesUpIdle: true }`' }]
-  const guarantee = 'all members catch up without further requests'
+  const guarantee = `${wiped === undefined ? 'all members catch' : 'an empty member catches'} up without further requests`
   return [
     anomalyProblem({ key: '', class: 'idle lag', sentence, core: [], guarantee, confirmed: false }, [lagging.toUs]),
   ]

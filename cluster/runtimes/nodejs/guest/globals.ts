@@ -2,9 +2,11 @@
 
 import type AsyncHooks from 'node:async_hooks'
 import type Http from 'node:http'
+import { constants } from 'node:os'
 import { resolve } from 'node:path'
 import { PassThrough, Writable } from 'node:stream'
 import { parseEnv } from 'node:util'
+import { stopSignals } from '../../../processes/process-tree.ts'
 import { Directory } from '../machine/files.ts'
 import { binding, builtin, builtinModule, newUndici, resetAsyncContext } from './internals.ts'
 import { exited, Process } from './process.ts'
@@ -57,7 +59,8 @@ export function separateProcessObjects(): void {
     self.capture = capture
   })
   replace(process, 'abort', (self) => exit(self, 134))
-  replace(process, 'kill', (self, pid: number, signal: unknown) => {
+  replace(process, 'kill', (self, pid: number, signal: unknown = 'SIGTERM') => {
+    if (self.options.program && Number(pid) === self.options.pid && signal !== 0) return signalItself(self, signal)
     if (signal !== 0) refuse(self, 'sends a signal')
     // Programs ask in this way whether the owner of a lock file is alive.
     if (!self.options.host.pids.has(Number(pid))) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' })
@@ -81,6 +84,16 @@ export function separateProcessObjects(): void {
 function exit(self: Process, exitCode: number): never {
   self.exit(exitCode)
   throw exited
+}
+
+/** Libraries raise a signal again when they have handled it, so that the process dies of it. */
+function signalItself(self: Process, given: unknown): true {
+  const name = [...stopSignals, 'SIGKILL' as const].find((each) => given === each || given === constants.signals[each])
+  if (name === undefined) refuse(self, 'sends a signal')
+  if (process.listenerCount(name) > 0) self.signal(name)
+  else self.dieOf(name)
+  if (self.isDead) throw exited
+  return true
 }
 
 function environmentOf({ cwd, options }: Process): object {

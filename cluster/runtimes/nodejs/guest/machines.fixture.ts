@@ -12,6 +12,7 @@ export interface Started {
   readonly process: Process
   output: string
   exitCode?: number
+  signal?: string
 }
 
 export class Machines {
@@ -36,7 +37,7 @@ export class Machines {
       program: { script, args: [id], env: {}, preloads: [], ...more },
       ...{ cwd: `/faultline/${id}`, pid: this.#started.length + 100, random: this.#random.fork(id) },
       onOutput: (_fd, bytes) => Object.assign(started, { output: started.output + Buffer.from(bytes) }),
-      onExit: (exitCode) => Object.assign(started, { exitCode }),
+      onExit: (end) => Object.assign(started, typeof end === 'number' ? { exitCode: end } : { signal: end }),
     })
     mkdir(process, '.', 0o777, true)
     const started: Started = { process, output: '' }

@@ -3,9 +3,11 @@
  * callback ends with empty queues of ticks and promise jobs, so one variable tells whose code runs.
  */
 import { AsyncResource } from 'node:async_hooks'
+import { constants } from 'node:os'
 import { inspect } from 'node:util'
 import type { Cancel } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
+import type { SimulationRefused } from '../../../system/runtime.ts'
 import type { Machine } from '../machine/machine.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
 
@@ -50,8 +52,8 @@ export interface ProcessOptions {
   readonly pid: number
   readonly random: Random
   onOutput(fd: number, bytes: Uint8Array): void
-  /** The process has exited by itself. `error` is what it did not catch. */
-  onExit(exitCode: number, error?: unknown): void
+  /** The process has exited by itself, or by a signal that it did not handle. `error` is what it did not catch. */
+  onExit(end: number | NodeJS.Signals, error?: unknown): void
 }
 
 /** A timer, socket or request that may keep its process alive. */
@@ -105,6 +107,8 @@ export class Process {
   hasLoadedCode = false
   /** Set by `process.setUncaughtExceptionCaptureCallback`. */
   capture: ((error: unknown) => void) | null = null
+  /** While one of these exists, it gets the refusals of this process, and the simulation goes on. */
+  readonly guards = new Set<(refusal: SimulationRefused) => void>()
   readonly #cleanups: (() => void)[] = []
   #isExiting = false
   readonly #timing: Random
@@ -227,6 +231,19 @@ export class Process {
   onDeath(cleanup: () => void): void {
     if (this.isDead) this.machine.clock.after(0, cleanup)
     else this.#cleanups.push(cleanup)
+  }
+
+  /** Lets the program handle a signal. Without a listener, the signal ends it at once. */
+  signal(name: NodeJS.Signals): void {
+    const events: NodeJS.EventEmitter = process
+    this.post(() => events.emit(name, name, constants.signals[name]) || this.dieOf(name))
+  }
+
+  /** The default action of a signal. It calls no listener of `exit`. Node.js starts its debugger on SIGUSR1 instead. */
+  dieOf(name: NodeJS.Signals): void {
+    if (this.isDead || name === 'SIGUSR1') return
+    this.kill()
+    this.options.onExit(name)
   }
 
   /** Ends the whole simulation, without a finding. */

@@ -3,6 +3,7 @@ import { createHook } from 'node:async_hooks'
 import type Children from 'node:child_process'
 import type Domains from 'node:domain'
 import type Tls from 'node:tls'
+import { SimulationRefused } from '../../../system/runtime.ts'
 import { binding, builtin, builtinModule } from './internals.ts'
 import { place } from './own-code.ts'
 import { exited, Process } from './process.ts'
@@ -10,8 +11,23 @@ import { type Original, replace, replaceIo } from './replace.ts'
 
 /** `what` completes a sentence about the process, such as `starts a thread`. */
 export function refuse(self: Process, what: string): never {
+  if (self.guards.size > 0) {
+    const refusal = new SimulationRefused(`its code ${what}${place()}, which is not simulated`)
+    for (const guard of self.guards) guard(refusal)
+    throw refusal
+  }
   self.refuse(describe(self, what))
   throw exited
+}
+
+/** Implements `NodeAccess.guard`. Libraries wrap errors, so the refusal also takes a second way. */
+export function guarded<Result>(self: Process, run: () => Promise<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    self.guards.add(reject)
+    void run()
+      .then(resolve, reject)
+      .finally(() => self.guards.delete(reject))
+  })
 }
 
 /** A sentence about what the process does now, and where. */

@@ -1,46 +1,48 @@
-/** Sends the requests of the field `members` of a definition, each over a new client and with a time limit. */
+/** Sends the requests of the fields `members` and `moveLeader` of a definition, each over a new client and with a time limit. */
 
 import { inspect } from 'node:util'
 import type { Clock } from '../base/clock.ts'
 import { DefinitionError } from '../base/definition-error.ts'
 import { isObject } from '../base/schema.ts'
 import type { DefinedNode, Members, SystemDefinition } from '../definitions/definition.ts'
+import { nodeNamed } from '../definitions/nodes.ts'
 import { readable } from '../processes/program-output.ts'
 import type { ChangeReply, Member, MemberRequests, Via } from '../system/members.ts'
+import type { NodeAccess } from '../system/system.ts'
 import { describeThrown } from '../system/user-code.ts'
 import { closeClient, isSurelyFailed, textOf } from './client-connection.ts'
 
-export interface MemberRequestsOptions {
+export interface RequestOptions {
   readonly definition: SystemDefinition
-  readonly members: Members<unknown>
   readonly nodes: readonly DefinedNode[]
   readonly clock: Clock
   /** Ends the requests that still wait. */
   readonly signal: AbortSignal
+  readonly guard?: NodeAccess['guard']
   /** The definition itself is wrong, for example because `list` names an unknown node. */
   onMistake(what: string): void
 }
 
 type Response<Value> = { readonly type: 'ok'; readonly value: Value } | Exclude<ChangeReply, { type: 'ok' }>
 
-export function memberRequests(options: MemberRequestsOptions): MemberRequests {
+export function memberRequests(options: RequestOptions & { readonly members: Members<unknown> }): MemberRequests {
   const { members, nodes } = options
   const change = (response: Response<unknown>): ChangeReply => (response.type === 'ok' ? { type: 'ok' } : response)
   const about =
     (name: 'remove' | 'promote'): MemberRequests['remove'] =>
     (via, { id, node }, done) =>
-      void send(options, name, via, (client) => members[name]?.(client, id, nodeNamed(node, nodes)))
+      void sendChange(options, `members.${name}`, via, (client) => members[name]?.(client, id, nodeNamed(node, nodes)))
         .then(change)
         .then(done)
   return {
     list(via, done) {
       const list = async (client: unknown, node: DefinedNode) => membersIn(await members.list(client, node), nodes)
-      void send(options, 'list', via, list).then((response) =>
+      void sendChange(options, 'members.list', via, list).then((response) =>
         response.type === 'ok' ? done(response.value) : done(undefined, response.error),
       )
     },
     add(via, node, done) {
-      void send(options, 'add', via, (client) => members.add(client, nodeNamed(node, nodes)))
+      void sendChange(options, 'members.add', via, (client) => members.add(client, nodeNamed(node, nodes)))
         .then(change)
         .then(done)
     },
@@ -83,19 +85,14 @@ function nodeAt(name: string, nodes: readonly DefinedNode[]): DefinedNode | unde
   return found.length === 1 ? found[0] : undefined
 }
 
-function nodeNamed(id: string, nodes: readonly DefinedNode[]): DefinedNode {
-  const node = nodes.find((each) => each.id === id)
-  if (node === undefined) throw new Error(`there is no node ${id}`)
-  return node
-}
-
 function shown(value: unknown): string {
   return readable(inspect(value, { breakLength: Infinity, depth: 2, maxArrayLength: 9, maxStringLength: 200 }))
 }
 
-function send<Value>(
-  { clock, definition, nodes, onMistake, signal }: MemberRequestsOptions,
-  name: keyof Members<unknown>,
+/** `field` is the path to the function in the definition. */
+export function sendChange<Value>(
+  { clock, definition, guard = (run) => run(), nodes, onMistake, signal }: RequestOptions,
+  field: string,
   via: Via,
   request: (client: unknown, node: DefinedNode) => Value | Promise<Value>,
 ): Promise<Response<Value>> {
@@ -119,12 +116,12 @@ function send<Value>(
       // A request that timed out while it was connecting counts as `fail`, so it must never be sent.
       if (isOver) return
       isSent = true
-      end({ type: 'ok', value: await request(connected, node) })
+      end({ type: 'ok', value: await guard(async () => request(connected, node)) })
     }
     perform().catch((error: unknown) => {
       if (error instanceof DefinitionError) onMistake(error.message)
       // No response of a node can cause this error.
-      if (error instanceof ReferenceError) onMistake(`members.${name} threw ${describeThrown(error)}`)
+      if (error instanceof ReferenceError) onMistake(`${field} threw ${describeThrown(error)}`)
       end({ type: !isSent || isSurelyFailed(error, definition.retries) ? 'fail' : 'info', error: textOf(error) })
     })
   })

@@ -4,7 +4,7 @@ import { type Members, SurelyFailed } from '../definitions/definition.ts'
 import { definedNodes } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
 import type { ChangeReply } from '../system/members.ts'
-import { memberRequests, membersIn } from './member-requests.ts'
+import { memberRequests, membersIn } from './change-requests.ts'
 
 const ports = { n1: { peer: 1001 }, n2: { peer: 1002 } }
 const shared = { n2: { peer: 2002 } }

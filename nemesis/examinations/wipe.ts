@@ -1,0 +1,40 @@
+/**
+ * Lets a member lose its disk. Raft survives that only if the other members hold every committed entry, and no other fault
+ * interferes until the node has caught up. An examination provides both.
+ */
+import { servingNodesOf, votersOf } from '../../cluster/system/system.ts'
+import { polling, type Waiting } from '../coroutine.ts'
+import type { DueWipe } from '../schedule.ts'
+import { serveWithout } from './absences.ts'
+import type { ActiveExamination } from './active.ts'
+import { appliedAt, equalizeLogs, stillBehind } from './catch-up.ts'
+
+/** Returns whether the examination can go on. The wipe stays due if the cluster is not ready for it. */
+export function* wipeMember(exam: ActiveExamination, due: DueWipe): Waiting<boolean> {
+  const { health, patience, system } = exam.context
+  if (!(yield* equalizeLogs(exam))) return false
+  const leader = system.leader?.()
+  const fault = health.catchesUp && votersOf(system).length >= 3 ? exam.own(due.begin()) : undefined
+  if (fault === undefined) return true
+  const { node } = fault
+  const others = servingNodesOf(system).filter((each) => each !== node)
+  // Without `applied` of this node, nothing would show that it has caught up.
+  if (!servingNodesOf(system).includes(node)) return yield* exam.heal()
+  const isIdle = due.isIdle && patience.expectsIdleCatchUp && !exam.context.service.needsClients
+  // A write that the others acknowledge proves that a majority without the node holds all earlier entries.
+  if (!isIdle && !(yield* serveWithout(exam, node, leader))) return !exam.isLast && (yield* exam.heal())
+  const targets = yield* appliedAt(system, others, Math.min)
+  let isErased = false
+  system.controls.wipe?.erase(node, () => {
+    isErased = true
+  })
+  if (!(yield* polling(() => isErased, patience.catchUpMs(0)))) return false
+  exam.wiped = node
+  fault.end()
+  const fromUs = exam.nowUs
+  const catchingUp = stillBehind(system, targets, patience.catchUpMs(0), [node])
+  const behind = yield* isIdle ? catchingUp : exam.withClients(catchingUp)
+  if (behind.length === 0) return yield* exam.heal()
+  if (isIdle) exam.idle = { fromUs, toUs: exam.nowUs, behind, wiped: node }
+  return exam.giveUp(`a node did not catch up after it had lost its data (${behind.join('; ')})`)
+}

@@ -1,0 +1,196 @@
+/**
+ * Scenarios about the life of a member: it joins, hands over, shuts down, loses its disk and leaves. Each begins one such
+ * step, draws what disturbs it, and then makes the node matter. A wrong configuration shows when its node leads.
+ */
+import type { Label } from '../scenario.ts'
+import { makeLeader } from './change-scenarios.ts'
+import type { Scenario, Script } from './script.ts'
+
+export const memberScenarios: Readonly<Record<string, Scenario>> = {
+  /** A change reaches at most a minority. It is then snapshotted, reloaded, overwritten, or followed by a second one. */
+  'pending-change': {
+    needs: ['membership', 'partition'],
+    uses: ['hold', 'move-leader', 'restart'],
+    keepsLinks: true,
+    write(s) {
+      s.finish(s.change(s.random.pick(['even', 'even', 'grow'])))
+      const old = s.choose('leader', 1)
+      const appliesLater = s.has('hold') && s.random.chance(0.4)
+      const group = appliesLater ? old : s.choose('leader', s.random.between(1, Math.max(1, s.minority)))
+      const earlier = appliesLater ? holdAcknowledgements(s, old) : undefined
+      const cut = earlier ? s.mute(old) : s.hit('partition', group)
+      s.wait(0.02, 0.1)
+      for (let changes = s.random.pick([1, 1, 2]); changes > 0; changes--)
+        s.finish(s.change(s.random.pick(['remove', 'remove', 'remove-leader', 'add']), { at: old }), 0.1)
+      if (earlier) s.end(earlier)
+      s.wait(0.1, 0.3)
+      if (s.random.chance(0.4)) reload(s, group)
+      s.election([group], 3)
+      if (s.random.chance(0.3)) s.finish(s.change(s.random.pick(['remove', 'add'])), 1)
+      writeWithout(s, group)
+      s.end(cut)
+      s.wait(0.7, 1)
+      if (s.random.chance(0.3)) reload(s, group)
+      lead(s, old)
+    },
+  },
+
+  /** A member is replaced, perhaps while it is dead. Its successor is disturbed as it joins, and then leads. */
+  newcomer: {
+    needs: ['membership', 'partition'],
+    uses: ['move-leader', 'restart'],
+    write(s) {
+      s.finish(s.change('grow'))
+      const node = s.choose(s.random.pick(['follower', 'follower', 'leader']), 1)
+      const away = s.random.chance(0.4) ? s.hit(s.anyWay(), node) : undefined
+      s.finish(s.change('remove', { of: node }))
+      if (away) s.end(away)
+      writeWithout(s, node)
+      const disturbance = s.random.pick(['none', 'late', 'minority', 'leader'])
+      const late = disturbance === 'late' || disturbance === 'minority' ? s.hit('partition', node) : undefined
+      const add = s.change('add')
+      s.wait(0.1, late ? 0.8 : 0.4)
+      if (disturbance === 'late') writeWithout(s, node)
+      if (disturbance === 'minority' || disturbance === 'leader') isolateLeader(s, node, late)
+      else if (late) s.end(late)
+      s.finish(add)
+      if (s.random.chance(0.5)) reload(s, s.random.chance(0.5) ? node : s.choose('leader', s.nodes))
+      lead(s, node)
+    },
+  },
+}
+
+export const nodeScenarios: Readonly<Record<string, Scenario>> = {
+  /** The leader hands over to a node that may lag or be away, and is interrupted. It leads again later. */
+  transfer: {
+    needs: ['move-leader', 'partition'],
+    uses: ['hold', 'restart'],
+    keepsLinks: true,
+    write(s) {
+      const old = s.choose('leader', 1)
+      const next = s.choose('follower', 1, [old])
+      const state = s.random.pick(['healthy', 'healthy', 'lagging', 'away'])
+      const away = state === 'healthy' ? undefined : s.hit(s.anyWay(), next)
+      if (state === 'lagging') writeWithout(s, next)
+      if (away && state === 'lagging') s.end(away)
+      if (s.random.chance(0.5)) s.write(old, 12)
+      const candidacy = s.has('hold') && state !== 'away' ? s.hold('onward', 'candidacy', next) : undefined
+      const transfer = s.hit('move-leader', next)
+      if (candidacy) s.held(candidacy, 0.5)
+      else s.wait(0, 0.05)
+      s.end(transfer)
+      const interruption = state === 'away' ? away : interrupt(s, { old, next })
+      if (candidacy) s.end(candidacy)
+      // A transfer that cannot complete must not block the writes for good.
+      if (state === 'away') s.writes(5, [next], 40)
+      if (away && state === 'away' && s.random.chance(0.5)) s.end(away)
+      readBeside(s, { old, next })
+      if (interruption) s.end(interruption)
+      s.writes(5, [], 3)
+      makeLeader(s, old, { waits: true })
+      s.writes(5, [], 3)
+    },
+  },
+
+  /** A node shuts down with requests in flight, perhaps while it cannot reach a majority. It returns, and leads. */
+  shutdown: {
+    needs: ['restart', 'kill', 'partition'],
+    uses: ['move-leader'],
+    write(s) {
+      const old = s.choose('leader', 1)
+      const node = s.random.chance(0.75) ? old : s.choose('follower', 1, [old])
+      const others = s.choose('follower', s.random.pick([1, s.minority, s.nodes]), [node])
+      const away = s.random.chance(0.6) ? s.hit(s.anyWay(), others) : undefined
+      if (s.has('disk:slow') && s.random.chance(0.3)) s.hit('disk:slow', node)
+      s.write(old, s.random.pick([3, 12, 30]))
+      s.wait(0, 0.03)
+      const stop = s.hit('restart', node)
+      s.write(old, 3)
+      s.wait(0.1, 1)
+      if (away) s.end(away)
+      if (s.has('power') && s.random.chance(0.3)) s.blink(s.hit('power', node))
+      if (s.random.chance(0.6)) s.writes(5, [node])
+      s.end(stop)
+      s.wait(0.5, 1)
+      lead(s, node)
+    },
+  },
+
+  /** A member loses its disk, often after the others have compacted their logs. */
+  'lost-disk': {
+    needs: ['wipe'],
+    keepsLinks: true,
+    write(s) {
+      if (s.random.chance(0.5)) s.manyWrites([])
+      s.drawn('wipe')
+    },
+  },
+}
+
+/** Lets a burst of writes reach the followers, and holds their acknowledgements. Returns the hold. */
+function holdAcknowledgements(s: Script, leader: Label): string {
+  const followers = s.choose('follower', s.nodes, [leader])
+  s.write(leader, 30)
+  // The first append often has only one entry.
+  s.pass('stored', followers, leader)
+  const hold = s.hold('onward', 'stored', followers, leader)
+  s.held(hold, 0.3)
+  s.wait(0.02, 0.02)
+  return hold
+}
+
+/** A few writes, or enough for a snapshot. */
+function writeWithout(s: Script, absent: Label): void {
+  if (s.random.chance(0.5)) s.manyWrites([absent], s.random.pick([3, 10]))
+  else s.writes(5, [absent], 2)
+}
+
+/** Makes nodes read their disks again. */
+function reload(s: Script, nodes: Label): void {
+  if (!s.has('kill')) return
+  s.blink(s.hit(s.has('restart') && s.random.chance(0.3) ? 'restart' : s.anyDeath(), nodes))
+  s.wait(0.3, 0.6)
+}
+
+/** The node leads long enough to serve requests, and to list the members. */
+function lead(s: Script, node: Label): void {
+  makeLeader(s, node, { waits: true })
+  s.read(node)
+  s.wait(0.7, 1, 700)
+}
+
+/** Leaves the leader in a minority. If the joining node was cut off, it now reaches only that minority. */
+function isolateLeader(s: Script, joining: Label, late: string | undefined): void {
+  const group = s.choose('leader', s.random.between(1, Math.max(1, s.minority)), [joining])
+  const rest = s.choose('follower', s.nodes, [group, joining])
+  const cuts = [s.hit('partition', group, rest), ...(late ? [s.hit('partition', joining, rest)] : [])]
+  if (late) s.end(late)
+  s.write(group, 3)
+  s.election([group, joining], 2)
+  s.writes(5, [group, joining], 1)
+  s.read(group)
+  for (const cut of cuts) s.end(cut)
+}
+
+interface Transfer {
+  readonly old: Label
+  readonly next: Label
+}
+
+/** Returns the fault, if one was drawn. */
+function interrupt(s: Script, { next, old }: Transfer): string | undefined {
+  const how = s.random.pick(['none', 'isolate', 'isolate', 'old', 'next', 'again'])
+  if (how === 'again') return s.hit('move-leader', s.choose('follower', 1, [old, next]))
+  if (how === 'old' && s.has('restart') && s.random.chance(0.3)) return s.hit('restart', old)
+  return how === 'none' ? undefined : s.hit(how === 'isolate' ? 'partition' : s.anyWay(), how === 'next' ? next : old)
+}
+
+/** A transfer skips the election timeout, so the old leader's lease is still valid when its successor writes. */
+function readBeside(s: Script, { next, old }: Transfer): void {
+  for (let times = 3; times > 0; times--) {
+    s.wait(0.02, 0.05)
+    s.write(next, 1)
+    s.writes(1, [old], 0.1)
+    s.read(old)
+  }
+}
