@@ -1,5 +1,6 @@
 /** Each program must print the same in the simulation as on the real Node.js, and exit with the same code. */
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -9,6 +10,7 @@ import { Machines } from './machines.fixture.ts'
 import { fileProbes } from './probes/file.fixture.ts'
 import { http2Probes } from './probes/http2.fixture.ts'
 import { processProbes } from './probes/process.fixture.ts'
+import { signalProbes } from './probes/signal.fixture.ts'
 import { socketProbes } from './probes/socket.fixture.ts'
 import { type Main, projectWith, sourceOf } from './programs.fixture.ts'
 
@@ -43,6 +45,24 @@ function inOwnSimulation(script: string) {
 test.each(Object.entries({ ...processProbes, ...fileProbes, ...socketProbes }))('%s', async (_name, probe) => {
   const script = scriptOf(probe)
   expect(await inSimulation(script)).toEqual(onNode(script))
+})
+
+test.each(Object.entries(signalProbes))('%s', async (_name, probe) => {
+  const script = scriptOf(probe)
+  const machines = new Machines()
+  const started = machines.start(script)
+  await machines.run(0.5)
+  started.process.signal('SIGTERM')
+  await machines.run(1)
+
+  const child = spawn(process.execPath, [script], { cwd: projectWith({}), timeout: 50_000, killSignal: 'SIGKILL' })
+  let output = ''
+  child.stdout.on('data', (bytes) => {
+    output += bytes
+    if (output === 'ready\n') child.kill('SIGTERM')
+  })
+  const [exitCode, signal] = await once(child, 'close')
+  expect(started).toEqual({ process: started.process, output, ...(signal ? { signal } : { exitCode }) })
 })
 
 test.each(Object.entries(http2Probes))('%s', { tags: ['slow'] }, (_name, probe) => {
