@@ -2,10 +2,13 @@
 import type { Clock } from '../cluster/base/clock.ts'
 import type { Fault } from '../cluster/system/fault.ts'
 import type { System } from '../cluster/system/system.ts'
+import { moveLeader } from './change-faults.ts'
 import { upgrade } from './restart-faults.ts'
 import { Schedule } from './schedule.ts'
 
 const forMs = 1_000
+/** A transfer of leadership is proven only by the next election. */
+const transferMs = 5_000
 const pollUs = 20_000
 
 export interface FaultTrial {
@@ -30,6 +33,8 @@ export async function tryFault(fault: Fault, system: System, clock: Clock): Prom
   await new Promise<void>((resolve) => clock.after(forMs * 1000, resolve))
   schedule.heal()
   while (schedule.hasOpenFaults()) await new Promise<void>((resolve) => clock.after(pollUs, resolve))
+  for (let leftMs = fault === moveLeader ? transferMs : 0; leftMs > 0 && !schedule.evidence()[0]?.effect; leftMs -= 100)
+    await new Promise<void>((resolve) => clock.after(100_000, resolve))
   schedule.stop()
   if (mistakes.length > 0) return { result: 'error', text: mistakes.join('; ') }
   const [{ effect, resolved, skipped, unconfirmed } = {}] = schedule.evidence()

@@ -34,16 +34,24 @@ export const fixedCluster = {
   wipe: 'faultline can wipe only the nodes of a definition that it starts',
 } satisfies Reasons
 
-/** Why a definition does not allow the faults that change its cluster. Each reason names the field that it lacks. */
-export function unsupportedChanges(definition: SystemDefinition, options: Options): Reasons {
-  const { applied, leads, logEvents, members, moveLeader, promises, upgrade } = definition
-  const lacks = (field: string): string => `its definition has no \`${field}\``
+/** The field that a definition lacks for each fault that changes its cluster. */
+export function lackingFields(definition: SystemDefinition): Readonly<Record<string, string>> {
+  const { applied, leads, logEvents, members, moveLeader, promises } = definition
   const knowsLeader = (leads ?? logEvents?.['leader-elected']) !== undefined
   return {
-    membership: members ? undefined : fixedCluster.membership,
-    'move-leader': moveLeader ? (knowsLeader ? undefined : lacks('leads')) : lacks('moveLeader'),
-    wipe: promises?.rejoinsEmpty ? (applied ? undefined : lacks('applied')) : lacks('promises: { rejoinsEmpty: true }'),
-    upgrade: upgrade ? undefined : whyNoUpgrade(definition.options ?? {}, options),
+    ...(!members && { membership: 'members' }),
+    ...(!(moveLeader && knowsLeader) && { 'move-leader': moveLeader ? 'leads' : 'moveLeader' }),
+    ...(!(promises?.rejoinsEmpty && applied) && { wipe: promises?.rejoinsEmpty ? 'applied' : 'promises.rejoinsEmpty' }),
+  }
+}
+
+/** Why a definition does not allow the faults that change its cluster. */
+export function unsupportedChanges(definition: SystemDefinition, options: Options): Reasons {
+  const lacking = Object.entries(lackingFields(definition))
+  return {
+    ...Object.fromEntries(lacking.map(([fault, field]) => [fault, `its definition has no \`${field}\``])),
+    ...(!definition.members && { membership: fixedCluster.membership }),
+    upgrade: definition.upgrade ? undefined : whyNoUpgrade(definition.options ?? {}, options),
   }
 }
 

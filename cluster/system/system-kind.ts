@@ -46,6 +46,8 @@ export interface SystemKind {
   readonly reports: readonly Report[]
   /** The fields that would let its definition report more. Default: none. */
   readonly reportingFields?: readonly ('leads' | 'logEvents')[]
+  /** The field that its definition lacks for a fault, by the name of that fault. Default: none. */
+  readonly lackingFields?: Readonly<Record<string, string>>
   /** What its nodes never do, so that no run can reach the situations that need it. */
   readonly lacks?: readonly ('failover' | 'snapshots' | 'disk' | 'crash points')[]
   /** Options with which its nodes take snapshots often. `sentOnlyIf` is a clause with a further condition for sending one. */

@@ -105,7 +105,7 @@ export function addChanges(command: Command, usually: string): Command {
     .addOption(superseded('--changes'))
     .option(
       '--no-changes',
-      `do not draw the faults membership, move-leader, restart and upgrade; ignored with --faults (default: drawn ${usually})`,
+      `do not draw the faults membership, move-leader, wipe, restart and upgrade; ignored with --faults (default: drawn ${usually})`,
     )
 }
 

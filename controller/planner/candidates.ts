@@ -4,7 +4,8 @@
  */
 import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { nameIn } from '../../nemesis/registry.ts'
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
+import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
 import { allows } from '../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { additionalWorkloadsFor, workloadsFor } from '../../workloads/index.ts'
@@ -45,6 +46,16 @@ export function keepsToDefaults({ bug, kind }: Subject): boolean {
 
 export function isExcluded({ exclude = {} }: Variations, choice: string): boolean {
   return Object.hasOwn(exclude, nameIn(choice))
+}
+
+/** The faults that one more field of the user's definition would enable, each with that field. */
+export function fieldsToAdd({ kind, known, name }: Subject, nodes: number): Readonly<Record<string, string>> {
+  const isOpen = (fault: string): boolean =>
+    known[fault] === builtInFaults[fault] &&
+    nodes >= (known[fault]?.minNodes ?? 1) &&
+    !isExcluded(kind.vary ?? {}, fault)
+  const lacking = Object.entries(isDefinitionFile(name) ? (kind.lackingFields ?? {}) : {})
+  return Object.fromEntries(lacking.filter(([fault]) => isOpen(fault)))
 }
 
 /** The built-in workloads that the operations of a system certainly serve. */

@@ -16,7 +16,7 @@ import { workloadFor } from '../plan/parts.ts'
 import { parseSeed, type Seed, withVariation } from '../plan/seed.ts'
 import { type Subject, subjectOf, supportOf, type WhyNot } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
-import { hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
+import { fieldsToAdd, hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
 import { addedChanges, changesMembers } from './draw-plan.ts'
 import type { Emphasis } from './emphases.ts'
 import { emphasesFor, replacementOf } from './emphasize.ts'
@@ -112,13 +112,14 @@ function workloadOffers(drawn: Drawn): Offer[] {
 
 function faultOffers(drawn: Drawn): Offer[] {
   const { given, subject } = drawn.ranges
+  const fields = fieldsToAdd(subject, drawn.system.nodes)
   const offers = Object.keys(subject.known).flatMap((name): Offer[] => {
     const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
     if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
     if (!drawn.faults.map(nameIn).includes(name))
       return isOnlyEmphasized(name) && !drawn.emphasized
         ? []
-        : [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn) }]
+        : [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn), ...(fields[name] && { field: fields[name] }) }]
     const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
     return [
       {

@@ -14,13 +14,15 @@ export interface Offer {
   readonly picks?: readonly string[]
   /** Why the campaign does not draw it, and how to get it. Absent if the campaign draws it. */
   readonly leftOut?: string
+  /** The field of the definition that would enable it. */
+  readonly field?: string
   /** The user has named it, so the campaign passes only if it took effect. */
   readonly isRequired?: true
   /** The user's definition has other defaults, which were the limit of campaigns up to version 0.2.0. */
   readonly isBeyondDefaults?: true
 }
 
-export interface CoverageRow extends Pick<Offer, 'kind' | 'name' | 'isRequired' | 'isBeyondDefaults'> {
+export interface CoverageRow extends Pick<Offer, 'kind' | 'name' | 'field' | 'isRequired' | 'isBeyondDefaults'> {
   /** How often it took effect. A workload counts once for each run that has a verdict. */
   readonly times: number
   /** The campaign does not draw it, so more time would not help. */
@@ -83,10 +85,11 @@ export function missingRows({ rows }: Coverage): CoverageRow[] {
 }
 
 function rowOf(offer: Offer, count: Count): CoverageRow {
-  const { kind, name, isRequired, isBeyondDefaults } = offer
+  const { kind, name, field, isRequired, isBeyondDefaults } = offer
   return {
     kind,
     name,
+    ...(field !== undefined && { field }),
     times: count.effects,
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),

@@ -50,7 +50,7 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
   ]
 }
 
-/** The table in at most seven rows, without reasons. The first row sums it up. */
+/** The table in at most eight rows, without reasons. The first row sums it up. */
 export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
   if (coverage === undefined) return []
   const { rows, operations, examinations, diskSteps } = coverage
@@ -70,6 +70,7 @@ export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
   ).map(([, line]) => line)
   const byMark = [...Map.groupBy(cases, (line) => line[0]).values()]
   const others = titled.filter(({ isOnChecklist }) => !isOnChecklist)
+  const fields = rows.flatMap(({ field, name }) => (field === undefined ? [] : [[name, field] as const]))
   const named = (what: string, items: readonly Item[]): TableRow[] =>
     items.length === 0 ? [] : [[what, `${items.length}: ${namesOf(items)}`]]
   return [
@@ -84,7 +85,15 @@ export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
       'left out',
       rows.filter(({ isLeftOut }) => isLeftOut),
     ),
+    ...(fields.length > 0 ? [['to enable', fieldsText(Object.fromEntries(fields))] as const] : []),
   ]
+}
+
+/** `fields` has the field of a definition that each fault needs. */
+export function fieldsText(fields: Readonly<Record<string, string>>): string {
+  return Object.entries(fields)
+    .map(([fault, field]) => `${fault} needs \`${field}\``)
+    .join(', ')
 }
 
 /** Why a campaign has not passed; `undefined` if all that the user has named took effect. */

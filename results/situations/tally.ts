@@ -171,6 +171,8 @@ function mayBeIdle({ as, on }: BeginStep, { beganUs, planned }: FaultEvidence): 
   if (nodes?.length === 0 || from?.length === 0) return true
   // The hold bars messages that the nodes may never send.
   if (isHold(planned)) return beganUs !== undefined
+  // A transfer may go to a node that is away, or be interrupted.
+  if (planned.fault === 'move-leader' && planned.composite === 'transfer') return beganUs !== undefined
   if (planned.fault !== 'membership') return false
   // A chosen node may have no majority, and must then refuse the change.
   if (on !== undefined) return beganUs !== undefined

@@ -15,14 +15,16 @@ import { scratchRequests } from '../../../cluster/system/workload-spec.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../../nemesis/baseline.ts'
 import { failoverBoundMs } from '../../../nemesis/examinations/bound.ts'
 import type { Plan } from '../../../nemesis/plan.ts'
-import { restartFaults } from '../../../nemesis/registry.ts'
+import { changes, restartFaults } from '../../../nemesis/registry.ts'
 import { plural } from '../../../results/report/figures.ts'
+import { fieldsText } from '../../../results/situations/table.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { misspellingNotes } from '../../../workloads/index.ts'
 import type { PlanOptions } from '../../plan/options.ts'
 import { partsOf } from '../../plan/parts.ts'
 import { repeatCommand } from '../../plan/repeat.ts'
 import { subjectOf, supportOf } from '../../plan/subject.ts'
+import { fieldsToAdd } from '../../planner/candidates.ts'
 import { checkHealthy, type Subject } from '../../responses/healthy.ts'
 import { judgeIsolated } from '../../responses/verdicts.ts'
 import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
@@ -77,6 +79,8 @@ export async function runSteps(check: Check): Promise<void> {
     if (works) checklist.pass(text)
     else checklist.advise(text)
   }
+  const fields = fieldsToAdd(subjectOf(given), plan.system.nodes)
+  if (Object.keys(fields).length > 0) checklist.note(`runs leave out these faults: ${fieldsText(fields)}`)
   if (kind.runtimes.sim?.isolation) await trySimulation(checklist, plan)
   const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset))
   if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, ...pace })}`)
@@ -176,14 +180,14 @@ async function tryFailoverAndKill(check: Check, testbed: Testbed): Promise<Failo
   return failover
 }
 
-/** The faults of the definition, and the orderly restarts that it allows. */
+/** The faults of the definition, and the transfers and orderly restarts that it allows. */
 function otherFaults({ given, kind, plan }: Check): Fault[] {
   const whyNot = supportOf(subjectOf(given), plan.system)
   const known = partsOf(plan).faults
-  const restarts = Object.values(restartFaults).filter(
+  const builtIn = [changes['move-leader'], ...Object.values(restartFaults)].filter(
     (fault) => known[fault.name] === fault && !isRuledOut(kind, fault.name) && whyNot(fault.name) === undefined,
   )
-  return [...(kind.faults ?? []), ...restarts]
+  return [...(kind.faults ?? []), ...builtIn]
 }
 
 function hasMembership({ plan, runtime }: Check): boolean {
