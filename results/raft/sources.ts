@@ -51,8 +51,7 @@ export function brokenRules(outcome: Outcome | undefined): readonly BrokenInvari
   return outcome?.invariants ?? (outcome?.invariant ? [outcome.invariant] : [])
 }
 
-/** Once a node has lost synced data, the audit of messages no longer notices a false acknowledgement. */
+/** Once a fault has damaged a file, the audit of messages no longer notices a false acknowledgement. */
 function endsAudit(event: SystemEvent): boolean {
-  if (isWipe(event)) return true
   return event.type === 'disk-broken' && (event.how === 'flip' || event.how === 'truncate')
 }

@@ -73,7 +73,10 @@ test('if a term may have two leaders, only entries from the same one are joined'
 
 test("of a user's system, only what the audit has understood and checked is shown", () => {
   const { plan, outcome } = bigRun(1)
-  const events = [{ type: 'member', node: 'n3', state: 'wiped', why: '', timeUs: 7 }] as const
+  const events = [
+    { type: 'member', node: 'n3', state: 'wiped', why: '', timeUs: 5 },
+    { type: 'disk-broken', node: 'n3', how: 'flip', timeUs: 7 },
+  ] as const
   const run = { plan: { ...plan, system: { ...plan.system, name: 'mine.yaml' } }, events, messages: messagesOf(begun) }
   const without = (...uncheckedRules: string[]) =>
     raftData({ ...run, outcome: { ...outcome!, audited: { messages: 2, understood: 2, mapping: {}, uncheckedRules } } })

@@ -89,7 +89,7 @@ export interface AuditCoverage {
   readonly uncheckedRules: readonly string[]
   /** Those notes without their times, for the summary of a campaign. Absent in runs of older versions. */
   readonly blindSpots?: readonly string[]
-  /** The rules that stayed on, but may have missed violations. Absent in runs of older versions. */
+  /** The rules that stayed on, but may have missed violations, apart from changes of the members. Absent in runs of older versions. */
   readonly weakenedRules?: readonly string[]
   /** The hard cases that the messages showed. Absent if they were not understood, and in runs of older versions. */
   readonly reached?: ReachedCounts

@@ -193,6 +193,27 @@ describe.each([
   })
 })
 
+describe.each<[string, (s: Script, node: string) => void]>([
+  ['replaced', (s, node) => s.member(node, 'leaving', 'removed', 'wiped', 'joining', 'learner', 'member')],
+  ['wiped', (s, node) => s.wipe(node)],
+])('after a follower was %s', (_, change) => {
+  // The wipe may have deleted a vote of term 1, so `members.test.ts` has a story in a later term.
+  test.each(stories.slice(1))('%s: %s', (rule, _sentence, story) => {
+    for (const node of ['n2', 'n3']) {
+      const [broken, correct] = [true, false].map((isBroken) => {
+        const s = new Script().begin()
+        change(s, node)
+        s.answer(s.append('n1', node, { term: 1, prev: '0/0', entries: Array(12).fill(1), commit: 12 }))
+        story(s, isBroken)
+        return s.audit.result()
+      })
+      expect(broken?.broken[0]?.rule).toBe(rule)
+      expect(correct?.broken).toEqual([])
+      expect(correct?.switchedOff.flatMap(({ rules }) => rules)).toEqual([])
+    }
+  })
+})
+
 describe.each(Object.keys(encodings) as Encoding[])('in the format of %s', (encoding) => {
   for (const [row, [rule, sentence, story]] of stories.entries())
     test(`${rule}: ${sentence}`, sampled(row), () => {
@@ -270,7 +291,6 @@ test('a violation quotes each reply after its request, with times from the start
 
 describe('a rule switches itself off', () => {
   const gap = (s: Script) => s.audit.gap({ from: 'n2', to: 'n3', timeUs: s.nowUs, why: 'encrypted' })
-  const member = (state: 'leaving' | 'wiped') => (s: Script) => s.event({ type: 'member', node: 'n3', state, why: '' })
   const removesNode = (s: Script) => {
     s.event({ type: 'node-paused', node: 'n3' })
     s.send('n1', 'n2', { term: 1, prevIndex: 12, prevTerm: 1, entries: [{ term: 1, type: 'ConfChange' }] })
@@ -279,9 +299,7 @@ describe('a rule switches itself off', () => {
 
   test.each<[string, MessageRule, (s: Script) => unknown, boolean]>([
     ['messages between n2 and n3 are missing', 'leader-without-majority', gap, true],
-    ['the members changed', 'commit-without-majority', member('leaving'), true],
     ['the members changed', 'leader-without-majority', removesNode, true],
-    ['n3 was wiped', 'two-votes', member('wiped'), false],
     [
       'a fault damaged a file of n1',
       'two-votes',

@@ -7,12 +7,14 @@ import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/r
 import { rolesOfKind } from '../../messages/raft/roles.ts'
 import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
+import type { MembersControl } from '../../system/members.ts'
 import type { BrokenInvariant, NodeId, QuotedLine, Reading } from '../../system/system.ts'
-import { isWipe, type SystemEvent } from '../../system/system-event.ts'
+import type { SystemEvent } from '../../system/system-event.ts'
 import { factsOf, rules } from '../rules.ts'
-import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
-import { type Assumption, assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
-import { type BlindSpot, blindness, blindSpots } from './doubts/blind-spots.ts'
+import { Cluster, none, type Suspicion, termOf } from './cluster.ts'
+import { type Assumption, assumptionsOf, rolesOf } from './doubts/assumptions.ts'
+import { type BlindSpot, blindness, blindSpots, uncertainty } from './doubts/blind-spots.ts'
+import { Events } from './events.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
@@ -61,6 +63,7 @@ export class MessageAudit implements WireListener {
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
   readonly #understanding: Understanding
+  readonly #events: Events
   /** Why the first messages that are missing were not decoded, as a clause. */
   #gapDetail: string | undefined
   /** The highest index of an entry that changes the members. */
@@ -70,34 +73,21 @@ export class MessageAudit implements WireListener {
     this.#settings = settings
     this.reader = new RaftReader(settings)
     this.#understanding = new Understanding(this.#cluster, this.reader, settings)
+    this.#events = new Events(this.#cluster, settings, (node) => this.#followers.wiped(node))
   }
 
   subscribe(listener: OnSuspicion): void {
     this.#listeners.push(listener)
   }
 
-  /** Events may be ahead of the messages, so only their times count. */
   observe(event: SystemEvent): void {
-    const { assumptions } = this.#cluster
-    const from = (why: string): Doubt => ({ why, fromUs: event.timeUs })
-    if (event.type === 'node-started') pushRecent(this.#cluster.node(event.node).startsUs, event.timeUs, 16)
-    if (event.type === 'node-dead' || event.type === 'node-paused' || event.type === 'link-cut')
-      this.#cluster.firstFaultUs = Math.min(this.#cluster.firstFaultUs, event.timeUs)
-    if (event.type === 'node-dead' && this.#settings.durable === false)
-      assumptions.end('storage', from(`${event.node} lost its state, which it keeps only in memory`))
-    if (event.type === 'node-paused') this.#cluster.node(event.node).pausedUntilUs = Number.POSITIVE_INFINITY
-    if (event.type === 'node-resumed' || event.type === 'node-dead')
-      this.#cluster.node(event.node).pausedUntilUs = event.timeUs
-    if (event.type === 'disk-broken') this.#cluster.node(event.node).slowDiskUntilUs = Number.POSITIVE_INFINITY
-    if (event.type === 'disk-healed') this.#cluster.node(event.node).slowDiskUntilUs = event.timeUs
-    if (event.type === 'member') assumptions.end('members', from('the members changed'))
-    if (isWipe(event)) assumptions.end('storage', from(`${event.node} was wiped`))
-    if (event.type === 'disk-broken' && event.how !== 'slow') {
-      if (event.how === 'flip' || event.how === 'truncate')
-        assumptions.end('storage', from(`a fault damaged a file of ${event.node}`))
-      else assumptions.end('disks', from(`the disk of ${event.node} failed`))
-    }
+    this.#events.observe(event)
     if (event.type === 'trace' && event.event.type === 'role') this.#understanding.inGroup('event', event.event.group)
+  }
+
+  /** The members must be changed through the returned control. Otherwise a node that has returned never counts as a voter again. */
+  watch(control: MembersControl): MembersControl {
+    return this.#cluster.members.watch(control)
   }
 
   gap({ detail, from, to, timeUs }: Gap): void {
@@ -108,9 +98,12 @@ export class MessageAudit implements WireListener {
 
   sent(wire: WireMessage): void {
     const cluster = this.#cluster
+    this.#events.reach(wire.sentUs)
     const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
-    cluster.hints.sent(message)
+    // A message from before a wipe does not bind the new node. Its delivery still excuses its receiver.
+    if (cluster.node(wire.from).isFromBeforeWipe(message)) return
+    cluster.hints.sent(message, cluster.members.isSettled(wire.from))
     this.#sightings.sent(message)
     if (kind === 'other') return
     if (kind === 'vote') this.#mayEnter(wire.from, message)
@@ -129,13 +122,14 @@ export class MessageAudit implements WireListener {
 
   delivered(wire: WireMessage, timeUs: number): void {
     const cluster = this.#cluster
+    this.#events.reach(timeUs)
     const message = this.reader.read(wire)
+    const node = cluster.node(wire.to)
     this.#sightings.delivered(message, timeUs)
-    if (message.deliveredUs !== undefined) return
+    if ((message.deliveredUs ?? none) > node.wipedUs) return
     message.deliveredUs = timeUs
     this.#reached.delivered(message, timeUs)
     const { fields, kind, isYes } = message
-    const node = cluster.node(wire.to)
     const mayHideCommit = kind === 'other' || (kind === 'heartbeat' && fields.otherNumber !== undefined)
     const hidden = mayHideCommit ? cluster.node(wire.from).knownCommit : none
     node.knownCommit = Math.max(node.knownCommit, hidden, fields.commit ?? none, fields.otherCommit ?? none)
@@ -151,7 +145,7 @@ export class MessageAudit implements WireListener {
 
   /** `startUs` becomes time 0. */
   result(startUs = 0): MessageAuditResult {
-    const { assumptions, hints } = this.#cluster
+    const { assumptions, hints, members } = this.#cluster
     const quote = (message: RaftMessage, indexes: readonly number[] = []): QuotedLine => ({
       ...quoteEntries(message, indexes),
       timeUs: message.wire.sentUs - startUs,
@@ -174,11 +168,13 @@ export class MessageAudit implements WireListener {
     const checked = messageRules.filter((rule) => !this.#settings.skip?.includes(rule))
     const spots =
       understood > 0
-        ? blindSpots(assumptions, checked, this.reader)
+        ? [...blindSpots(assumptions, checked, this.reader), ...uncertainty(assumptions, checked, members.uncertain)]
         : [blindness(checked, this.reader, this.#gapDetail)]
-    const switchedOff = spots.map((spot) =>
-      spot.fromUs === undefined ? spot : { ...spot, fromUs: spot.fromUs - startUs },
-    )
+    const switchedOff = spots.map((spot) => ({
+      ...spot,
+      ...(spot.fromUs !== undefined && { fromUs: spot.fromUs - startUs }),
+      ...(spot.toUs !== undefined && { toUs: spot.toUs - startUs }),
+    }))
     const isMisleading = (hint: string): boolean =>
       assumptions.doubtAt(Number.POSITIVE_INFINITY, ['one-group', 'terms', ...(neededByHints[hint] ?? [])]) !==
         undefined || broken.some(({ rule }) => rule === provenForms[hint])
@@ -204,8 +200,8 @@ export class MessageAudit implements WireListener {
   /** The nodes that have asked for a vote so far, and those that have asked for one or granted one. */
   electorate(): { readonly candidates: readonly NodeId[]; readonly voters: readonly NodeId[] } {
     const parts = [...this.#cluster.terms.values()].flatMap((term) => [...term.parts])
-    const candidates = parts.flatMap(([node, { candidacy }]) => (candidacy ? node : []))
-    return { candidates: [...new Set(candidates)], voters: [...this.#cluster.voters] }
+    const candidates = parts.flatMap(([node, { hasCampaigned }]) => (hasCampaigned ? node : []))
+    return { candidates: [...new Set(candidates)], voters: [...this.#cluster.members.seenVoters] }
   }
 
   #review(): void {
@@ -269,14 +265,17 @@ export class MessageAudit implements WireListener {
     if (term && (term.leader?.node ?? from) === from) term.of(to).covered = Number.POSITIVE_INFINITY
   }
 
-  #appended({ fields: { entries = [], prevIndex = 0 }, wire }: RaftMessage): void {
+  #appended({ fields: { entries = [], prevIndex = 0, term = none }, wire }: RaftMessage): void {
+    const { assumptions, firstFaultUs, members } = this.#cluster
+    members.highestIndex = Math.max(members.highestIndex, prevIndex + entries.length)
     if (prevIndex + entries.length <= this.#configurationIndex) return
     const at = entries.findLastIndex((entry) => changesMembers.test(typeOfEntry(entry)))
     if (at < 0 || prevIndex + 1 + at <= this.#configurationIndex) return
     this.#configurationIndex = prevIndex + 1 + at
-    // Before the first fault, such entries build the cluster. Later, the store may be removing a node by itself.
-    if (wire.sentUs > this.#cluster.firstFaultUs)
-      this.#cluster.assumptions.end('members', { why: 'the members changed', fromUs: wire.sentUs })
+    // Before the first fault, such entries build the cluster. Later, the store may be removing a node by itself,
+    // unless a requested change is under way.
+    if (wire.sentUs > firstFaultUs && members.heldBy(wire.from, term).isCertain)
+      assumptions.end('members', { why: 'the members changed', fromUs: wire.sentUs })
   }
 }
 

@@ -9,11 +9,12 @@ import { MessageMap } from '../../messages/message-map.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { MessageRule } from '../../system/audit-settings.ts'
 import type { NodeId } from '../../system/system.ts'
-import { Election, majorityOf } from '../elections.ts'
+import { Election } from '../elections.ts'
 import { type Break, factsOf } from '../rules.ts'
 import { type Assumption, Assumptions } from './doubts/assumptions.ts'
 import { Hints } from './hints.ts'
 import { LeaderLog } from './leader-log.ts'
+import { Members } from './members/members.ts'
 import { Ranges } from './ranges.ts'
 
 export const none = Number.NEGATIVE_INFINITY
@@ -61,6 +62,8 @@ export class Part {
   /** Its first vote request, and the nodes that it has asked. */
   candidacy: RaftMessage | undefined
   readonly asked = new Set<NodeId>()
+  /** The node has asked for votes, perhaps before a wipe. */
+  hasCampaigned = false
   /** It asked a node again although it had a majority. */
   hasAskedAgain = false
   hasPreVoted = false
@@ -84,6 +87,8 @@ export class Term {
   readonly election: Election<RaftMessage>
   readonly parts = new Map<NodeId, Part>()
   leader: Leader | undefined
+  /** A wipe may have deleted a vote, so the term may get a second leader. */
+  hasLostVote = false
 
   constructor(term: number) {
     this.election = new Election(term)
@@ -120,10 +125,16 @@ export class Node {
   /** The ends of the latest faults that slowed it. Infinite while they last. */
   pausedUntilUs = none
   slowDiskUntilUs = none
+  /** When it last lost all its data. */
+  wipedUs = none
 
   /** When the process started that sent this message. */
   startOf({ wire }: RaftMessage): number {
     return this.startsUs.findLast((startUs) => startUs < wire.openedUs) ?? none
+  }
+
+  isFromBeforeWipe(message: RaftMessage): boolean {
+    return this.wipedUs > none && this.startOf(message) < this.wipedUs
   }
 
   /** How a sentence goes on after a promise of this node. */
@@ -137,11 +148,7 @@ export class Cluster {
   readonly habits = this.assumptions.habits
   readonly hints = new Hints()
   readonly terms = new Map<number, Term>()
-  /**
-   * The nodes that have asked for a vote or granted one. Learners never do. A voter that is missing here only makes the
-   * majority smaller, which blames no leader.
-   */
-  readonly voters = new Set<NodeId>()
+  readonly members = new Members((id) => this.node(id))
   /** The highest index that any leader has surely committed. */
   committed = none
   /** The first commit index of the run. Every node may have it from the setup. */
@@ -157,10 +164,6 @@ export class Cluster {
     this.#onSuspicion = onSuspicion
   }
 
-  get majority(): number {
-    return majorityOf(this.voters.size)
-  }
-
   get nodeCount(): number {
     return this.#nodes.size
   }
@@ -171,6 +174,25 @@ export class Cluster {
     const node = new Node()
     this.#nodes.set(id, node)
     return node
+  }
+
+  /**
+   * A wiped node is a new node, without promises or entries. Other nodes cannot tell the two apart, so the votes and
+   * acknowledgements that reached them still count. `covered` and `knownCommit` stay too, because they bound what the late
+   * messages of the old node may tell.
+   */
+  wipe(id: NodeId, wipedUs: number): void {
+    const { startsUs, pausedUntilUs, slowDiskUntilUs, knownCommit } = this.node(id)
+    this.#nodes.set(id, Object.assign(new Node(), { startsUs, pausedUntilUs, slowDiskUntilUs, knownCommit, wipedUs }))
+    this.members.wiped(id)
+    for (const term of this.terms.values()) {
+      const { covered, grants, hasCampaigned, voteRequests } = term.of(id)
+      term.parts.set(id, Object.assign(new Part(), { covered, hasCampaigned }))
+      term.election.votes.delete(id)
+      // The terms that a removed node has counted up alone have no vote that matters, and the others will reach them later.
+      term.hasLostVote ||= term.leader !== undefined || voteRequests.size + grants.size > 0
+      if (term.leader) term.leader.isExact = false
+    }
   }
 
   /** `undefined` if the term is unknown or forgotten. */

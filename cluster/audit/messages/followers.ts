@@ -108,6 +108,13 @@ export class Followers {
     else if (reply.isYes === false) this.#refused(reply, term)
   }
 
+  /** The node has lost all that it had received. */
+  wiped(node: NodeId): void {
+    this.#inboxes.delete(node)
+    this.#snapshots.wiped(node)
+    this.#reached.wiped(node)
+  }
+
   #accepted(reply: RaftMessage, term: Term): void {
     const cluster = this.#cluster
     const { from, to } = reply.wire
@@ -149,6 +156,7 @@ export class Followers {
     }
     const index = Math.min(previous.index + stored, match ?? reply.fields.lastIndex ?? Number.POSITIVE_INFINITY)
     if (index > (part.acknowledgements.at(-1)?.index ?? none)) pushRecent(part.acknowledgements, { index, reply }, 16)
+    cluster.members.replicated(reply, { commit: Math.min(index, request.fields.commit ?? none), term: leader.term })
   }
 
   #requestEndingAt(index: number | undefined, { wire }: RaftMessage, term: number): RaftMessage | undefined {
@@ -220,6 +228,8 @@ export class Followers {
     const node = cluster.node(from)
     // A node in a higher term refuses each request, and may repeat the term of that request.
     if (node.highestTerm > leader.term && !cluster.habits.refusesWithOwnTerm) return
+    // A removed node may refuse everything, and its former peers may refuse what it sends.
+    if (cluster.members.mayBeRemoved(from) || cluster.members.mayBeRemoved(to)) return
     this.#snapshots.appendRefused(request, reply)
     const madeAfterUs = Math.max(request.deliveredUs ?? none, node.startOf(reply))
     const held = term

@@ -67,7 +67,8 @@ export class Hints {
     ]
   }
 
-  sent(message: RaftMessage): void {
+  /** `isVoter`: the sender is expected to campaign. */
+  sent(message: RaftMessage, isVoter: boolean): void {
     const { fields, isYes, kind, request, wire } = message
     if (request !== undefined && request.kind !== 'other') {
       if ((wire.status ?? 0) >= 500)
@@ -84,7 +85,7 @@ export class Hints {
           [request, message],
         )
     }
-    if (kind === 'vote-reply' && isYes === false) this.#voteRefused(message)
+    if (kind === 'vote-reply' && isYes === false && isVoter) this.#voteRefused(message)
     else if (this.#passive.size > 0 && kind !== 'pre-vote-reply' && kind !== 'other') this.#passive.delete(wire.from)
   }
 

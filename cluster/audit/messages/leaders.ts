@@ -1,9 +1,11 @@
 /** The rules of what a leader sends: its entries and its commit index. Raft 5.3 and 5.4. */
 import { realEntries } from '../../messages/raft/facts.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { committedByCounting } from '../elections.ts'
+import type { NodeId } from '../../system/system.ts'
+import { committedByCounting, majorityOf } from '../elections.ts'
 import { type Cluster, Leader, none, type Term, termOf } from './cluster.ts'
 import { entryText, type Position } from './leader-log.ts'
+import type { Voters } from './members/voters.ts'
 import { checkTerm, elected, lastOf } from './votes.ts'
 
 /** After this many commit indexes that were exactly right, the store is known to count as its appends do. */
@@ -20,11 +22,11 @@ export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): 
   term.leader ??= new Leader(wire.from, term.election.term)
   const { leader } = term
   const node = cluster.node(wire.from)
+  // A wiped leader that wins its term again has another log.
+  const leadsAgain = !isFirst && term.hasLostVote && node.led < leader.term
   node.led = Math.max(node.led, leader.term)
-  if (conflict) {
-    leader.isAmbiguous = true
-    cluster.suspect(conflict, [conflict.earlier, message])
-  }
+  if (conflict || leadsAgain) leader.isAmbiguous = true
+  if (conflict && !term.hasLostVote) cluster.suspect(conflict, [conflict.earlier, message])
   if (leader.isAmbiguous) return
   const { candidacy } = term.of(wire.from)
   const last = candidacy && lastOf(candidacy)
@@ -40,6 +42,7 @@ export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): 
   const mayBeLearned =
     wire.library === 'hashicorp' && node.highestTerm > leader.term && fields.commit <= node.knownCommit
   if (!mayBeLearned) checkCommit(cluster, leader, message, fields.commit)
+  cluster.members.replicated(message, { commit: fields.commit, term: leader.term })
 }
 
 /** Whether the first entry of the leader's own term follows this position. */
@@ -108,8 +111,7 @@ function checkCommitted(cluster: Cluster, leader: Leader, entry: Position, messa
 /** Counts a delivered reply as generously as a correct leader could. */
 export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): void {
   const { request, wire } = reply
-  const node = cluster.node(wire.to)
-  const term = cluster.terms.get((request && termOf(reply)) ?? node.led)
+  const term = cluster.terms.get((request && termOf(reply)) ?? cluster.node(wire.to).led)
   const leader = term?.leader
   if (term === undefined || leader?.node !== wire.to) return
   const index = Math.max(request ? endOf(request) : none, Math.min(claimOf(reply), term.of(wire.from).covered))
@@ -118,13 +120,19 @@ export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): 
   if (index <= leader.committable) return
   leader.isExact &&=
     reply.isYes === true && (index === reply.fields.match || (request?.kind === 'append' && index === endOf(request)))
-  leader.onMajority = storedBy(leader, cluster.majority - 1)
-  const isOld = (cluster.termAt(leader.term, leader.onMajority) ?? leader.term) < leader.term
+  countReplicas(cluster, leader, cluster.members.heldBy(leader.node, leader.term))
+}
+
+/** Raises what the leader may commit. What it could commit under an earlier configuration stays committable. */
+function countReplicas(cluster: Cluster, leader: Leader, voters: Voters): void {
+  leader.isExact &&= voters.isCertain
+  const onMajority = storedBy(leader, (holders) => voters.mayBeMajority(holders))
+  const isOld = (cluster.termAt(leader.term, onMajority) ?? leader.term) < leader.term
   // An entry that every voter has may be committed, even if it is from an older term. Raft 5.4.2.
-  leader.committable = Math.max(
-    leader.committable,
-    isOld ? storedBy(leader, cluster.voters.size - 1) : leader.onMajority,
-  )
+  const committable = isOld ? storedBy(leader, (holders) => voters.mayBeAll(holders)) : onMajority
+  leader.onMajority = Math.max(leader.onMajority, onMajority)
+  leader.committable = Math.max(leader.committable, committable)
+  const node = cluster.node(leader.node)
   node.knownCommit = Math.max(node.knownCommit, leader.committable)
 }
 
@@ -136,15 +144,18 @@ function claimOf({ fields, kind, request }: RaftMessage): number {
   return match ?? Math.max(lastIndex ?? none, otherNumber ?? none)
 }
 
-/** The highest index that this many followers have acknowledged. */
-function storedBy({ acknowledged }: Leader, followers: number): number {
+/** The highest acknowledged index that enough nodes hold. */
+function storedBy(leader: Leader, areEnough: (holders: readonly NodeId[]) => boolean): number {
   let best = none
-  for (const { index } of acknowledged.values()) {
-    let count = 0
-    for (const other of acknowledged.values()) if (other.index >= index) count++
-    if (count >= followers && index > best) best = index
-  }
+  for (const { index } of leader.acknowledged.values())
+    if (index > best && areEnough(holdersOf(leader, index))) best = index
   return best
+}
+
+function holdersOf({ acknowledged, node }: Leader, index: number): NodeId[] {
+  const holders = [node]
+  for (const [follower, each] of acknowledged) if (each.index >= index) holders.push(follower)
+  return holders
 }
 
 /**
@@ -170,13 +181,17 @@ function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, ann
   if (announced <= leader.announced) return
   const { habits } = cluster
   const node = cluster.node(leader.node)
+  const voters = cluster.members.heldBy(leader.node, leader.term)
+  // A smaller configuration may need no further acknowledgement.
+  if (!voters.isCertain) countReplicas(cluster, leader, voters)
   // A follower of three nodes may commit an entry on receipt, and then begins its own term with that commit index.
-  if (leader.announced === none && cluster.majority === 2 && announced <= node.sharedWithMaker)
+  if (leader.announced === none && announced <= node.sharedWithMaker && cluster.members.ever.tally([]).voters <= 3)
     node.knownCommit = Math.max(node.knownCommit, announced)
   leader.announced = announced
   // The first commit index of the run comes from the setup, and a single voter needs no acknowledgement.
-  const isFree = cluster.committed === none || cluster.majority === 1
-  if (!isFree && announced === node.knownCommit && announced === leader.committable) habits.exactCommits++
+  const isFree = cluster.committed === none || voters.mayBeMajority([leader.node])
+  if (!isFree && voters.isCertain && announced === node.knownCommit && announced === leader.committable)
+    habits.exactCommits++
   if (!isFree && announced === node.knownCommit + 1 && habits.exactCommits < manyCommits) habits.countsCommits = true
   const index = habits.exactCommits >= manyCommits && !habits.countsCommits ? announced : announced - 1
   if (cluster.committed === none) cluster.initialCommit = announced
@@ -193,6 +208,7 @@ function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, ann
       quoted,
     )
   const holders = [leader.node, ...acknowledged.flatMap(([id, each]) => (each.index >= index ? id : []))]
-  const sentence = `${leader.node}, the leader of term ${term}, committed entry ${index} when it knew of it only on ${holders.join(' and ')}; it needed ${cluster.majority} nodes`
+  const needed = `${voters.isCertain ? '' : 'at least '}${majorityOf(voters.tally(holders).voters)}`
+  const sentence = `${leader.node}, the leader of term ${term}, committed entry ${index} when it knew of it only on ${holders.join(' and ')}; it needed ${needed} nodes${voters.uncounted(holders)}`
   cluster.suspect({ rule: 'commit-without-majority', term, index, sentence }, quoted)
 }

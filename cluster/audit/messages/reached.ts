@@ -50,6 +50,11 @@ export class Reached {
     }
   }
 
+  wiped(node: NodeId): void {
+    this.#ends.delete(node)
+    this.#installing.delete(node)
+  }
+
   /** The node has sent or accepted this append. */
   holds(node: NodeId, { deliveredUs, entryTerms, fields, wire }: RaftMessage): void {
     if (this.#installing.delete(node)) this.counts['snapshot-installed']++

@@ -1,6 +1,7 @@
 /** Plays messages and events to an audit, one after the other. Positions are written `index/term`. */
 import type { WireMessage } from '../../messages/wire.ts'
 import type { AuditSettings } from '../../system/audit-settings.ts'
+import type { MemberState } from '../../system/members.ts'
 import type { SystemEvent } from '../../system/system-event.ts'
 import { MessageAudit } from './audit.ts'
 
@@ -34,6 +35,22 @@ export class Script {
 
   restart(node: string): void {
     this.event({ type: 'node-dead', node, wanted: true, how: 'killed' })
+    this.event({ type: 'node-started', node })
+  }
+
+  /** Plays the events of these states of a node. It is killed before a wipe, and started once it is listed. */
+  member(node: string, ...states: readonly MemberState[]): void {
+    for (const [at, state] of states.entries()) {
+      if (state === 'wiped') this.event({ type: 'node-dead', node, wanted: true, how: 'killed' })
+      this.event({ type: 'member', node, state, why: '' })
+      if (states[at - 1] === 'joining') this.event({ type: 'node-started', node })
+    }
+  }
+
+  /** The member restarts without its data. */
+  wipe(node: string): void {
+    this.event({ type: 'node-dead', node, wanted: true, how: 'killed' })
+    this.event({ type: 'node-wiped', node })
     this.event({ type: 'node-started', node })
   }
 
@@ -81,12 +98,12 @@ export class Script {
     return this.deliver(this.reply(request, isYes, more))
   }
 
-  /** n1 leads term 1. It has committed 12 entries, which all three nodes have. */
-  begin(): this {
-    for (const voter of ['n2', 'n3']) this.answer(this.ask('n1', voter, 1, '0/0'))
+  /** n1 leads term 1. It has committed 12 entries, which all nodes have. */
+  begin(followers: readonly string[] = ['n2', 'n3']): this {
+    for (const voter of followers) this.answer(this.ask('n1', voter, 1, '0/0'))
     for (let index = 0; index <= 12; index++) {
       const append = { term: 1, prev: `${index}/${Math.min(index, 1)}`, entries: index < 12 ? [1] : [], commit: index }
-      for (const follower of ['n2', 'n3']) this.answer(this.append('n1', follower, append))
+      for (const follower of followers) this.answer(this.append('n1', follower, append))
     }
     return this
   }

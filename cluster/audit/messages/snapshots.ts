@@ -63,6 +63,10 @@ export class Snapshots {
     }
   }
 
+  wiped(id: NodeId): void {
+    this.#transfers.delete(id)
+  }
+
   /** Whether the node has received a snapshot up to this index, and has accepted no entries since. */
   endsAt(id: NodeId, index: number): boolean {
     return this.#transfers.get(id)?.last.index === index

@@ -5,6 +5,7 @@
 import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
+import { majorityOf } from '../elections.ts'
 import { type Cluster, none, termOf } from './cluster.ts'
 import { Groups } from './doubts/groups.ts'
 import type { Position } from './leader-log.ts'
@@ -115,7 +116,9 @@ export class Understanding {
     const term = this.#cluster.terms.get(fields.term ?? none)
     const isClear = !mayBeRefusal && (label.topic !== undefined || fields.type === undefined || entryTerms.length > 0)
     const part = term?.parts.get(wire.from)
-    const hasMajority = part !== undefined && part.grants.size > 0 && part.grants.size + 1 >= this.#cluster.majority
+    // After a removal this asks too much, which only leaves the message unread.
+    const majority = majorityOf(this.#cluster.members.seenVoters.size)
+    const hasMajority = part !== undefined && part.grants.size > 0 && part.grants.size + 1 >= majority
     const isElected = isClear ? part?.candidacy !== undefined || this.#leaderForms.size === 0 : hasMajority
     const leads = term?.leader ? term.leader.node === wire.from : isElected
     if (leads && isClear && this.#leaderForms.size < maxForms) this.#leaderForms.add(form)

@@ -1,5 +1,6 @@
 /** The rules of terms and votes. Raft 5.1, 5.2 and 5.4.1. */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
+import type { NodeId } from '../../system/system.ts'
 import { termWentBack, withoutMajority } from '../elections.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
 import { needing } from './doubts/assumptions.ts'
@@ -45,7 +46,7 @@ export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term
   const { from, to } = request.wire
   const { habits } = cluster
   const [part, number] = [term.of(from), term.election.term]
-  cluster.voters.add(from)
+  cluster.members.voted(from)
   habits.hasLastIndex ||= request.fields.lastIndex !== undefined
   habits.lacksLastIndex ||= request.fields.lastIndex === undefined && Boolean(request.fields.lastTerm)
   if (request.kind === 'pre-vote') {
@@ -57,7 +58,8 @@ export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term
     if (part.candidacy === undefined && part.hasPreVoted !== isBehind)
       habits[isBehind ? 'preVotesBehind' : 'preVotesAhead']++
     part.candidacy ??= request
-    part.hasAskedAgain ||= part.asked.has(to) && part.grants.size + 1 >= cluster.majority
+    part.hasCampaigned = true
+    part.hasAskedAgain ||= part.asked.has(to) && mayHaveWon(cluster, from, term)
     habits.asksAgain ||= part.hasAskedAgain
     part.asked.add(to)
     cluster.node(from).campaigned = Math.max(cluster.node(from).campaigned, number)
@@ -97,7 +99,7 @@ export function voteRequestDelivered(request: RaftMessage, term: Term): void {
 export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   const { from, to } = reply.wire
   const { habits } = cluster
-  if (reply.isYes) cluster.voters.add(from)
+  if (reply.isYes) cluster.members.voted(from)
   if (reply.kind === 'pre-vote-reply') {
     habits.marksPreVoteReplies ||= reply.request === undefined
     return
@@ -162,26 +164,27 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   const { candidacy, grants, hasAskedAgain } = term.of(from)
   const before = cluster.terms.get(number - 1)
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
-  const voters = cluster.voters.size
-  const broken = withoutMajority({
-    node: from,
-    term: number,
-    votes: grants.size + 1,
-    voters,
-    mayBeMore: voters < cluster.nodeCount,
-  })
+  const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]
+  const tally = voters.tally(supporters)
+  const short = withoutMajority({ node: from, term: number, ...tally, mayBeMore: tally.voters < cluster.nodeCount })
+  const broken = short && { ...short, sentence: `${short.sentence}${voters.uncounted(supporters)}` }
   if (broken && candidacy === undefined) {
     const sentence = `${broken.sentence}. It never asked for votes in that term`
     const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []
     cluster.suspect({ ...broken, sentence }, [...stale, first])
   } else if (candidacy !== undefined) {
     cluster.suspect(broken, [candidacy, ...grants.values(), first])
-    const hadMajority = earlier?.candidacy !== undefined && earlier.grants.size + 1 >= cluster.majority
+    const hadMajority = before && earlier?.candidacy && mayHaveWon(cluster, from, before)
     cluster.habits[hasAskedAgain || hadMajority ? 'doubleRounds' : 'singleRounds']++
   }
   const conflict = term.election.voted(from, from, first)
   if (conflict)
     cluster.suspect({ ...conflict, sentence: `${conflict.sentence}, which it led` }, [conflict.earlier, first])
+}
+
+function mayHaveWon(cluster: Cluster, candidate: NodeId, term: Term): boolean {
+  const supporters = [candidate, ...term.of(candidate).grants.keys()]
+  return cluster.members.heldBy(candidate, term.election.term).mayBeMajority(supporters)
 }
 
 /** An encoding may omit an index 0. Without a term, the request may have no position at all. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { Script } from '../../../cluster/audit/messages/script.fixture.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { judgeMessages } from './messages.ts'
 
 test('traffic that looks like Raft suggests the protocol, and other traffic does not', () => {
@@ -41,11 +42,12 @@ test('gRPC without its schema gets the line that names it', () => {
   ])
 })
 
-test('the rules that the check itself switches off by a wipe are not reported', () => {
-  const { audit } = new Script().begin()
-  const before = judgeMessages(audit, { protocol: 'raft' })
-  const wipe = { type: 'member', node: 'n3', state: 'wiped', why: 'check-system', timeUs: 9e9 } as const
-  audit.observe(wipe)
-  expect(judgeMessages(audit, { protocol: 'raft' })).not.toEqual(before)
-  expect(judgeMessages(audit, { protocol: 'raft' }, [wipe])).toEqual(before)
+test('the rules that the check itself limits by a change of the members are not reported', () => {
+  const s = new Script().begin()
+  const notesWith = (events: readonly SystemEvent[]) => judgeMessages(s.audit, { protocol: 'raft' }, events).slice(1)
+  const removal = { type: 'member', node: 'n3', state: 'leaving', why: 'check-system', timeUs: s.nowUs } as const
+  s.audit.observe(removal)
+  s.append('n1', 'n2', { term: 1, prev: '12/1', commit: 12 })
+  expect(notesWith([])).toHaveLength(1)
+  expect(notesWith([removal])).toEqual([])
 })

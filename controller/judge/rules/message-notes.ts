@@ -13,16 +13,26 @@ export function coverageOf({ mapping, messages, reached, understood, switchedOff
     mapping,
     ...(reached && { reached }),
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
-    weakenedRules: [...new Set(switchedOff.flatMap(({ weakened }) => weakened))],
-    blindSpots: switchedOff.map((spot) => textOf(spot, (spot.fromUs ?? 0) > 0 ? 'from some moment on, ' : '')),
+    weakenedRules: [...new Set(switchedOff.flatMap(({ toUs, weakened }) => (toUs === undefined ? weakened : [])))],
+    blindSpots: switchedOff.map((spot) => textOf(spot, roughPeriodOf(spot))),
   }
 }
 
 /** The corrections of the definition that matched nothing, and the rules that were not checked in full. */
 export function auditNotes({ switchedOff, understood, unseenRoles }: MessageAuditResult): string[] {
   const unseen = unseenRoles.map((role) => `no message of Raft had the field that audit.fields.${role} names`)
-  const when = ({ fromUs = 0 }: BlindSpot): string => (fromUs > 0 ? `from ${moment(fromUs)} on, ` : '')
-  return [...(understood > 0 ? unseen : []), ...switchedOff.map((spot) => textOf(spot, when(spot)))]
+  return [...(understood > 0 ? unseen : []), ...switchedOff.map((spot) => textOf(spot, periodOf(spot)))]
+}
+
+function periodOf({ fromUs = 0, toUs }: BlindSpot): string {
+  if (fromUs <= 0) return ''
+  return toUs === undefined ? `from ${moment(fromUs)} on, ` : `between ${moment(fromUs)} and ${moment(toUs)}, `
+}
+
+/** The summary of a campaign counts the runs with the same note. */
+function roughPeriodOf({ fromUs = 0, toUs }: BlindSpot): string {
+  if (fromUs <= 0) return ''
+  return toUs === undefined ? 'from some moment on, ' : 'for some time, '
 }
 
 /** The reason and the remedy come before the names of the rules, as a terminal may cut off that long list. */

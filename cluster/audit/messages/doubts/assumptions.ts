@@ -5,7 +5,7 @@
 import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../../system/audit-settings.ts'
 
 export type Assumption =
-  /** No node has lost data that it had synced. */
+  /** No node has lost data that it had synced. A wiped node counts as a new one. */
   | 'storage'
   /** All messages belong to one Raft group. */
   | 'one-group'
@@ -13,7 +13,7 @@ export type Assumption =
   | 'terms'
   /** The messages of leaders are understood. */
   | 'appends'
-  /** The voters have not changed. */
+  /** The voters have changed only on request. */
   | 'members'
   /** Every message that reached a node was seen. */
   | 'capture'

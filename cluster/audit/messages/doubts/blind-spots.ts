@@ -9,6 +9,8 @@ export interface BlindSpot {
   readonly why: string
   /** Absent if it holds for the whole run. */
   readonly fromUs?: number
+  /** Absent if it holds until the end. */
+  readonly toUs?: number
   /** The rules that were off, and those that stayed on but may have missed violations. */
   readonly rules: readonly MessageRule[]
   readonly weakened: readonly MessageRule[]
@@ -42,6 +44,19 @@ export function blindSpots(assumptions: Assumptions, checked: readonly MessageRu
       ...(fix && !isMapped && { advice: adviceFor(fix, reader) }),
     }
   })
+}
+
+/** The period in which majorities were counted against several configurations, unless their rules were off by then. */
+export function uncertainty(
+  assumptions: Assumptions,
+  checked: readonly MessageRule[],
+  period: { readonly fromUs: number; readonly toUs: number } | undefined,
+): BlindSpot[] {
+  if (period === undefined) return []
+  const isOn = (rule: MessageRule): boolean =>
+    checked.includes(rule) && assumptions.doubtAt(period.fromUs, assumptionsOf(rule)) === undefined
+  const weakened = needing('members').filter(isOn)
+  return weakened.length === 0 ? [] : [{ why: 'the voters were uncertain', ...period, rules: [], weakened }]
 }
 
 /** The blind spot of a run in which no message was understood. `gap` says why some were not decoded. */
