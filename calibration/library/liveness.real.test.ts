@@ -25,7 +25,7 @@ test('a store that needs four of five nodes fails without any promise', { tags: 
   const edit = (file: string, from: RegExp, to: string) =>
     writeFileSync(join(copy, file), readFileSync(join(copy, file), 'utf8').replace(from, to))
   edit('kv.yaml', /^promises:.*/m, '')
-  edit('store/settings.ts', /majority = Math.floor/, 'majority = Math.ceil')
+  edit('store/configuration.ts', /Math.floor/, 'Math.ceil')
   const flags = '--scenario exile --nodes 5 --time 18'
   expect(await outcomeOf(join(copy, 'kv.yaml'), flags)).toMatchObject({
     outcome: 'illegal',

@@ -1,7 +1,9 @@
 /** The role of a node, and elections with pre-vote (Ongaro's thesis, 9.6). */
+import { configuration, configurationAt, isVoter, majority, otherMembers } from './configuration.ts'
 import { call } from './http.ts'
 import type { VoteReply, VoteRequest } from './messages.ts'
-import { electionMs, hasBug, majority, me, now, peers } from './settings.ts'
+import { electionMs, hasBug, me, nameOf, now } from './settings.ts'
+import { applied } from './state-machine.ts'
 import { lastIndex, lastTerm, log, saveVote, term, vote } from './storage.ts'
 
 export interface Leadership {
@@ -15,6 +17,7 @@ export let leader: string | null = null
 let leadership: Leadership
 let heardAtMs = hasBug('lease-forgotten-at-restart') ? -Infinity : now()
 let timer: NodeJS.Timeout | undefined
+let isStopped = false
 /** Increases whenever the pending requests for votes become obsolete. */
 let ballot = 0
 let latestElection: { readonly ballot: number; countVote(voter: string): void } | undefined
@@ -22,6 +25,18 @@ let latestElection: { readonly ballot: number; countVote(voter: string): void } 
 export function startElections(listener: Leadership): void {
   leadership = listener
   resetTimer()
+}
+
+/** The node never campaigns again. It still votes, and a leader stays in office. */
+export function stopElections(): void {
+  isStopped = true
+  ballot++
+  clearTimeout(timer)
+}
+
+/** Names the node at which a client should try again. */
+export function leaderHint(): { readonly leader: string | null } {
+  return { leader: leader === null || leader === me ? null : nameOf(leader) }
 }
 
 export function follow(newTerm: number, newLeader: string | null = null): void {
@@ -47,9 +62,11 @@ export function acceptLeader(request: { readonly term: number; readonly leaderId
 }
 
 export function onPreVote(request: VoteRequest): VoteReply {
+  if (isRemoved(request.candidateId)) return { term, voteGranted: false, isRemoved: true }
   return { term, voteGranted: !hasLiveLeader() && request.term > term && isUpToDate(request) }
 }
 
+/** Learners vote too, because they may not know of their promotion. The candidate asks only its own voters. */
 export function onVote(request: VoteRequest): VoteReply {
   if (hasLiveLeader() || request.term < term) return { term, voteGranted: false }
   if (request.term > term) follow(request.term)
@@ -75,12 +92,24 @@ function isUpToDate({ lastLogTerm, lastLogIndex }: VoteRequest): boolean {
 
 function resetTimer(): void {
   clearTimeout(timer)
+  if (isStopped) return
   timer = setTimeout(() => campaign(hasBug('no-pre-vote') ? '/vote' : '/pre-vote'), electionMs * (1 + Math.random()))
+}
+
+/** A voter whose removal is not committed may have the only log that can win (thesis, 4.2.2). */
+function mayCampaign(): boolean {
+  if (isStopped) return false
+  return isVoter(me) || (configuration.index > applied && configurationAt(configuration.index - 1).voters.includes(me))
+}
+
+function isRemoved(id: string): boolean {
+  return configurationAt(applied).removed.includes(id)
 }
 
 function campaign(route: '/pre-vote' | '/vote'): void {
   resetTimer()
   leader = null
+  if (!mayCampaign()) return
   const request = { term: term + 1, candidateId: me, lastLogIndex: lastIndex(), lastLogTerm: lastTerm() }
   if (route === '/vote') {
     saveVote(request.term, me)
@@ -89,15 +118,17 @@ function campaign(route: '/pre-vote' | '/vote'): void {
   const ownBallot = ++ballot
   const voters = new Set<string>()
   const countVote = (voter: string): void => {
-    if (voters.has(voter) || voters.add(voter).size !== majority) return
+    if (!isVoter(voter) || voters.has(voter) || voters.add(voter).size !== majority()) return
     if (route === '/vote') lead()
     else campaign('/vote')
   }
   if (route === '/vote') latestElection = { ballot, countVote }
   countVote(me)
-  for (const peer of peers.keys()) {
+  for (const peer of otherMembers().filter(isVoter)) {
     void call(peer, route, request).then((reply) => {
       if (reply === undefined || (route === '/pre-vote' && isPreVoteDropped(request, reply))) return
+      // Otherwise removed nodes with an old configuration could win with the vote of a member that has lost its log.
+      if (reply.isRemoved) stopElections()
       if (!reply.voteGranted && reply.term > term) follow(reply.term)
       if (reply.voteGranted && ballot === ownBallot) countVote(peer)
       else if (reply.voteGranted && countsLateVote(route, request) && latestElection?.ballot === ballot)

@@ -1,4 +1,5 @@
 /** Receives entries and snapshots from the leader. */
+import { reloadConfiguration } from './configuration.ts'
 import { acceptLeader } from './election.ts'
 import type { AppendReply, AppendRequest, Item, Snapshot, SnapshotReply, SnapshotRequest } from './messages.ts'
 import { hasBug } from './settings.ts'
@@ -33,6 +34,7 @@ export function onAppend(request: AppendRequest): AppendReply {
   if (firstNew !== undefined) {
     const added = entries.slice(entries.indexOf(firstNew))
     log.splice(offsetOf(firstNew.index), Infinity, ...added)
+    reloadConfiguration()
     try {
       writeEntries(added)
     } catch (error) {
@@ -55,7 +57,8 @@ export function onSnapshot(request: SnapshotRequest): SnapshotReply {
   incoming.items.push(...request.data)
   incoming.nextOffset++
   if (request.done) {
-    install({ index: request.lastIncludedIndex, term: request.lastIncludedTerm, items: incoming.items })
+    const { lastIncludedIndex, lastIncludedTerm, configuration } = request
+    install({ index: lastIncludedIndex, term: lastIncludedTerm, items: incoming.items, configuration })
     incoming = undefined
   }
   return { term, success: true }
@@ -69,6 +72,7 @@ function install(received: Snapshot): void {
   }
   saveReceivedSnapshot(received)
   restore(received)
+  reloadConfiguration()
   console.log(`installed snapshot ${received.index}`)
   if (hasBug('snapshot-sets-term') && received.term < term) saveVote(received.term, null)
   commitUpTo(received.index)

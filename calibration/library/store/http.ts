@@ -1,7 +1,7 @@
 /** HTTP/1.1 with Content-Length and ASCII bodies. It takes much less processor time than `node:http`. */
 import net from 'node:net'
 import type { Respond, Routes } from './messages.ts'
-import { ownAddress, peers, rpcMs } from './settings.ts'
+import { me, nameOf, ownAddress, ownName, peers, rpcMs } from './settings.ts'
 
 type Route = keyof Routes
 type Handlers = { readonly [R in Route]: (request: Routes[R]['request'], respond: Respond) => unknown }
@@ -13,37 +13,53 @@ interface Connection {
   onReply?(reply: Reply<Route> | undefined): void
 }
 
+/** The status for a request that was meant for another member at the same address. */
+const misdirected = 421
+const raftRoutes = new Set<string>(['/pre-vote', '/vote', '/append', '/snapshot'] satisfies Route[])
 const idle = new Map([...peers.keys()].map((peer) => [peer, new Set<Connection>()]))
 
 export function serve(handlers: Handlers): void {
   const [host, port] = ownAddress.split(':')
   const server = net.createServer({ noDelay: true }, (socket) => {
     const respond: Respond = (status, body) => write(socket, `HTTP/1.1 ${status} -`, body)
-    read(socket, (route, body) => handlers[route as Route](JSON.parse(body), respond))
+    read(socket, (route, body) => {
+      const request = JSON.parse(body)
+      if (isForOtherMember(route, request)) write(socket, `HTTP/1.1 ${misdirected} -`, { error: `this is ${me}` })
+      else handlers[route as Route](request, respond)
+    })
   })
   server.listen(Number(port), host)
 }
 
-/** Resolves to `undefined` if the connection breaks or the request times out. */
+/** Resolves to `undefined` if the connection breaks, the request times out, or another member has replaced `peer`. */
 export function call<R extends Route>(
   peer: string,
   route: R,
   request: Routes[R]['request'],
   timeoutMs = rpcMs,
 ): Promise<Reply<R> | undefined> {
-  const [host, port] = peers.get(peer)?.split(':') ?? []
-  const pool = idle.get(peer)
+  const name = nameOf(peer)
+  const [host, port] = peers.get(name)?.split(':') ?? []
+  const pool = idle.get(name)
   if (pool === undefined) throw new Error(`${peer} is not a peer`)
   const [connection = pooled(net.connect(Number(port), host).setNoDelay(), pool)] = pool
   pool.delete(connection)
-  write(connection.socket, `POST ${route} HTTP/1.1\r\nHost: ${host}`, request)
+  write(connection.socket, `POST ${route} HTTP/1.1\r\nHost: ${host}`, {
+    ...request,
+    ...(peer !== name && { recipient: peer }),
+  })
   const timer = setTimeout(() => connection.socket.destroy(), timeoutMs)
   return new Promise((resolve) => {
     connection.onReply = (reply: Reply<R> | undefined) => {
       clearTimeout(timer)
-      resolve(reply)
+      resolve(reply?.status === misdirected ? undefined : reply)
     }
   })
+}
+
+/** A node must not vote or acknowledge in the name of its predecessor. Requests to founders name no recipient. */
+function isForOtherMember(route: string, { recipient = ownName }: { readonly recipient?: string }): boolean {
+  return raftRoutes.has(route) && recipient !== me
 }
 
 /** Makes a connection that returns to the pool after each reply. */

@@ -1,19 +1,9 @@
 /** Replication, check-quorum, and reads by ReadIndex or lease (Ongaro's thesis, 6.2 and 6.4). */
+import { configuration, isVoter, majority, otherMembers, reloadConfiguration } from './configuration.ts'
 import { follow, type Leadership, role } from './election.ts'
 import { call } from './http.ts'
 import type { AppendReply, AppendRequest, Command, Respond } from './messages.ts'
-import {
-  chunksPerSnapshot,
-  electionMs,
-  hasBug,
-  leaseMs,
-  majority,
-  me,
-  now,
-  peers,
-  tickMs,
-  usesLease,
-} from './settings.ts'
+import { chunksPerSnapshot, electionMs, hasBug, leaseMs, me, now, tickMs, usesLease } from './settings.ts'
 import { applied, commitUpTo, unknownOutcome, writers } from './state-machine.ts'
 import { base, lastIndex, log, offsetOf, snapshot, term, termAt, writeEntries } from './storage.ts'
 
@@ -58,19 +48,7 @@ let elected = never
 export const leadership: Leadership = {
   begin() {
     elected = moment()
-    followers = [...peers.keys()].map((peer, at) => ({
-      peer,
-      next: lastIndex() + 1,
-      match: hasBug('match-survives-stepdown') ? (followers[at]?.match ?? 0) : 0,
-      inFlight: 0,
-      round: 0,
-      askedAtMs: -Infinity,
-      confirmed: never,
-      replied: never,
-      isInSnapshot: false,
-      lostChunks: 0,
-      transfers: 0,
-    }))
+    followers = otherMembers().map(newProgress)
     propose({})
   },
   end() {
@@ -86,6 +64,10 @@ export const leadership: Leadership = {
 export function propose(command: Command, respond?: Respond): void {
   const entry = { index: lastIndex() + 1, term, command }
   log.push(entry)
+  if (command.configuration) {
+    reloadConfiguration()
+    followers = otherMembers().map((peer) => progressOf(peer) ?? newProgress(peer))
+  }
   if (respond) {
     writers.get(entry.index)?.respond(503, unknownOutcome)
     writers.set(entry.index, { term, respond })
@@ -96,6 +78,7 @@ export function propose(command: Command, respond?: Respond): void {
   } catch (error) {
     if (!hasBug('disk-error-reuses-index')) throw error
     log.pop()
+    reloadConfiguration()
     writers.delete(entry.index)
     respond?.(503, { error: 'disk error' })
     return
@@ -119,6 +102,32 @@ export function tick(): void {
   if (role !== 'leader') return
   if (silenceMs() > 2 * electionMs && !hasBug('no-check-quorum')) follow(term)
   else for (const follower of followers) if (now() - follower.askedAtMs >= tickMs / 2) void replicate(follower)
+}
+
+/** Whether a learner responds, and lacks at most one request's worth of the committed entries. */
+export function hasCaughtUp(peer: string): boolean {
+  const { match = 0, replied = never } = progressOf(peer) ?? {}
+  return match >= Math.max(configuration.index, applied - maxEntries) && now() - replied.ms < electionMs
+}
+
+function progressOf(peer: string): Progress | undefined {
+  return followers.find((follower) => follower.peer === peer)
+}
+
+function newProgress(peer: string): Progress {
+  return {
+    peer,
+    next: lastIndex() + 1,
+    match: hasBug('match-survives-stepdown') ? (progressOf(peer)?.match ?? 0) : 0,
+    inFlight: 0,
+    round: 0,
+    askedAtMs: -Infinity,
+    confirmed: never,
+    replied: never,
+    isInSnapshot: false,
+    lostChunks: 0,
+    transfers: 0,
+  }
 }
 
 /** The time without replies from a majority. */
@@ -145,9 +154,11 @@ function moment(): Moment {
   return { ms: now(), wallMs: Date.now(), ticks }
 }
 
-/** The highest value that a majority has reached. */
+/** The highest value that a majority of the voters has reached. A leader that removes itself is not among them. */
 function agreed(own: number, reachedBy: (follower: Progress) => number): number {
-  return [own, ...followers.map(reachedBy)].sort((a, b) => b - a)[majority - 1] ?? own
+  const values = followers.filter(({ peer }) => isVoter(peer)).map(reachedBy)
+  if (isVoter(me)) values.push(own)
+  return values.sort((a, b) => b - a)[majority() - 1] ?? -Infinity
 }
 
 /** Commits the entries and releases the reads that a majority has confirmed. */
@@ -159,6 +170,7 @@ function advance(): void {
   if (termAt(applied) !== term) return
   const confirmed = agreed(Infinity, (follower) => follower.round)
   while (reads[0] && reads[0].round <= confirmed) reads.shift()?.resolve(applied)
+  if (!isVoter(me) && configuration.index <= applied) follow(term)
 }
 
 function replicateToIdle(): void {
@@ -178,8 +190,8 @@ async function replicate(follower: Progress): Promise<void> {
   if (reply === undefined) return
   if (reply.term > term) return follow(reply.term)
   const counts = request.term === term || (hasBug('reply-of-old-term-counts') && reply.success)
-  if (role !== 'leader' || !counts) return
-  const current = followers.find(({ peer }) => peer === follower.peer) ?? follower
+  const current = progressOf(follower.peer)
+  if (role !== 'leader' || !counts || current === undefined) return
   current.round = Math.max(current.round, hasBug('read-counts-old-heartbeat') ? round : sentRound)
   if (sent.ms >= current.confirmed.ms) current.confirmed = sent
   current.replied = moment()
@@ -204,6 +216,7 @@ function onAppendReply(follower: Progress, { prevLogIndex, entries }: AppendRequ
     follower.next = Math.max(floor, Math.min(follower.next, reply.conflictIndex))
   }
   advance()
+  if (role !== 'leader') return
   const hasMoved = reply.success || follower.next <= prevLogIndex
   const needsEntries = hasMoved && follower.next <= lastIndex() && !follower.isInSnapshot
   if (follower.inFlight === 0 && (needsEntries || reads.some((read) => read.round > follower.round)))
@@ -211,8 +224,8 @@ function onAppendReply(follower: Progress, { prevLogIndex, entries }: AppendRequ
 }
 
 async function sendSnapshot(follower: Progress): Promise<void> {
-  const { index, items } = snapshot
-  const head = { term, leaderId: me, lastIncludedIndex: index, lastIncludedTerm: snapshot.term }
+  const { index, items, configuration } = snapshot
+  const head = { term, leaderId: me, lastIncludedIndex: index, lastIncludedTerm: snapshot.term, configuration }
   const size = Math.ceil(items.length / chunksPerSnapshot)
   follower.isInSnapshot = true
   follower.transfers++

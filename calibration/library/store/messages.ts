@@ -16,8 +16,19 @@ export interface Write {
   readonly serial: number
 }
 
-/** A leader begins its term with an empty command. */
-export type Command = Write | { readonly f?: undefined }
+/** The member ids of the cluster. */
+export interface Configuration {
+  /** The index of its entry. */
+  readonly index: number
+  readonly voters: readonly string[]
+  /** Learners receive the log, but count in no majority and never campaign. */
+  readonly learners: readonly string[]
+  /** The ids of former members, which are never used again. */
+  readonly removed: readonly string[]
+}
+
+/** A write or a new configuration. A leader begins its term with an empty command. */
+export type Command = (Write | { readonly f?: undefined }) & { readonly configuration?: Configuration }
 
 export interface Result {
   readonly swapped?: boolean
@@ -39,6 +50,8 @@ export type Item = readonly ['data', string, Value] | readonly ['session', strin
 
 export interface Snapshot extends Position {
   readonly items: readonly Item[]
+  /** Absent until the members have changed. */
+  readonly configuration?: Configuration | undefined
 }
 
 export interface VoteRequest {
@@ -51,6 +64,8 @@ export interface VoteRequest {
 export interface VoteReply {
   readonly term: number
   readonly voteGranted: boolean
+  /** The removal of the candidate is committed. */
+  readonly isRemoved?: true
 }
 
 export interface AppendRequest {
@@ -71,6 +86,7 @@ export interface SnapshotRequest {
   readonly leaderId: string
   readonly lastIncludedIndex: number
   readonly lastIncludedTerm: number
+  readonly configuration: Configuration | undefined
   /** The number of the chunk. */
   readonly offset: number
   readonly data: readonly Item[]
@@ -82,6 +98,10 @@ export interface SnapshotReply {
   readonly success: boolean
 }
 
+export interface MemberRequest {
+  readonly id?: unknown
+}
+
 export interface Routes {
   '/pre-vote': { request: VoteRequest; reply: VoteReply }
   '/vote': { request: VoteRequest; reply: VoteReply }
@@ -91,6 +111,10 @@ export interface Routes {
   '/relayed': { request: Write; reply: Result }
   '/kv': { request: Read | Write; reply: object }
   '/status': { request: object; reply: object }
+  '/members': { request: object; reply: object }
+  '/members/add': { request: MemberRequest; reply: object }
+  '/members/promote': { request: MemberRequest; reply: object }
+  '/members/remove': { request: MemberRequest; reply: object }
 }
 
 /** Status 409 means that the request had no effect, and 503 that it may have had one. */

@@ -1,12 +1,15 @@
 /**
- * A node of a Raft key-value store with pre-vote, check-quorum, ReadIndex or leases, chunked snapshots and sessions.
+ * A node of a Raft key-value store with pre-vote, check-quorum, ReadIndex or leases, chunked snapshots, sessions,
+ * membership changes and learners.
  * The store is correct wherever `hasBug` is false. This file serves the clients, and starts the node.
  */
-import { leader, onPreVote, onVote, role, startElections } from './election.ts'
+import { reloadConfiguration } from './configuration.ts'
+import { leader, leaderHint, onPreVote, onVote, role, startElections } from './election.ts'
 import { onAppend, onSnapshot } from './follower.ts'
 import { call, serve } from './http.ts'
 import { leadership, propose, readIndex, tick } from './leader.ts'
-import type { Read, Respond, Write } from './messages.ts'
+import { addLearner, listMembers, promoteLearner, removeMember } from './members.ts'
+import type { Respond, Write } from './messages.ts'
 import { hasBug, me, relaysWrites, tickMs } from './settings.ts'
 import { applied, data, restore, unknownOutcome, whenApplied } from './state-machine.ts'
 import { recover, snapshot, term } from './storage.ts'
@@ -18,6 +21,7 @@ const relayEveryMs = 250
 setInterval(tick, tickMs)
 recover()
 restore(snapshot)
+reloadConfiguration()
 startElections(leadership)
 serve({
   '/pre-vote': (request, respond) => respond(200, onPreVote(request)),
@@ -27,16 +31,22 @@ serve({
   '/read-index': async (_request, respond) => respond(200, { readIndex: await readIndex() }),
   '/relayed': write,
   '/kv': (request, respond) =>
-    request.f === 'read' ? read(request, respond) : (relaysWrites ? relay : write)(request, respond),
+    request.f === 'read'
+      ? read(() => ({ value: data.get(request.key) ?? null }), respond)
+      : (relaysWrites ? relay : write)(request, respond),
   '/status': (_request, respond) => respond(200, { leads: role === 'leader', term, applied }),
+  '/members': (_request, respond) => read(listMembers, respond),
+  '/members/add': addLearner,
+  '/members/promote': promoteLearner,
+  '/members/remove': removeMember,
 })
 
 /** Followers serve reads too, with an index from the leader. */
-async function read({ key }: Read, respond: Respond): Promise<void> {
+async function read(query: () => object, respond: Respond): Promise<void> {
   const index = role === 'leader' || leader === null ? await readIndex() : (await askForIndex(leader))?.readIndex
-  if (index === undefined) return respond(409, { leader: leader === me ? null : leader })
+  if (index === undefined) return respond(409, leaderHint())
   if (applied < index && !hasBug('read-before-apply')) await whenApplied(index)
-  respond(200, { value: data.get(key) ?? null })
+  respond(200, query())
 }
 
 let pendingIndex: Promise<{ readonly readIndex?: number } | undefined> | undefined
@@ -52,7 +62,7 @@ function askForIndex(peer: string): NonNullable<typeof pendingIndex> {
 
 function write(command: Write, respond: Respond): void {
   if (role === 'leader') propose(command, respond)
-  else respond(409, { leader })
+  else respond(409, leaderHint())
 }
 
 /** Repeats a write for its client until some leader responds. Sessions make that safe. */

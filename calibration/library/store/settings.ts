@@ -1,20 +1,22 @@
 /** The arguments of a node, each as `name=value`, and its timeouts. */
 import { allBugs, type BugName } from '../bugs.ts'
 
+/** A founder's member id is the name of its node, such as `n3`. A node that joins adds a generation, as in `n3.1`. */
 export const me = argument('id')
+export const nameOf = (id: string): string => id.replace(/\..*/, '')
+export const ownName = nameOf(me)
 export const directory = argument('dir')
 export const ownAddress = argument('listen')
-/** The address of each other node, by its id. */
+/** The address of each other node, member or not, by its name. */
 export const peers = new Map(
   argument('peers')
     .split(',')
     .filter(Boolean)
     .map((peer) => {
-      const [id = '', address = ''] = peer.split('@')
-      return [id, address]
+      const [name = '', address = ''] = peer.split('@')
+      return [name, address]
     }),
 )
-export const majority = Math.floor((peers.size + 1) / 2) + 1
 
 const bug = argument('bug')
 if (bug !== 'none' && !Object.hasOwn(allBugs, bug)) throw new Error(`${bug} is not a bug in bugs.ts`)

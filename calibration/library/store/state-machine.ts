@@ -1,4 +1,5 @@
 /** Applies committed entries to the keys and sessions, responds to their clients, and takes snapshots. */
+import { configurationAt } from './configuration.ts'
 import type { Command, Item, Respond, Result, Session, Snapshot, Value } from './messages.ts'
 import { hasBug, snapshotEvery } from './settings.ts'
 import { isSavingSnapshot, log, offsetOf, saveOwnSnapshot, snapshot, termAt } from './storage.ts'
@@ -67,6 +68,8 @@ function execute(command: Command): Result | undefined {
 function takeSnapshot(): void {
   const items = [...data].map((pair): Item => ['data', ...pair])
   if (!hasBug('sessions-not-in-snapshot')) for (const pair of sessions) items.push(['session', ...pair])
+  const stored = configurationAt(applied)
+  const configuration = stored.index > 0 ? stored : undefined
   // A disk error rejects the promise, and the process exits.
-  void saveOwnSnapshot({ index: applied, term: termAt(applied) ?? 0, items })
+  void saveOwnSnapshot({ index: applied, term: termAt(applied) ?? 0, items, configuration })
 }
