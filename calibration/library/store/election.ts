@@ -1,7 +1,7 @@
 /** The role of a node, and elections with pre-vote (Ongaro's thesis, 9.6). */
 import { configuration, configurationAt, isVoter, majority, otherMembers } from './configuration.ts'
 import { call } from './http.ts'
-import type { VoteReply, VoteRequest } from './messages.ts'
+import type { TimeoutNowRequest, VoteReply, VoteRequest } from './messages.ts'
 import { electionMs, hasBug, me, nameOf, now } from './settings.ts'
 import { applied } from './state-machine.ts'
 import { lastIndex, lastTerm, log, saveVote, term, vote } from './storage.ts'
@@ -68,7 +68,7 @@ export function onPreVote(request: VoteRequest): VoteReply {
 
 /** Learners vote too, because they may not know of their promotion. The candidate asks only its own voters. */
 export function onVote(request: VoteRequest): VoteReply {
-  if (hasLiveLeader() || request.term < term) return { term, voteGranted: false }
+  if ((hasLiveLeader() && !request.isTransfer) || request.term < term) return { term, voteGranted: false }
   if (request.term > term) follow(request.term)
   const voteGranted = isUpToDate(request) && (vote === null || vote === request.candidateId)
   if (voteGranted) {
@@ -77,6 +77,11 @@ export function onVote(request: VoteRequest): VoteReply {
     resetTimer()
   }
   return { term, voteGranted }
+}
+
+/** The target of a transfer skips the pre-vote, which the followers of a live leader would refuse. */
+export function onTimeoutNow(request: TimeoutNowRequest): void {
+  if (acceptLeader(request)) campaign('/vote', { isTransfer: true })
 }
 
 /** Leases rely on this: a node does not vote soon after it has heard from a leader, or after its start. */
@@ -106,11 +111,11 @@ function isRemoved(id: string): boolean {
   return configurationAt(applied).removed.includes(id)
 }
 
-function campaign(route: '/pre-vote' | '/vote'): void {
+function campaign(route: '/pre-vote' | '/vote', marks?: Pick<VoteRequest, 'isTransfer'>): void {
   resetTimer()
   leader = null
   if (!mayCampaign()) return
-  const request = { term: term + 1, candidateId: me, lastLogIndex: lastIndex(), lastLogTerm: lastTerm() }
+  const request = { term: term + 1, candidateId: me, lastLogIndex: lastIndex(), lastLogTerm: lastTerm(), ...marks }
   if (route === '/vote') {
     saveVote(request.term, me)
     role = 'candidate'

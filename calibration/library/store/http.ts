@@ -15,7 +15,7 @@ interface Connection {
 
 /** The status for a request that was meant for another member at the same address. */
 const misdirected = 421
-const raftRoutes = new Set<string>(['/pre-vote', '/vote', '/append', '/snapshot'] satisfies Route[])
+const raftRoutes = new Set<string>(['/pre-vote', '/vote', '/append', '/snapshot', '/timeout-now'] satisfies Route[])
 const idle = new Map([...peers.keys()].map((peer) => [peer, new Set<Connection>()]))
 
 export function serve(handlers: Handlers): void {

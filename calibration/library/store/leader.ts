@@ -6,6 +6,7 @@ import type { AppendReply, AppendRequest, Command, Respond } from './messages.ts
 import { chunksPerSnapshot, electionMs, hasBug, leaseMs, me, now, tickMs, usesLease } from './settings.ts'
 import { applied, commitUpTo, unknownOutcome, writers } from './state-machine.ts'
 import { base, lastIndex, log, offsetOf, snapshot, term, termAt, writeEntries } from './storage.ts'
+import { continueTransfer, endTransfer, isLeaseRevoked } from './transfer.ts'
 
 /** A reading of three clocks. The correct store uses only the monotonic one, `ms`. */
 interface Moment {
@@ -38,7 +39,7 @@ const maxLostChunks = 8
 const chunkTimeoutMs = 1000
 const never: Moment = { ms: -Infinity, wallMs: -Infinity, ticks: -Infinity }
 
-let followers: readonly Progress[] = []
+export let followers: readonly Progress[] = []
 /** The reads that wait for a majority, oldest first. */
 const reads: { readonly round: number; readonly resolve: (index: number | undefined) => void }[] = []
 let round = 0
@@ -52,6 +53,7 @@ export const leadership: Leadership = {
     propose({})
   },
   end() {
+    endTransfer('stepdown')
     for (const read of reads.splice(0)) read.resolve(undefined)
     if (hasBug('stepdown-says-refused')) {
       for (const writer of writers.values()) writer.respond(409, { leader: null })
@@ -138,6 +140,7 @@ function silenceMs(): number {
 }
 
 function hasLease(): boolean {
+  if (isLeaseRevoked()) return false
   const ageMs = ageOf('confirmed', 'ms')
   if (ageMs < electionMs) return ageMs < leaseMs
   if (hasBug('lease-in-ticks')) return ageOf('confirmed', 'ticks') < leaseMs / tickMs
@@ -217,6 +220,7 @@ function onAppendReply(follower: Progress, { prevLogIndex, entries }: AppendRequ
   }
   advance()
   if (role !== 'leader') return
+  continueTransfer(follower)
   const hasMoved = reply.success || follower.next <= prevLogIndex
   const needsEntries = hasMoved && follower.next <= lastIndex() && !follower.isInSnapshot
   if (follower.inFlight === 0 && (needsEntries || reads.some((read) => read.round > follower.round)))

@@ -59,6 +59,8 @@ export interface VoteRequest {
   readonly candidateId: string
   readonly lastLogIndex: number
   readonly lastLogTerm: number
+  /** The leader has asked the candidate to campaign. */
+  readonly isTransfer?: true
 }
 
 export interface VoteReply {
@@ -98,6 +100,16 @@ export interface SnapshotReply {
   readonly success: boolean
 }
 
+export interface TimeoutNowRequest {
+  readonly term: number
+  readonly leaderId: string
+}
+
+export interface TransferRequest {
+  /** The name of a node. Default: the voter with the longest log. */
+  readonly to?: string | null
+}
+
 export interface MemberRequest {
   readonly id?: unknown
 }
@@ -107,10 +119,12 @@ export interface Routes {
   '/vote': { request: VoteRequest; reply: VoteReply }
   '/append': { request: AppendRequest; reply: AppendReply }
   '/snapshot': { request: SnapshotRequest; reply: SnapshotReply }
+  '/timeout-now': { request: TimeoutNowRequest; reply: object }
   '/read-index': { request: object; reply: { readonly readIndex?: number } }
   '/relayed': { request: Write; reply: Result }
   '/kv': { request: Read | Write; reply: object }
   '/status': { request: object; reply: object }
+  '/transfer': { request: TransferRequest; reply: object }
   '/members': { request: object; reply: object }
   '/members/add': { request: MemberRequest; reply: object }
   '/members/promote': { request: MemberRequest; reply: object }

@@ -1,18 +1,20 @@
 /**
  * A node of a Raft key-value store with pre-vote, check-quorum, ReadIndex or leases, chunked snapshots, sessions,
- * membership changes and learners.
+ * membership changes, learners and transfers of leadership.
  * The store is correct wherever `hasBug` is false. This file serves the clients, and starts the node.
  */
+
+import { addLearner, listMembers, onTransfer, promoteLearner, removeMember } from './admin.ts'
 import { reloadConfiguration } from './configuration.ts'
-import { leader, leaderHint, onPreVote, onVote, role, startElections } from './election.ts'
+import { leader, leaderHint, onPreVote, onTimeoutNow, onVote, role, startElections } from './election.ts'
 import { onAppend, onSnapshot } from './follower.ts'
 import { call, serve } from './http.ts'
 import { leadership, propose, readIndex, tick } from './leader.ts'
-import { addLearner, listMembers, promoteLearner, removeMember } from './members.ts'
 import type { Respond, Write } from './messages.ts'
 import { hasBug, me, relaysWrites, tickMs } from './settings.ts'
 import { applied, data, restore, unknownOutcome, whenApplied } from './state-machine.ts'
 import { recover, snapshot, term } from './storage.ts'
+import { transfer } from './transfer.ts'
 
 const readIndexTimeoutMs = 1000
 const relayAttempts = 12
@@ -28,6 +30,10 @@ serve({
   '/vote': (request, respond) => respond(200, onVote(request)),
   '/append': (request, respond) => respond(200, onAppend(request)),
   '/snapshot': (request, respond) => respond(200, onSnapshot(request)),
+  '/timeout-now': (request, respond) => {
+    respond(200, {})
+    onTimeoutNow(request)
+  },
   '/read-index': async (_request, respond) => respond(200, { readIndex: await readIndex() }),
   '/relayed': write,
   '/kv': (request, respond) =>
@@ -35,6 +41,7 @@ serve({
       ? read(() => ({ value: data.get(request.key) ?? null }), respond)
       : (relaysWrites ? relay : write)(request, respond),
   '/status': (_request, respond) => respond(200, { leads: role === 'leader', term, applied }),
+  '/transfer': onTransfer,
   '/members': (_request, respond) => read(listMembers, respond),
   '/members/add': addLearner,
   '/members/promote': promoteLearner,
@@ -61,7 +68,7 @@ function askForIndex(peer: string): NonNullable<typeof pendingIndex> {
 }
 
 function write(command: Write, respond: Respond): void {
-  if (role === 'leader') propose(command, respond)
+  if (role === 'leader' && transfer === undefined) propose(command, respond)
   else respond(409, leaderHint())
 }
 

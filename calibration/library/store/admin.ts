@@ -1,11 +1,12 @@
-/** Lists the members, and changes them one at a time (Ongaro's thesis, 4.1 and 4.2). */
+/** The requests of operators. They change the members one at a time (Ongaro's thesis, 4.1 and 4.2), or the leader. */
 import { configuration, configurationAt, isVoter, membersOf } from './configuration.ts'
 import { leaderHint, role } from './election.ts'
-import { hasCaughtUp, propose } from './leader.ts'
-import type { Configuration, MemberRequest, Respond } from './messages.ts'
+import { followers, hasCaughtUp, propose } from './leader.ts'
+import type { Configuration, MemberRequest, Respond, TransferRequest } from './messages.ts'
 import { nameOf, ownName, peers } from './settings.ts'
-import { applied } from './state-machine.ts'
+import { applied, unknownOutcome } from './state-machine.ts'
 import { lastIndex, term, termAt } from './storage.ts'
+import { beginTransfer, type TransferOutcome, transfer } from './transfer.ts'
 
 /** Gives the changed parts of the configuration, or the reason against the change. */
 type Change = (id: string) => Partial<Configuration> | string
@@ -38,6 +39,24 @@ export const removeMember = handlerOf((id) => {
   return { voters: without(voters, id), learners: without(learners, id), removed: [...removed, id] }
 })
 
+export async function onTransfer({ to }: TransferRequest, respond: Respond): Promise<void> {
+  if (role !== 'leader') return respond(409, leaderHint())
+  if (transfer !== undefined) return respond(409, { error: 'a transfer is in progress' })
+  if (to === ownName) return respond(200, {})
+  const outcome = await handOver(to)
+  if (outcome === 'resigned') respond(200, {})
+  else if (outcome === 'unknown') respond(503, unknownOutcome)
+  else respond(409, { error: 'the target is not a voter, or has not caught up' })
+}
+
+/** Transfers the leadership to the named voter, or to the one with the longest log and the latest reply. */
+export async function handOver(to?: string | null): Promise<TransferOutcome> {
+  const [target] = followers
+    .filter(({ peer }) => isVoter(peer) && (!to || nameOf(peer) === to))
+    .sort((a, b) => b.match - a.match || b.replied.ms - a.replied.ms)
+  return target === undefined ? 'failed' : beginTransfer(target)
+}
+
 /** The handler responds once the change is committed. */
 function handlerOf(change: Change): (request: MemberRequest, respond: Respond) => void {
   return ({ id }, respond) => {
@@ -49,6 +68,7 @@ function handlerOf(change: Change): (request: MemberRequest, respond: Respond) =
 }
 
 function whyNoChange(): string | undefined {
+  if (transfer !== undefined) return 'a transfer is in progress'
   if (configuration.index > applied) return 'the previous change is not committed'
   // The correction of 2015. Otherwise two leaders can derive configurations with disjoint majorities from one parent.
   if (termAt(applied) !== term) return 'the leader has not committed an entry of its term'
