@@ -15,20 +15,46 @@ interface Connection {
 
 /** The status for a request that was meant for another member at the same address. */
 const misdirected = 421
+const lingerMs = 100
 const raftRoutes = new Set<string>(['/pre-vote', '/vote', '/append', '/snapshot', '/timeout-now'] satisfies Route[])
 const idle = new Map([...peers.keys()].map((peer) => [peer, new Set<Connection>()]))
 
+const server = net.createServer({ noDelay: true })
+const inbound = new Set<net.Socket>()
+const outbound = new Set<net.Socket>()
+/** The inbound connections whose request has no response yet. */
+const waiting = new WeakSet<net.Socket>()
+
+export let isClosed = false
+
 export function serve(handlers: Handlers): void {
   const [host, port] = ownAddress.split(':')
-  const server = net.createServer({ noDelay: true }, (socket) => {
-    const respond: Respond = (status, body) => write(socket, `HTTP/1.1 ${status} -`, body)
+  server.on('connection', (socket) => {
+    track(socket, inbound)
     read(socket, (route, body) => {
+      if (isClosed) return
       const request = JSON.parse(body)
-      if (isForOtherMember(route, request)) write(socket, `HTTP/1.1 ${misdirected} -`, { error: `this is ${me}` })
-      else handlers[route as Route](request, respond)
+      waiting.add(socket)
+      if (isForOtherMember(route, request)) respondOn(socket, misdirected, { error: `this is ${me}` })
+      else handlers[route as Route](request, (status, reply) => respondOn(socket, status, reply))
     })
   })
   server.listen(Number(port), host)
+}
+
+/** Ignores further requests, and ends all connections. A waiting request may still take effect, so it gets a 503. */
+export function closeConnections(): void {
+  isClosed = true
+  server.close()
+  for (const socket of outbound) socket.destroy()
+  for (const socket of inbound) {
+    respondOn(socket, 503, { error: 'shutting down' })
+    socket.end()
+  }
+  // An unreachable peer never closes its side.
+  setTimeout(() => {
+    for (const socket of inbound) socket.destroy()
+  }, lingerMs).unref()
 }
 
 /** Resolves to `undefined` if the connection breaks, the request times out, or another member has replaced `peer`. */
@@ -38,6 +64,7 @@ export function call<R extends Route>(
   request: Routes[R]['request'],
   timeoutMs = rpcMs,
 ): Promise<Reply<R> | undefined> {
+  if (isClosed) return Promise.resolve(undefined)
   const name = nameOf(peer)
   const [host, port] = peers.get(name)?.split(':') ?? []
   const pool = idle.get(name)
@@ -65,6 +92,7 @@ function isForOtherMember(route: string, { recipient = ownName }: { readonly rec
 /** Makes a connection that returns to the pool after each reply. */
 function pooled(socket: net.Socket, pool: Set<Connection>): Connection {
   const connection: Connection = { socket }
+  track(socket, outbound)
   socket.on('close', () => {
     pool.delete(connection)
     connection.onReply?.(undefined)
@@ -74,6 +102,15 @@ function pooled(socket: net.Socket, pool: Set<Connection>): Connection {
     connection.onReply?.({ ...JSON.parse(body), status: Number(status) })
   })
   return connection
+}
+
+function track(socket: net.Socket, open: Set<net.Socket>): void {
+  open.add(socket)
+  socket.on('close', () => open.delete(socket))
+}
+
+function respondOn(socket: net.Socket, status: number, body: object): void {
+  if (waiting.delete(socket)) write(socket, `HTTP/1.1 ${status} -`, body)
 }
 
 function read(socket: net.Socket, onMessage: (routeOrStatus: string, body: string) => void): void {

@@ -1,26 +1,36 @@
 /**
  * A node of a Raft key-value store with pre-vote, check-quorum, ReadIndex or leases, chunked snapshots, sessions,
- * membership changes, learners and transfers of leadership.
- * The store is correct wherever `hasBug` is false. This file serves the clients, and starts the node.
+ * membership changes, learners and transfers of leadership. The store is correct wherever `hasBug` is false.
+ * This file serves the clients, and starts and stops the node.
  */
 
-import { addLearner, listMembers, onTransfer, promoteLearner, removeMember } from './admin.ts'
+import { addLearner, handOver, listMembers, onTransfer, promoteLearner, removeMember } from './admin.ts'
 import { reloadConfiguration } from './configuration.ts'
-import { leader, leaderHint, onPreVote, onTimeoutNow, onVote, role, startElections } from './election.ts'
+import {
+  follow,
+  leader,
+  leaderHint,
+  onPreVote,
+  onTimeoutNow,
+  onVote,
+  role,
+  startElections,
+  stopElections,
+} from './election.ts'
 import { onAppend, onSnapshot } from './follower.ts'
-import { call, serve } from './http.ts'
+import { call, closeConnections, isClosed, serve } from './http.ts'
 import { leadership, propose, readIndex, tick } from './leader.ts'
 import type { Respond, Write } from './messages.ts'
 import { hasBug, me, relaysWrites, tickMs } from './settings.ts'
 import { applied, data, restore, unknownOutcome, whenApplied } from './state-machine.ts'
-import { recover, snapshot, term } from './storage.ts'
-import { transfer } from './transfer.ts'
+import { closeStorage, recover, snapshot, term } from './storage.ts'
+import { outcomeOf, transfer } from './transfer.ts'
 
 const readIndexTimeoutMs = 1000
 const relayAttempts = 12
 const relayEveryMs = 250
 
-setInterval(tick, tickMs)
+const ticker = setInterval(tick, tickMs)
 recover()
 restore(snapshot)
 reloadConfiguration()
@@ -47,6 +57,18 @@ serve({
   '/members/promote': promoteLearner,
   '/members/remove': removeMember,
 })
+process.once('SIGTERM', shutDown)
+
+/** The process exits once its event loop is empty. */
+async function shutDown(): Promise<void> {
+  console.log('shutting down')
+  stopElections()
+  if (role === 'leader') await (transfer === undefined ? handOver() : outcomeOf(transfer))
+  follow(term)
+  clearInterval(ticker)
+  closeConnections()
+  await closeStorage()
+}
 
 /** Followers serve reads too, with an index from the leader. */
 async function read(query: () => object, respond: Respond): Promise<void> {
@@ -74,7 +96,7 @@ function write(command: Write, respond: Respond): void {
 
 /** Repeats a write for its client until some leader responds. Sessions make that safe. */
 async function relay(command: Write, respond: Respond): Promise<void> {
-  for (let attempt = 0; attempt < relayAttempts; attempt++) {
+  for (let attempt = 0; attempt < relayAttempts && !isClosed; attempt++) {
     const pause = new Promise<undefined>((resolve) => setTimeout(resolve, relayEveryMs, undefined))
     const leavesSession = hasBug('relay-retries-as-new-write') && attempt > 0
     const sent = leavesSession ? { ...command, client: `${command.client}/${attempt}` } : command

@@ -2,6 +2,7 @@
  * The durable state of a node, in the files `vote`, `log` and `snapshot`. The log has one line of JSON for `base` and
  * for each entry. A line replaces all earlier entries from its index on, so a truncation only appends to the file.
  */
+import assert from 'node:assert'
 import fs from 'node:fs'
 import type { Entry, Position, Snapshot } from './messages.ts'
 import { directory, hasBug } from './settings.ts'
@@ -14,6 +15,7 @@ export let snapshot: Snapshot = { index: 0, term: 0, items: [] }
 export let log: Entry[] = []
 export let isSavingSnapshot = false
 let logFile = -1
+let isClosed = false
 
 export const lastIndex = (): number => base.index + log.length
 export const lastTerm = (): number => (log.at(-1) ?? base).term
@@ -41,7 +43,15 @@ export function recover(): void {
   } else rewriteLog()
 }
 
+/** Waits for a snapshot that is being written. Everything else is durable already. */
+export async function closeStorage(): Promise<void> {
+  while (isSavingSnapshot) await new Promise((resolve) => setTimeout(resolve, 10))
+  isClosed = true
+  fs.closeSync(logFile)
+}
+
 export function saveVote(newTerm: number, newVote: string | null): void {
+  assert(!isClosed, 'the storage is closed')
   if (hasBug('vote-and-term-apart') && newTerm !== term) replaceFile('vote', JSON.stringify({ term, vote: newVote }))
   term = newTerm
   vote = newVote
@@ -50,6 +60,7 @@ export function saveVote(newTerm: number, newVote: string | null): void {
 
 /** Makes entries durable. The caller adds them to `log`. */
 export function writeEntries(entries: readonly Entry[]): void {
+  assert(!isClosed, 'the storage is closed')
   fs.writeSync(logFile, lines(entries))
   fs.fsyncSync(logFile)
 }
