@@ -24,6 +24,8 @@ interface Progress {
   /** The latest round of reads that the follower has confirmed. */
   round: number
   askedAtMs: number
+  /** When the leader noticed that the follower had lost its log. Replies to earlier requests no longer count. */
+  wipedAtMs: number
   /** When the latest request that got a reply was sent. */
   confirmed: Moment
   replied: Moment
@@ -124,6 +126,7 @@ function newProgress(peer: string): Progress {
     inFlight: 0,
     round: 0,
     askedAtMs: -Infinity,
+    wipedAtMs: -Infinity,
     confirmed: never,
     replied: never,
     isInSnapshot: false,
@@ -185,7 +188,7 @@ async function replicate(follower: Progress): Promise<void> {
   if (follower.inFlight >= maxInFlight) return
   const request = nextAppend(follower)
   const [sent, sentRound] = [moment(), round]
-  const { transfers } = follower
+  const { match, transfers } = follower
   follower.inFlight++
   follower.askedAtMs = sent.ms
   const reply = await call(follower.peer, '/append', request)
@@ -194,11 +197,17 @@ async function replicate(follower: Progress): Promise<void> {
   if (reply.term > term) return follow(reply.term)
   const counts = request.term === term || (hasBug('reply-of-old-term-counts') && reply.success)
   const current = progressOf(follower.peer)
-  if (role !== 'leader' || !counts || current === undefined) return
+  if (role !== 'leader' || !counts || current === undefined || sent.ms < current.wipedAtMs) return
   current.round = Math.max(current.round, hasBug('read-counts-old-heartbeat') ? round : sentRound)
   if (sent.ms >= current.confirmed.ms) current.confirmed = sent
   current.replied = moment()
+  if (showsWipe(request, reply, match)) Object.assign(current, { match: 0, wipedAtMs: now() })
   onAppendReply(current, request, reply)
+}
+
+/** Whether the follower asks for the whole log, although it had acknowledged `match` before the request was sent. */
+function showsWipe(request: AppendRequest, reply: AppendReply, match: number): boolean {
+  return !reply.success && reply.conflictIndex === 1 && request.prevLogIndex <= match
 }
 
 function nextAppend({ next, isInSnapshot }: Progress): AppendRequest {
