@@ -199,4 +199,32 @@ export const heldOutBugs = {
   },
 } as const satisfies Record<string, Bug>
 
-export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs }
+/** These need a change of members, a transfer of leadership, a shutdown or a wipe. Run them with `--set members`. */
+export const memberBugs = {
+  'uncommitted-members-in-snapshot': {
+    mistake: 'a snapshot stores the newest configuration, so a truncation cannot bring the previous one back',
+    source: 'canonical/raft#250, #354',
+  },
+  'learner-refuses-vote': {
+    mistake: 'a learner does not vote, although it may have been promoted without its knowledge',
+    source: 'tikv/raft-rs#57',
+  },
+  'transfer-survives-stepdown': {
+    mistake: 'a leader that is deposed while its target catches up refuses all writes in its later terms',
+    source: 'hashicorp/raft#696',
+  },
+  'lease-resumes-after-transfer': {
+    mistake: 'a leader that gives up a transfer uses its lease again, although TimeoutNow may still arrive',
+    source: 'tikv/raft-rs#234',
+  },
+  'append-after-shutdown': {
+    mistake: 'a request on an open connection reaches the storage after the shutdown has closed it',
+    source: 'hashicorp/raft#717',
+  },
+  'heartbeat-misses-wipe': {
+    mistake: 'the leader ignores a refused heartbeat, so a wiped follower stays empty until the next write',
+    source: 'baidu/braft#292, #340',
+  },
+} as const satisfies Record<string, Bug>
+
+export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs, ...memberBugs }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import { execaNode } from 'execa'
-import { allBugs, bugs, furtherBugs, heldOutBugs } from '../../calibration/library/bugs.ts'
+import { allBugs, bugs, furtherBugs, heldOutBugs, memberBugs } from '../../calibration/library/bugs.ts'
 import { compileCache } from '../../cluster/processes/children.ts'
 import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
 import { wholeNumber } from './contenders.ts'
@@ -23,7 +23,7 @@ interface Options {
   readonly root?: string
 }
 
-const bugSets = { tuned: bugs, further: furtherBugs, 'held-out': heldOutBugs }
+const bugSets = { tuned: bugs, further: furtherBugs, 'held-out': heldOutBugs, members: memberBugs }
 const ownSystem = relative('.', join(import.meta.dirname, '../../calibration/library/kv.yaml'))
 /** The options of the correct store that its definition does not vary. */
 const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]

@@ -63,14 +63,14 @@ export function acceptLeader(request: { readonly term: number; readonly leaderId
 
 export function onPreVote(request: VoteRequest): VoteReply {
   if (isRemoved(request.candidateId)) return { term, voteGranted: false, isRemoved: true }
-  return { term, voteGranted: !hasLiveLeader() && request.term > term && isUpToDate(request) }
+  return { term, voteGranted: !abstains() && !hasLiveLeader() && request.term > term && isUpToDate(request) }
 }
 
 /** Learners vote too, because they may not know of their promotion. The candidate asks only its own voters. */
 export function onVote(request: VoteRequest): VoteReply {
   if ((hasLiveLeader() && !request.isTransfer) || request.term < term) return { term, voteGranted: false }
   if (request.term > term) follow(request.term)
-  const voteGranted = isUpToDate(request) && (vote === null || vote === request.candidateId)
+  const voteGranted = !abstains() && isUpToDate(request) && (vote === null || vote === request.candidateId)
   if (voteGranted) {
     saveVote(term, request.candidateId)
     ballot++
@@ -88,6 +88,10 @@ export function onTimeoutNow(request: TimeoutNowRequest): void {
 function hasLiveLeader(): boolean {
   if (hasBug('lease-ignored-by-voter')) return role === 'leader'
   return (role === 'leader' || now() - heardAtMs < electionMs) && !hasBug('no-pre-vote')
+}
+
+function abstains(): boolean {
+  return hasBug('learner-refuses-vote') && configuration.learners.includes(me)
 }
 
 function isUpToDate({ lastLogTerm, lastLogIndex }: VoteRequest): boolean {

@@ -1,7 +1,7 @@
 /** HTTP/1.1 with Content-Length and ASCII bodies. It takes much less processor time than `node:http`. */
 import net from 'node:net'
 import type { Respond, Routes } from './messages.ts'
-import { me, nameOf, ownAddress, ownName, peers, rpcMs } from './settings.ts'
+import { hasBug, me, nameOf, ownAddress, ownName, peers, rpcMs } from './settings.ts'
 
 type Route = keyof Routes
 type Handlers = { readonly [R in Route]: (request: Routes[R]['request'], respond: Respond) => unknown }
@@ -32,7 +32,7 @@ export function serve(handlers: Handlers): void {
   server.on('connection', (socket) => {
     track(socket, inbound)
     read(socket, (route, body) => {
-      if (isClosed) return
+      if (isClosed && !(hasBug('append-after-shutdown') && route === '/append')) return
       const request = JSON.parse(body)
       waiting.add(socket)
       if (isForOtherMember(route, request)) respondOn(socket, misdirected, { error: `this is ${me}` })

@@ -207,6 +207,7 @@ async function replicate(follower: Progress): Promise<void> {
 
 /** Whether the follower asks for the whole log, although it had acknowledged `match` before the request was sent. */
 function showsWipe(request: AppendRequest, reply: AppendReply, match: number): boolean {
+  if (hasBug('heartbeat-misses-wipe') && request.entries.length === 0) return false
   return !reply.success && reply.conflictIndex === 1 && request.prevLogIndex <= match
 }
 

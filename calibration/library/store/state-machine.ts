@@ -2,7 +2,7 @@
 import { configurationAt } from './configuration.ts'
 import type { Command, Item, Respond, Result, Session, Snapshot, Value } from './messages.ts'
 import { hasBug, snapshotEvery } from './settings.ts'
-import { isSavingSnapshot, log, offsetOf, saveOwnSnapshot, snapshot, termAt } from './storage.ts'
+import { isSavingSnapshot, lastIndex, log, offsetOf, saveOwnSnapshot, snapshot, termAt } from './storage.ts'
 
 /** Also the commit index, because entries are applied as soon as they are committed. */
 export let applied = 0
@@ -68,7 +68,7 @@ function execute(command: Command): Result | undefined {
 function takeSnapshot(): void {
   const items = [...data].map((pair): Item => ['data', ...pair])
   if (!hasBug('sessions-not-in-snapshot')) for (const pair of sessions) items.push(['session', ...pair])
-  const stored = configurationAt(applied)
+  const stored = configurationAt(hasBug('uncommitted-members-in-snapshot') ? lastIndex() : applied)
   const configuration = stored.index > 0 ? stored : undefined
   // A disk error rejects the promise, and the process exits.
   void saveOwnSnapshot({ index: applied, term: termAt(applied) ?? 0, items, configuration })
