@@ -1,6 +1,6 @@
 /**
- * Prints the skipped tests by reason and file. Also writes them to a file, which `npm run summary` prints. The last line
- * of that file says how many tests passed and failed.
+ * Prints the skipped tests by reason and file. Also writes them to a file, which `npm run summary` prints. That file
+ * ends with the failed tests, and with a line that says how many passed and failed.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { Reporter, TestCase } from 'vitest/node'
@@ -17,13 +17,20 @@ export const summaryReporter: Reporter = {
     const listed = skippedLines(skipped)
     if (skipped.length > 0) console.log(`\n${listed.join('\n')}`)
     const lines = [
-      ...broken.map((module) => `failed to load ${module.moduleId}: ${module.errors()[0]?.message}`),
       ...listed,
+      // A log that is cut to its end still names the failures.
+      ...broken.map((module) => `failed to load ${module.moduleId}: ${module.errors()[0]?.message}`),
+      ...testsThat('failed').map(failureLine),
       `${testsThat('passed').length} passed, ${testsThat('failed').length + broken.length} failed`,
     ]
     mkdirSync('.cache', { recursive: true })
     writeFileSync('.cache/summary.txt', `${lines.join('\n')}\n`)
   },
+}
+
+function failureLine(test: TestCase): string {
+  const message = test.result().errors?.[0]?.message.replaceAll(/\s+/g, ' ').slice(0, 500)
+  return `failed: ${test.module.relativeModuleId} > ${test.fullName}: ${message}`
 }
 
 /** The slow tests come first, so that the reasons that a reader can act on stay on the screen. */
