@@ -1,10 +1,11 @@
 /** The subject of a plan: a system in one of its runtimes, perhaps with a known bug. Decides which faults it supports. */
 
-import type { KnownBug, RunSettings } from '../../cluster/base/settings.ts'
+import { type KnownBug, type RunSettings, readOptions } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import { portableFormats } from '../../cluster/messages/decode-file.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
 import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/system/runtime.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'
@@ -130,4 +131,9 @@ export function unsupportedTargets({ known }: Subject, faults: readonly string[]
   const names = [...new Set(faults.map(nameIn))]
   const targets = names.flatMap((name) => Object.keys(known[name]?.picks ?? {}).map((pick) => `${name}:${pick}`))
   return targets.filter((target) => whyNot(target) !== undefined)
+}
+
+/** The cluster to ask about before the size and the options of a run are drawn. */
+export function largestCluster({ nodes, options }: SystemKind): ClusterSettings {
+  return { nodes: nodes.max, options: readOptions(options, {}) }
 }

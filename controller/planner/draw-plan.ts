@@ -7,7 +7,14 @@ import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../
 import { drawNemesis, type NemesisOptions } from '../../nemesis/scenarios/draw-nemesis.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
-import { leftOutOf, refuseUnsupported, supportOf, unsupportedTargets, type WhyNot } from '../plan/subject.ts'
+import {
+  largestCluster,
+  leftOutOf,
+  refuseUnsupported,
+  supportOf,
+  unsupportedTargets,
+  type WhyNot,
+} from '../plan/subject.ts'
 import { planWithoutFaults } from '../plan/validate.ts'
 import { choiceFor, fewestNodes, fits, isFault, refuseSmallCluster, wantedFaults } from './needs.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
@@ -186,7 +193,7 @@ function supported(faults: readonly string[], whyNot: WhyNot): string[] {
 
 export function changesMembers({ isExcluded, subject }: Ranges, { faults, hasChanges }: OpenFaults): boolean {
   const isWanted = (hasChanges && !isExcluded('membership')) || faults.some((fault) => isMembership(fault, subject))
-  return isWanted && supportOf(subject, { nodes: subject.kind.nodes.max, options: {} })('membership') === undefined
+  return isWanted && supportOf(subject, largestCluster(subject.kind))('membership') === undefined
 }
 
 /** The faults that a run with changes of the cluster has beside the wanted ones. */

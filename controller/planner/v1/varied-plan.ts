@@ -11,7 +11,7 @@ import type { Workload } from '../../../workloads/definition/workload.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import { type SystemPart, usualWorkloads, workloadFor, workloadsWithOptions } from '../../plan/parts.ts'
-import { leftOutOf, refuseUnsupported, type Subject } from '../../plan/subject.ts'
+import { largestCluster, leftOutOf, refuseUnsupported, type Subject } from '../../plan/subject.ts'
 import { basicFaults, supportIn } from './faults.ts'
 import { withDefaults } from './fixed-plan.ts'
 import { drawEach, drawNemesis, drawSettings, independentPicker, needsPeers, pickerOf, type Ranges } from './swarm.ts'
@@ -36,7 +36,7 @@ export function variedPlan(subject: Subject, given: PlanOptions): Plan {
     (given.faults ?? vary.faults) === undefined &&
     (reproduction?.faults?.some((name) => Object.hasOwn(changes, nameIn(name))) ||
       (given.hasChanges === true && pick('changes', search ? [true, false] : [true, false, false, false])))
-  const hasMembers = runtime.whyNot('membership', { nodes: kind.nodes.max, options: {} }) === undefined
+  const hasMembers = runtime.whyNot('membership', largestCluster(kind)) === undefined
   const changesMembers = hasMembers && (addsChanges || chosen?.some((name) => isMembership(name, { known })))
   const isSizeOpen = !search && vary.nodes === undefined && named.nodes === undefined
   const sized = changesMembers ? withRoomForChanges(ranges, isSizeOpen && kind.nodes.max >= 5) : ranges
