@@ -38,12 +38,20 @@ async function run(fault: string, pick: string, given: Case) {
       diskSteps: noting('watch'),
       holds: noting('begin', 'end'),
       leadership: noting('transfer'),
+      wipe: noting('erase'),
       members: { ...noting('add', 'remove', 'promote', 'wipe', 'join', 'mark', 'report'), list },
     })
   Object.assign(system, { access: { nodes: nodes.map((id) => ({ id }) as DefinedNode) } })
   system.elect('n1', 1)
   const planned: PlannedFault = { id: 'f1', fault, target: { pick, draw: 1 }, begin, forMs: 500 }
-  const schedule = new Schedule({ known: builtInFaults, faults: [planned], system, clock, startUs: 0 })
+  const schedule = new Schedule({
+    known: builtInFaults,
+    faults: [planned],
+    system,
+    clock,
+    startUs: 0,
+    examine: (_tasks, { wipe }) => void wipe?.begin(),
+  })
   for (let ms = 100; ms <= 5000; ms += 100) {
     clock.runUntil(ms * 1000)
     if (ms === 1000) schedule[end]()

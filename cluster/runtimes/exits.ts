@@ -2,7 +2,7 @@
 import type { Exit } from '../processes/children.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
 import { type Death, isDefect, isListed, isProgramError } from '../system/crashes.ts'
-import type { LastWords } from './local/last-words.ts'
+import type { LastWords } from './last-words.ts'
 
 export type NodeDeath = Omit<Death, 'type' | 'node' | 'timeUs'>
 

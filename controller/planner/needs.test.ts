@@ -10,8 +10,10 @@ const namesIn = ({ scenarios }: Plan): string[] => scenarios?.list.map(({ name }
 beforeAll(() => assumeMachine({}))
 
 test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only that one', (name) => {
-  // Only the nodes of a definition have disk steps.
-  const system = allScenarios[name]!.needs.includes('disk-step:kill') ? 'calibration/library/kv.yaml' : 'raft-kv'
+  const needsDefinition = allScenarios[name]!.needs.some((fault) =>
+    ['disk-step:kill', 'restart', 'wipe'].includes(fault),
+  )
+  const system = needsDefinition ? 'calibration/library/kv.yaml' : 'raft-kv'
   const plans = [
     ...plansOf(`simulate --system ${system} --scenario ${name}`, 6),
     ...plansOf(`run --system ${system} --scenario ${name}`),

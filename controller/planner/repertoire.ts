@@ -158,7 +158,7 @@ function whyFaultLeftOut(name: string, drawn: Drawn): string {
   if (!drawn.isVaried || drawn.ranges.isExcluded(name)) return whyLeftOut(name, 'faults', drawn)
   const why = supportOf({ ...subject, whyUndrawn: () => undefined }, drawn.system)(name)
   if (why !== undefined) return `Not supported: ${why}.`
-  if (drawn.whyNot(name) !== undefined) return 'Seeds before `v4` do not draw it. Omit `--first-seed`.'
+  if (drawn.whyNot(name) !== undefined) return 'Seeds before `v4` do not draw it.'
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
   if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)

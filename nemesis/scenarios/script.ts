@@ -150,7 +150,7 @@ export class Script {
       ['wait', 'writes', 'failover', 'finish'].includes(step) ? at : [],
     )
     this.drawn(choice)
-    this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
+    if (waits.length > 0) this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
   }
 
   end(fault: string): void {

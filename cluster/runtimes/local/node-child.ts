@@ -19,7 +19,7 @@ import {
   type StopOptions,
   stopOf,
 } from '../exits.ts'
-import { type LastWords, watchLog } from './last-words.ts'
+import { type LastWords, watchLog } from '../last-words.ts'
 import { Machine, type MachineEvent } from './machine.ts'
 import type { NodeProcess, NodeRunner } from './node-runner.ts'
 

@@ -2,9 +2,9 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { addSecret } from '../../base/secrets.ts'
-import type { Exit } from '../../processes/children.ts'
-import { crashName } from '../../system/crashes.ts'
+import { addSecret } from '../base/secrets.ts'
+import type { Exit } from '../processes/children.ts'
+import { crashName } from '../system/crashes.ts'
 import { watchLog } from './last-words.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'last-words-'))
