@@ -58,6 +58,7 @@ test('later runs get what earlier ones have missed, and their commands repeat th
   const { runs, table } = imagined({}, 14)
   expect(table.filter((row) => row.startsWith('never'))).toEqual([
     expect.stringMatching(/^never: upgrade \| Not supported/),
+    expect.stringMatching(/^never: wipe \| Not supported/),
   ])
   expect(runs[0]?.repeat).toBe('npx faultline run --seed v2-1')
   expect(runs[1]?.repeat).toContain('--start-with')

@@ -13,7 +13,7 @@ test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only 
   const needsDefinition = allScenarios[name]!.needs.some((fault) =>
     ['disk-step:kill', 'restart', 'wipe'].includes(fault),
   )
-  const system = needsDefinition ? 'calibration/library/kv.yaml' : 'raft-kv'
+  const system = needsDefinition ? 'calibration/library/members.yaml' : 'raft-kv'
   const plans = [
     ...plansOf(`simulate --system ${system} --scenario ${name}`, 6),
     ...plansOf(`run --system ${system} --scenario ${name}`),

@@ -11,7 +11,7 @@ import { wholeNumber } from './contenders.ts'
 import type { Job, Result } from './library-campaign.ts'
 
 interface Options {
-  readonly system: string
+  readonly system?: string
   readonly firstSeeds: string
   readonly limit?: number
   readonly runs?: number
@@ -24,14 +24,13 @@ interface Options {
 }
 
 const bugSets = { tuned: bugs, further: furtherBugs, 'held-out': heldOutBugs, members: memberBugs }
-const ownSystem = relative('.', join(import.meta.dirname, '../../calibration/library/kv.yaml'))
 /** The options of the correct store that its definition does not vary. */
 const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]
 
 const program = new Command('npm run bench:library --')
   .description('Runs a blind campaign for each bug and first seed, until the store fails or the time is up.')
   .argument('[bugs...]', 'values of the option `bug` (default: all bugs of --set)')
-  .option('--system <file>', 'a definition with the option `bug`', ownSystem)
+  .option('--system <file>', 'a definition with the option `bug` (default: the library store)')
   .option('--first-seeds <seeds>', 'comma-separated first seeds', firstSeed)
   .option('--limit <s>', 'CPU seconds of each campaign (default: 60; with --real, 300 s of wall time)', wholeNumber)
   .addOption(
@@ -56,7 +55,9 @@ const program = new Command('npm run bench:library --')
   .parse()
 const options = program.opts<Options>()
 const seeds = options.firstSeeds.split(',')
-const isOwnSystem = relative(ownSystem, options.system) === ''
+const isOwnSystem = options.system === undefined
+const ownDefinition = `../../calibration/library/${options.set === 'members' ? 'members' : 'kv'}.yaml`
+const system = options.system ?? relative('.', join(import.meta.dirname, ownDefinition))
 const unit = options.real ? 's' : 'CPU s'
 
 const unknown = program.args.find((name) => isOwnSystem && !Object.hasOwn(allBugs, name))
@@ -119,7 +120,7 @@ async function campaign(
 ): Promise<Result[]> {
   const root = options.root ?? mkdtempSync(join(tmpdir(), 'faultline-bench-'))
   const words = [
-    `--system=${options.system}`,
+    `--system=${system}`,
     `--first-seed=${seed}`,
     ...settings.map((each) => `--set=${each}`),
     ...(options.flags?.match(/\S+/g) ?? []),
