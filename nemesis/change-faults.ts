@@ -11,6 +11,7 @@ const changes: Readonly<Record<MemberChange, number>> = {
   'remove-several': 10,
   even: 0,
   grow: 0,
+  'add-learner': 0,
 }
 
 export const membership = defineFault({

@@ -47,7 +47,16 @@ export type Action =
   /** Its changes remain when the fault ends. */
   | { readonly control: 'members'; readonly change: MemberChange }
 
-export type MemberChange = 'remove' | 'remove-leader' | 'add' | 'replace' | 'remove-several' | 'even' | 'grow'
+/** `add-learner` adds a node, but promotes no learner while the fault lasts. */
+export type MemberChange =
+  | 'remove'
+  | 'remove-leader'
+  | 'add'
+  | 'add-learner'
+  | 'replace'
+  | 'remove-several'
+  | 'even'
+  | 'grow'
 
 /** `power`: by kills and by power cuts. `names`: these cuts also undo changes of names in unsynced directories. */
 export type StepDeath = 'kill' | 'power' | 'names'

@@ -40,10 +40,12 @@ export class Change {
   readonly #confirmed = new Set<string>()
   readonly #options: ChangeOptions
   readonly #script: Script
+  readonly #allowPromotions: Cancel
   #cancel: Cancel = () => {}
 
   constructor(options: ChangeOptions) {
     this.#options = options
+    this.#allowPromotions = options.change === 'add-learner' ? options.roster.deferPromotions() : () => {}
     this.#script = this.#play()
     this.#resume()
   }
@@ -51,6 +53,7 @@ export class Change {
   /** Sends no further request. Those that were sent may still take effect. */
   end(): void {
     this.#cancel()
+    this.#allowPromotions()
   }
 
   get evidence(): { readonly effect: string } | { readonly unconfirmed: string } {
@@ -79,6 +82,7 @@ export class Change {
       case 'remove-leader':
         return yield* this.#mayShrink() ? this.#remove() : this.#add()
       case 'add':
+      case 'add-learner':
         return yield* hasSpare() ? this.#add() : this.#replace()
       case 'replace':
         return yield* this.#replace()
@@ -143,7 +147,8 @@ export class Change {
       yield* this.#send(`added ${node}`, (to, done) => roster.add(to, node, done), isOutside)
     }
     if (this.#errors.has(`added ${node}`)) this.#confirmed.add(`added ${node}`)
-    while (is('joining', 'learner')) yield stepMs
+    const awaitsPromotion = this.#options.change !== 'add-learner'
+    while (is('joining') || (is('learner') && awaitsPromotion)) yield stepMs
   }
 
   /** Sends one request. Waits for its response, or until a list has shown that it is no longer `needed`. */

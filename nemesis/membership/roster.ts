@@ -47,6 +47,7 @@ export class Roster {
   readonly #options: RosterOptions
   readonly #seats: ReadonlyMap<NodeId, Seat>
   readonly #oddLists: OddLists
+  readonly #deferrals = new Set<symbol>()
   #isListing = false
   #waiting: (() => void)[] = []
   #isStopped = false
@@ -81,6 +82,13 @@ export class Roster {
   refresh(done = (): void => {}): void {
     this.#waiting.push(done)
     this.#listAfter(0)
+  }
+
+  /** No learner is promoted until the result is called. */
+  deferPromotions(): Cancel {
+    const deferral = Symbol()
+    this.#deferrals.add(deferral)
+    return () => void this.#deferrals.delete(deferral)
   }
 
   stop(): void {
@@ -199,8 +207,9 @@ export class Roster {
     } else if (seat.state === 'removed') {
       seat.isGone = false
       this.#mark(node, 'member', `${receiver} listed it again`)
-    } else if (own.isLearner) control.promote?.(via(receiver), own, () => {})
-    else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
+    } else if (own.isLearner) {
+      if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, () => {})
+    } else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
   }
 
   #mark(node: NodeId, state: MemberState, why: string): void {

@@ -6,6 +6,9 @@ import type { Label } from '../scenario.ts'
 import { makeLeader } from './change-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
 
+/** A wait for writes that must succeed. It is long enough for a stall to be examined. */
+const patientFailovers = 40
+
 export const memberScenarios: Readonly<Record<string, Scenario>> = {
   /** A change reaches at most a minority. It is then snapshotted, reloaded, overwritten, or followed by a second one. */
   'pending-change': {
@@ -46,14 +49,7 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
       s.finish(s.change('remove', { of: node }))
       if (away) s.end(away)
       writeWithout(s, node)
-      const disturbance = s.random.pick(['none', 'late', 'minority', 'leader'])
-      const late = disturbance === 'late' || disturbance === 'minority' ? s.hit('partition', node) : undefined
-      const add = s.change('add')
-      s.wait(0.1, late ? 0.8 : 0.4)
-      if (disturbance === 'late') writeWithout(s, node)
-      if (disturbance === 'minority' || disturbance === 'leader') isolateLeader(s, node, late)
-      else if (late) s.end(late)
-      s.finish(add)
+      s.random.pick([joinDisturbed, stayLearner])(s, node)
       if (s.random.chance(0.5)) reload(s, s.random.chance(0.5) ? node : s.choose('leader', s.nodes))
       lead(s, node)
     },
@@ -69,26 +65,10 @@ export const nodeScenarios: Readonly<Record<string, Scenario>> = {
     write(s) {
       const old = s.choose('leader', 1)
       const next = s.choose('follower', 1, [old])
-      const state = s.random.pick(['healthy', 'healthy', 'lagging', 'away'])
-      const away = state === 'healthy' ? undefined : s.hit(s.anyWay(), next)
-      if (state === 'lagging') writeWithout(s, next)
-      if (away && state === 'lagging') s.end(away)
-      if (s.random.chance(0.5)) s.write(old, 12)
-      const candidacy = s.has('hold') && state !== 'away' ? s.hold('onward', 'candidacy', next) : undefined
-      const transfer = s.hit('move-leader', next)
-      if (candidacy) s.held(candidacy, 0.5)
-      else s.wait(0, 0.05)
-      s.end(transfer)
-      const interruption = state === 'away' ? away : interrupt(s, { old, next })
-      if (candidacy) s.end(candidacy)
-      // A transfer that cannot complete must not block the writes for good.
-      if (state === 'away') s.writes(5, [next], 40)
-      if (away && state === 'away' && s.random.chance(0.5)) s.end(away)
-      readBeside(s, { old, next })
-      if (interruption) s.end(interruption)
+      s.random.pick([handOver, handOver, handOverToAbsent, handOverLate, handOverInMinority])(s, { old, next })
       s.writes(5, [], 3)
       makeLeader(s, old, { waits: true })
-      s.writes(5, [], 3)
+      s.writes(5, [], patientFailovers)
     },
   },
 
@@ -159,6 +139,39 @@ function lead(s: Script, node: Label): void {
   s.wait(0.7, 1, 700)
 }
 
+/** The node is cut off while it joins, or the leader loses its majority meanwhile. */
+function joinDisturbed(s: Script, node: Label): void {
+  const disturbance = s.random.pick(['none', 'late', 'minority', 'leader'])
+  const late = disturbance === 'late' || disturbance === 'minority' ? s.hit('partition', node) : undefined
+  const add = s.change('add')
+  s.wait(0.1, late ? 0.8 : 0.4)
+  if (disturbance === 'late') writeWithout(s, node)
+  if (disturbance === 'minority' || disturbance === 'leader') isolateLeader(s, node, late)
+  else if (late) s.end(late)
+  s.finish(add)
+}
+
+/** The node remains a learner through a fault. It may then miss its promotion, and be needed for the next election. */
+function stayLearner(s: Script, node: Label): void {
+  const add = s.change('add-learner')
+  s.wait(1, 1.5, 1000)
+  const fault = s.random.pick(['none', 'leader', 'reload', 'writes'])
+  if (fault === 'leader') isolateLeader(s, node, undefined)
+  if (fault === 'reload') reload(s, s.random.chance(0.5) ? node : s.choose('leader', 1))
+  if (fault === 'writes') s.manyWrites([], 10)
+  s.writes(5, [], 3)
+  s.wait(0.3, 0.6)
+  s.end(add)
+  const cut = s.random.chance(0.7) ? s.hit('partition', node) : undefined
+  s.wait(0.5, 0.8, 400)
+  if (cut === undefined) return
+  const absent = s.choose('leader', s.minority, [node])
+  const away = s.hit(s.anyWay(), absent)
+  s.end(cut)
+  s.writes(5, [absent], patientFailovers)
+  s.end(away)
+}
+
 /** Leaves the leader in a minority. If the joining node was cut off, it now reaches only that minority. */
 function isolateLeader(s: Script, joining: Label, late: string | undefined): void {
   const group = s.choose('leader', s.random.between(1, Math.max(1, s.minority)), [joining])
@@ -175,6 +188,59 @@ function isolateLeader(s: Script, joining: Label, late: string | undefined): voi
 interface Transfer {
   readonly old: Label
   readonly next: Label
+}
+
+/** The successor may lag, and a fault interrupts its election. */
+function handOver(s: Script, { next, old }: Transfer): void {
+  if (s.random.chance(0.4)) {
+    const away = s.hit(s.anyWay(), next)
+    writeWithout(s, next)
+    s.end(away)
+  }
+  if (s.random.chance(0.5)) s.write(old, 12)
+  const candidacy = s.has('hold') ? s.hold('onward', 'candidacy', next) : undefined
+  const transfer = s.hit('move-leader', next)
+  if (candidacy) s.held(candidacy, 0.5)
+  else s.wait(0, 0.05)
+  s.end(transfer)
+  const interruption = interrupt(s, { old, next })
+  if (candidacy) s.end(candidacy)
+  readBeside(s, { old, next })
+  if (interruption) s.end(interruption)
+}
+
+/** A transfer that cannot complete must not block the writes for good. */
+function handOverToAbsent(s: Script, { next }: Transfer): void {
+  const away = s.hit(s.anyWay(), next)
+  s.blink(s.hit('move-leader', next))
+  s.writes(5, [next], patientFailovers)
+  s.end(away)
+}
+
+/** The successor has the whole log, but acts only after the leader has given the transfer up. */
+function handOverLate(s: Script, { next, old }: Transfer): void {
+  s.silence()
+  s.wait(0.2, 0.3)
+  const delay = s.has('pause') ? s.hit('pause', next) : s.hit('partition', next)
+  s.blink(s.hit('move-leader', next))
+  s.wait(0.7, 1.5)
+  const cut = s.hit('partition', old)
+  s.end(delay)
+  readBeside(s, { old, next })
+  s.resume()
+  s.end(cut)
+}
+
+/** The leader is deposed in the middle of a transfer. */
+function handOverInMinority(s: Script, { next, old }: Transfer): void {
+  const cut = s.hit('partition', old)
+  s.write(old, 3)
+  s.wait(0, 0.9)
+  const transfer = s.hit('move-leader', next)
+  s.wait(0.3, 0.8)
+  s.end(transfer)
+  s.election([old], 2)
+  s.end(cut)
 }
 
 /** Returns the fault, if one was drawn. */
