@@ -10,12 +10,12 @@ import { runCase } from './run-case.ts'
 const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
-test('each built-in fault has a correct system, and all but move-leader have a broken twin', () => {
+test('each built-in fault has a correct system and a broken twin', () => {
   const without = (isCorrect: boolean): string[] => {
     const covered = cases.filter((each) => each.isCorrect === isCorrect).flatMap(faultsIn)
     return Object.keys(builtInFaults).filter((fault) => !covered.includes(fault))
   }
-  expect({ correct: without(true), broken: without(false) }).toEqual({ correct: [], broken: ['move-leader'] })
+  expect({ correct: without(true), broken: without(false) }).toEqual({ correct: [], broken: [] })
 })
 
 /** The kinds of fault that a case names, in `--faults` or in its plan. */

@@ -213,6 +213,14 @@ const membership = [
   correct(`--system mongodb ${changing}`),
 ]
 
+const wipes = '--system calibration/library/members.yaml --nodes 3 --time 6 --with rate=10 --faults wipe:idle'
+/** The plans pause a successor until the leader has given its transfer up, and then isolate that leader. */
+const transfersAndWipes = [
+  correct('--plan calibration/plans/late-transfer.ok.json'),
+  broken('--plan calibration/plans/late-transfer.bad.json'),
+  ...twins(wipes, 'bug=heartbeat-misses-wipe').map(simulated),
+]
+
 /** Elections and member lists. The bugs of these nodes show only in what they report. */
 const coordinator = '--system calibration/systems/coordinator.ts --with rate=10'
 const failovers = `${coordinator} --faults kill:leader --time 6 --fault-length 2 --calm 1`
@@ -316,6 +324,7 @@ export const cases: readonly Case[] = [
   ...diskSteps,
   ...combinations,
   ...membership,
+  ...transfersAndWipes,
   ...rules,
   ...audits,
   ...localhost,

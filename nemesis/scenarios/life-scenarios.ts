@@ -225,6 +225,8 @@ function handOverLate(s: Script, { next, old }: Transfer): void {
   s.blink(s.hit('move-leader', next))
   s.wait(0.7, 1.5)
   const cut = s.hit('partition', old)
+  // On real processes, a cut needs a moment.
+  s.wait(0.02, 0.05)
   s.end(delay)
   readBeside(s, { old, next })
   s.resume()
