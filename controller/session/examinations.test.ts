@@ -98,6 +98,11 @@ describe('the calm cluster loses its largest minority', () => {
     ])
   })
 
+  test('of the nodes that a task names, only voters stay away, and at most a minority', () => {
+    const task = { ...away('followers-away'), nodes: ['n4', 'n2', 'n3'] }
+    expect(runModel({ plan: { examination: [task] } }).absences).toMatchObject([{ absent: ['n2'], servedBy: 'n1' }])
+  })
+
   test('no node is taken away once the campaign has given up', () => {
     expect(runModel({ plan: examined, model: withoutFailover, majorityWaitMs: 0 }).evidence).toEqual([])
   })

@@ -29,7 +29,8 @@ import { isTransaction, matchedOperations } from '../../results/store/operations
 import { reignsOf } from '../../results/store/reigns.ts'
 import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
 import { failoverOf } from '../judge/liveness/failover.ts'
-import { isSharded, sceneOf } from '../judge/liveness/scene.ts'
+import { isSharded, type Scene, sceneOf } from '../judge/liveness/scene.ts'
+import { knowsVoters } from '../judge/liveness/settled-voters.ts'
 import { stallsIn } from '../judge/liveness/stalls.ts'
 import type { Clients } from './clients.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
@@ -173,13 +174,9 @@ export class Examinations {
   /** The present stall, if waiting can decide it. Remembers one that only the calm cluster can decide. */
   #openStall(): { readonly majority: Majority; readonly fromUs: number } | undefined {
     if (this.#examiner.isBusy) return undefined
-    const { events, kind, plan, schedule } = this.#options
-    const nowUs = this.#nowUs
-    const { examined: examinations } = this
-    const evidence = schedule.evidence()
-    const scene = sceneOf({ plan, events, evidence, examinations, changes: this.#changes(), endUs: nowUs })
-    const stall = stallsIn(scene).find(({ toUs }) => toUs === nowUs)
-    if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, kind)) return undefined
+    const scene = this.#scene()
+    const stall = stallsIn(scene).find(({ toUs }) => toUs === scene.endUs)
+    if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
     if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return undefined
     const { fromUs, toUs: _toUs, ...majority } = stall
     const excuse = this.#excuseFor({ ...stall, refusals: [] })
@@ -201,9 +198,15 @@ export class Examinations {
       // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
       voters: hasChangedMembers ? [] : voters,
       candidates: [...candidates, ...reported],
-      hasChangedMembers,
+      mayMissChange: hasChangedMembers && !knowsVoters(absence, this.#scene()),
       ...(this.#service.needsClients && { clientWrites: this.#changes() }),
     })
+  }
+
+  #scene(): Scene {
+    const { events, plan, schedule } = this.#options
+    const run = { plan, events, evidence: schedule.evidence(), examinations: this.examined }
+    return sceneOf({ ...run, changes: this.#changes(), endUs: this.#nowUs })
   }
 
   #changes(): Matched[] {

@@ -16,7 +16,8 @@ export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting
     const likely = leader ?? exam.servedBy
     const first = task.task === 'leader-away' ? untried.filter((node) => node === likely) : []
     const followers = [...new Set([...untried, ...voters])].filter((node) => node !== likely)
-    const absent = task.nodes ?? [...first, ...followers].slice(0, count)
+    const absent = (namedVoters(exam, task) ?? [...first, ...followers]).slice(0, count)
+    if (absent.length === 0) return true
     const absence = yield* without(exam, task, { absent, leader, isCalm: true })
     exam.context.health.lacksFailover ||= absence !== undefined && absence.servedBy === undefined
     if (!(yield* ended(exam, absence))) return false
@@ -35,7 +36,11 @@ export function* takeBeside(exam: ActiveExamination, task: FaultTask, struck: No
   const likely = leader ?? exam.servedBy
   const others = seededRandom(task.draw).shuffle(votersOf(exam.context.system).filter((node) => node !== struck))
   const [first, followers] = [others.filter((node) => node === likely), others.filter((node) => node !== likely)]
-  const absent = task.nodes ?? [...(task.task === 'leader-away' ? first : []), ...followers].slice(0, count)
+  const absent = (namedVoters(exam, task) ?? [...(task.task === 'leader-away' ? first : []), ...followers]).slice(
+    0,
+    count,
+  )
+  if (absent.length === 0) return true
   const absence = yield* without(exam, task, { absent, leader })
   if (task.task !== 'lead' || absence?.servedBy === undefined || first.length === 0) return yield* ended(exam, absence)
   // The absent nodes have missed the last write. When they replace the leader, only `struck` can win the election.
@@ -71,6 +76,11 @@ function absentCount({ context }: ActiveExamination, { most = Infinity, task }: 
   const { hasMajorities, health, patience, system } = context
   const isPointless = !hasMajorities || patience.hasGivenUp || (health.lacksFailover && task !== 'followers-away')
   return isPointless ? 0 : Math.min(most, (votersOf(system).length - 1) >> 1)
+}
+
+/** The members may have changed since the task has named its nodes. */
+function namedVoters({ context }: ActiveExamination, { nodes }: FaultTask): NodeId[] | undefined {
+  return nodes?.filter((node) => votersOf(context.system).includes(node))
 }
 
 /** The nodes are polled for their roles, so the last leader may be outdated for a moment. */

@@ -13,7 +13,7 @@ export interface Phase extends Period {
   readonly cuts: ReadonlySet<string>
 }
 
-/** The phases that cover the period, in order. A node runs unless an event says otherwise. */
+/** The phases of these nodes that cover the period, in order. A node runs unless an event says otherwise. */
 export function phasesOf(timeline: Timeline, names: readonly NodeId[], period: Period): Phase[] {
   const { cuts, dead, paused, starting } = timeline
   return slicesOf([...dead, ...starting, ...paused, ...cuts], period).map(({ active, fromUs, toUs }) => {
@@ -21,7 +21,7 @@ export function phasesOf(timeline: Timeline, names: readonly NodeId[], period: P
     const links = new Set<string>()
     for (const span of active) {
       if ('link' in span) links.add(`${span.link.from} ${span.link.to}`)
-      else if (nodes.get(span.node) !== 'paused') nodes.set(span.node, statesAfter[span.type])
+      else if (nodes.has(span.node) && nodes.get(span.node) !== 'paused') nodes.set(span.node, statesAfter[span.type])
     }
     return { fromUs, toUs, nodes, cuts: links }
   })

@@ -13,7 +13,7 @@ const absence: Absence = {
   toUs: 120e6,
   refusals: [],
 }
-const known: Known = { kind: { protocol: 'raft' }, voters: nodes, candidates: nodes, hasChangedMembers: false }
+const known: Known = { kind: { protocol: 'raft' }, voters: nodes, candidates: nodes, mayMissChange: false }
 const promising = { promises: { progress: 'clean-partitions' } } as const
 
 /** One failed write at each of these nodes, late in the wait. */
@@ -47,7 +47,7 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
   ['the same with equal logs', { isCalm: true }, { candidates: ['n1'] }, 'no excuse'],
   ['the same beside the leader', { leader: 'n2' }, { candidates: ['n2'] }, 'no excuse'],
   ['the same against a promise', {}, { candidates: ['n1'], kind: promising }, 'no excuse'],
-  ['after a change of members', {}, { hasChangedMembers: true }, 'newest members'],
+  ['after a change of members', {}, { mayMissChange: true }, 'newest members'],
   ['to clients that are refused', {}, writes('fail'), 'no excuse'],
   ['while a node gets no request', {}, writes('fail', { at: ['n2'] }), 'no client sent a write to n3'],
   ['to transactions', {}, writes('fail', { f: 'txn' }), 'locks'],

@@ -17,7 +17,8 @@ export interface Known {
   readonly voters: readonly NodeId[]
   /** The nodes that have stood for election, or led. */
   readonly candidates: readonly NodeId[]
-  readonly hasChangedMembers: boolean
+  /** The members have changed, and the majority may not know that yet. */
+  readonly mayMissChange: boolean
   /** The writes of the ordinary clients. Present only if the examination cannot send its own. */
   readonly clientWrites?: readonly Matched[]
 }
@@ -72,8 +73,7 @@ function blamesClients({ fromUs, leader, nodes, toUs }: Absence, { clientWrites,
  */
 function unequalLogs({ isCalm, leader, nodes }: Majority, known: Known): Excuse | undefined {
   if (isCalm) return undefined
-  if (known.hasChangedMembers)
-    return { text: 'some of these nodes may not have known the newest members', needsCalm: true }
+  if (known.mayMissChange) return { text: 'some of these nodes may not have known the newest members', needsCalm: true }
   const passive = nodes.filter((node) => !known.candidates.includes(node))
   if (passive.length === 0 || nodes.includes(leader ?? '') || known.kind.promises?.progress) return undefined
   return { text: `${passive.join(', ')} never stood for election, and may have had the longest log`, needsCalm: true }

@@ -1,5 +1,6 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
+import type { MemberState } from '../../../cluster/system/members.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Absence } from '../../../nemesis/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan.ts'
@@ -13,6 +14,10 @@ const plan = { system: { name: 'store', nodes: 3, options: {} }, recoveryMs: 15_
 /** All times of these tests are in seconds. */
 function leads(node: string, term: number, at: number): SystemEvent {
   return { type: 'trace', node, timeUs: at * 1e6, event: { type: 'role', role: 'leader', term } }
+}
+
+function member(node: string, state: MemberState, at: number): SystemEvent {
+  return { type: 'member', node, state, why: '', timeUs: at * 1e6 }
 }
 
 function cut(node: string, from: number, to: number, others = nodes.filter((each) => each !== node)): SystemEvent[] {
@@ -74,6 +79,9 @@ describe('a majority acknowledges no write for 12 s', () => {
   const examined = (more: Partial<Absence>): Case => ({
     examinations: [{ fromUs: 38e6, toUs: 42e6, absences: [{ ...absence, ...more }] }],
   })
+  const changed = (...states: MemberState[]): Case => ({
+    events: [...events, ...states.map((state, at) => member('n2', state, 9 + at))],
+  })
 
   test.each<[string, Case, string]>([
     ['in a Raft store', {}, stalls],
@@ -107,11 +115,12 @@ describe('a majority acknowledges no write for 12 s', () => {
     ['on a busy machine', { lagMs: 400 }, 'nothing'],
     ['with slow links', { evidence: fault('weather', 35, 36) }, 'nothing'],
     ['with a held message', { evidence: fault('hold', 20, 50) }, 'nothing'],
-    [
-      'after a change of members',
-      { events: [...events, { type: 'member', node: 'n2', state: 'learner', why: '', timeUs: 9e6 }] },
-      'nothing',
-    ],
+    ['while a learner may be promoted', changed('joining', 'learner'), 'nothing'],
+    ['after its promotion', changed('joining', 'learner', 'member'), stalls],
+    ['after a join, if the list may not mark learners', changed('joining', 'member'), 'nothing'],
+    ['after a removal with an unknown outcome', changed('leaving'), 'nothing'],
+    ['after a refused removal', changed('leaving', 'member'), stalls],
+    ['because a removal has left two voters', changed('leaving', 'removed', 'wiped'), 'nothing'],
     ['while the clients are silent', { changes: [...served, ...writes('fail', 30, 33)] }, 'nothing'],
     ['while a node gets no request', { changes: [...served, ...writes('fail', 30, 42, { at: ['n2'] })] }, 'nothing'],
   ])('%s', (_name, change, expected) => {

@@ -7,6 +7,7 @@ import { type FaultEvidence, nodeNames, type Plan } from '../../../nemesis/plan.
 import { type Phase, peersOf, phasesOf } from '../../../results/store/phases.ts'
 import type { Reign } from '../../../results/store/reigns.ts'
 import { type Period, timelineOf } from '../../../results/store/timeline.ts'
+import { type SettledVoters, settledVotersOf } from './settled-voters.ts'
 
 export interface LivenessRun {
   readonly plan: Pick<Plan, 'system' | 'recoveryMs' | 'scenarios'>
@@ -24,6 +25,9 @@ export interface LivenessRun {
 export interface Scene extends LivenessRun {
   /** The phases end at the first event after which the majority is unknown. */
   readonly phases: readonly Phase[]
+  /** The later periods in which the majority is known again, and their phases. Those have only the voters as nodes. */
+  readonly settled: readonly SettledVoters[]
+  readonly settledPhases: readonly Phase[]
   /** The faults that the phases do not show, such as slow links and disks, wrong clocks and held messages. */
   readonly disturbances: readonly Period[]
   readonly reigns: readonly Reign[]
@@ -43,7 +47,8 @@ const shortestFailoverUs = 100_000
 
 export function sceneOf(run: LivenessRun): Scene {
   const { changes, endUs, events, evidence, examinations = [], plan } = run
-  const toUs = Math.min(endUs, events.find(hasLastingEffect)?.timeUs ?? Infinity)
+  const lastUs = Math.min(endUs, events.find(isDiskFailure)?.timeUs ?? Infinity)
+  const toUs = Math.min(lastUs, events.find(({ type }) => type === 'member')?.timeUs ?? Infinity)
   const timeline = timelineOf(events)
   const phases = phasesOf(timeline, nodeNames(plan.system), { fromUs: 0, toUs })
   const disturbances = evidence.flatMap(({ beganUs, endedUs = Infinity, isOwn, planned }) =>
@@ -58,9 +63,14 @@ export function sceneOf(run: LivenessRun): Scene {
   ]
   const facts = { phases, writes, reigns: timeline.reigns, majority: majorityOf(plan.system.nodes) }
   const failovers = failoversIn(facts).filter(({ fromUs, toUs }) => toUs - fromUs >= shortestFailoverUs)
+  const settled = settledVotersOf(events, writes, nodeNames(plan.system))
   return {
     ...run,
     ...facts,
+    settled,
+    settledPhases: settled.flatMap(({ fromUs, toUs, voters }) =>
+      fromUs < lastUs ? phasesOf(timeline, voters, { fromUs, toUs: Math.min(toUs, lastUs) }) : [],
+    ),
     disturbances,
     absences,
     idle: examinations.flatMap(({ idle = [] }) => idle),
@@ -77,9 +87,9 @@ export function isSharded(reigns: readonly Reign[]): boolean {
   return new Set(reigns.flatMap(({ shard }) => shard ?? [])).size > 1
 }
 
-/** A node may refuse to serve long after its disk has failed, and a change of members moves the majority. */
-function hasLastingEffect(event: SystemEvent): boolean {
-  return event.type === 'member' || (event.type === 'disk-broken' && event.how !== 'slow')
+/** A node may refuse to serve long after its disk has failed. */
+function isDiskFailure(event: SystemEvent): boolean {
+  return event.type === 'disk-broken' && event.how !== 'slow'
 }
 
 /**

@@ -2,6 +2,7 @@
  * Finds the faults during which a connected majority acknowledged no write for many failover times. A stall is only a
  * suspicion, because a correct system may need longer. An examination decides it.
  */
+import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { Majority } from '../../../nemesis/examination.ts'
 import { stallMs } from '../../../nemesis/examinations/bound.ts'
@@ -16,21 +17,22 @@ export interface Stall extends Majority, Period {}
 const lagFactor = 10
 
 export function stallsIn(scene: Scene): Stall[] {
-  const { failoverUs, lagMs = 0, phases } = scene
+  const { failoverUs, lagMs = 0, phases, settledPhases } = scene
   const boundUs = 1000 * (stallMs(failoverUs / 1000) + lagFactor * lagMs)
-  return phases
+  return [...phases, ...settledPhases]
     .filter((phase) => phase.toUs - phase.fromUs > boundUs && !areAllConnected(phase))
     .flatMap((phase) => stallIn(phase, scene, boundUs) ?? [])
 }
 
 function stallIn(phase: Phase, scene: Scene, boundUs: number): Stall | undefined {
-  const { changes, disturbances, majority, reigns, writes } = scene
+  const { changes, disturbances, reigns, writes } = scene
   const { toUs } = phase
   const servedUs = writes.reduce((us, write) => (write.toUs <= toUs ? Math.max(us, write.toUs) : us), -Infinity)
   const period = { fromUs: Math.max(phase.fromUs, servedUs), toUs }
   if (servedUs === -Infinity || toUs - period.fromUs <= boundUs) return undefined
   if (disturbances.some((each) => overlap(each, period))) return undefined
   const all = [...phase.nodes.keys()]
+  const majority = majorityOf(all.length)
   const electable = all.filter((node) => peersOf(phase, node).length >= majority)
   const nodes = largestClique(phase, electable)
   if (nodes.length < majority || !electable.every((node) => areConnected(phase, 'clients', node))) return undefined
