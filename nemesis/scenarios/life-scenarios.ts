@@ -18,7 +18,10 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
     write(s) {
       s.finish(s.change(s.random.pick(['even', 'even', 'grow'])))
       const old = s.choose('leader', 1)
-      const appliesLater = s.has('hold') && s.random.chance(0.4)
+      // The old leader then truncates its log. After many writes it would get a snapshot, which replaces its members too.
+      const isQuiet = s.random.chance(0.5)
+      if (isQuiet) s.silence()
+      const appliesLater = s.has('hold') && s.random.chance(isQuiet ? 0.7 : 0.3)
       const group = appliesLater ? old : s.choose('leader', s.random.between(1, Math.max(1, s.minority)))
       const earlier = appliesLater ? holdAcknowledgements(s, old) : undefined
       const cut = earlier ? s.mute(old) : s.hit('partition', group)
@@ -30,11 +33,14 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
       if (s.random.chance(0.4)) reload(s, group)
       s.election([group], 3)
       if (s.random.chance(0.3)) s.finish(s.change(s.random.pick(['remove', 'add'])), 1)
-      writeWithout(s, group)
+      if (!isQuiet) writeWithout(s, group)
       s.end(cut)
       s.wait(0.7, 1)
+      if (isQuiet) s.resume()
       if (s.random.chance(0.3)) reload(s, group)
       lead(s, old)
+      // The change may have committed or not, so only the list of a second leader can contradict that of the first.
+      lead(s, s.choose('follower', 1, [old]))
     },
   },
 
@@ -110,7 +116,7 @@ export const nodeScenarios: Readonly<Record<string, Scenario>> = {
 /** Lets a burst of writes reach the followers, and holds their acknowledgements. Returns the hold. */
 function holdAcknowledgements(s: Script, leader: Label): string {
   const followers = s.choose('follower', s.nodes, [leader])
-  s.write(leader, 30)
+  s.write(leader, s.random.pick([6, 12, 30]))
   // The first append often has only one entry.
   s.pass('stored', followers, leader)
   const hold = s.hold('onward', 'stored', followers, leader)
