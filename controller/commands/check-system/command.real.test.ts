@@ -53,10 +53,15 @@ operations:
   expect(stdout).toContain('npx faultline run --system ./single.yaml')
 })
 
-test('a store that cannot fail over gets advice, and passes', { tags: ['long'] }, async () => {
+test('a store that cannot fail over passes, with advice and the fields that would enable more faults', {
+  tags: ['long'],
+}, async () => {
   const definition = join(import.meta.dirname, '../../fixtures/stores/primary.yaml')
   const { exitCode, stdout } = await launch(['check-system', definition], { cwd: root })
   expect(stdout).toMatch(/^! no failover: .*^Run a test/ms)
+  expect(stdout).toContain(
+    'runs leave out these faults: membership needs `members`, move-leader needs `moveLeader`, wipe needs `promises.rejoinsEmpty`\n',
+  )
   expect([exitCode, stdout.includes('✘')]).toEqual([0, false])
 })
 
