@@ -1,11 +1,13 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { readSmallFiles } from '../../results/store/load.ts'
+import { readSmallFiles, resolveRun } from '../../results/store/load.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
 import { HintExamples } from './hint-examples.ts'
 
 test('each hint keeps the run with its lowest seed, unless it is an error of a healthy cluster', {
@@ -32,4 +34,21 @@ test('each hint keeps the run with its lowest seed, unless it is an error of a h
   expect(tally.rows()).toMatchObject([{ ...lag, runs: 2 }])
   expect(readSmallFiles(tally.rows()[0]?.dir ?? '').plan.seed).toBe('9')
   expect(readdirSync(root).filter((name) => /^\d/.test(name))).toHaveLength(1)
+})
+
+test('`latest` stays on the run that was stored before the example of a hint', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, 2)
+  const { plan } = planned.at(1)
+  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+  const finished = await simulate(planned.at(0))
+  const run = { ...finished.run, hints: [{ name: 'commit-lags', text: 'n1 lags.' }] }
+  const tally = new HintTally()
+  const examples = new HintExamples(tally, root)
+  tally.add(run)
+  examples.add({ ...finished, run })
+  await examples.store(new AbortController().signal)
+  expect(tally.rows()[0]?.dir).toBeDefined()
+  expect(resolveRun(root, 'latest')).toBe(realpathSync(dir))
 })

@@ -28,7 +28,12 @@ export class HintExamples {
       this.#plans.delete(id)
       try {
         const run = await runSimulated(plan, { signal })
-        const { dir } = await storeSimulated(plan, run, { root: this.#root, ...(repeat && { repeat }) })
+        // After a campaign, `replay latest` and `shrink latest` must get its failure.
+        const { dir } = await storeSimulated(plan, run, {
+          root: this.#root,
+          keepsLatest: true,
+          ...(repeat && { repeat }),
+        })
         this.#hints.stored(id, dir)
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error

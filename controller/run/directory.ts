@@ -3,7 +3,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { LineFile } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
-import { createRun, runName } from '../../results/store/store.ts'
+import { createRun, type RunSetup, runName } from '../../results/store/store.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { historyHeader } from '../judge/history-header.ts'
 import { repeatInline, repeatPlan } from '../plan/repeat.ts'
@@ -11,7 +11,7 @@ import { version } from './environment.ts'
 
 export type RunDirectory = ReturnType<typeof createRun>
 
-export interface DirectoryOptions {
+export interface DirectoryOptions extends Pick<RunSetup, 'keepsLatest'> {
   /** The directory in which the directory of the run is created. */
   readonly root: string
   /** The command that runs the plan again. Default: one that reads the stored plan. */
@@ -21,11 +21,12 @@ export interface DirectoryOptions {
 export function createDirectory(
   plan: Plan,
   environment: Environment,
-  { root, repeat }: DirectoryOptions,
+  { root, repeat, keepsLatest }: DirectoryOptions,
 ): RunDirectory {
   return createRun(root, runName(plan, environment), {
     plan,
     environment,
+    keepsLatest,
     repeat: (dir) =>
       repeat ?? (plan.inline ? repeatInline(plan, dir) : repeatPlan(environment.mode, `${dir}/plan.json`)),
   })

@@ -26,6 +26,8 @@ export interface RunSetup {
   readonly environment: Environment
   /** Replaces the environment's `repeat` if that command must name the run's directory. */
   readonly repeat?: (dir: string) => string
+  /** Leave `latest` as it is. Default: false. */
+  readonly keepsLatest?: boolean | undefined
 }
 
 /** Enough for most outcomes. */
@@ -43,14 +45,14 @@ export function runName({ seed, system, workload }: Plan, environment: Environme
  * Creates the run's directory below `root` and points `latest` to it. If the name is taken, a number is appended. A failed
  * write throws a `StoreError`.
  */
-export function createRun(root: string, name: string, { plan, environment, repeat }: RunSetup) {
+export function createRun(root: string, name: string, { plan, environment, repeat, keepsLatest }: RunSetup) {
   createRoot(root)
   const dir = createUniqueDirectory(resolve(root), safeName(name))
   writeAtomically(dir, files.plan, `${JSON.stringify(plan, undefined, 2)}\n`) // It has its secrets by name.
   writeJson(dir, files.environment, repeat === undefined ? environment : { ...environment, repeat: repeat(dir) })
   const [logs, nodes] = [join(dir, 'logs'), join(dir, 'nodes')]
   wrapStoreError(dir, () => [logs, nodes].map((each) => mkdirSync(each)))
-  linkLatest(root, basename(dir))
+  if (!keepsLatest) linkLatest(root, basename(dir))
   return {
     dir,
     name: basename(dir),
