@@ -340,5 +340,5 @@ export function expectedOutcomeOf({ isCorrect, isCrash, rule }: Case): OutcomeNa
 /** Whether the tests also run this case in simulation, which needs nodes that are Node.js programs. */
 export function isAlsoSimulated({ isShort, isSimulated, options }: Case): boolean {
   if (isSimulated) return true
-  return isShort && /systems\/(store.ts|txn-store.ts|maelstrom.yaml)/.test(options) && !/restart|upgrade/.test(options)
+  return isShort && /systems\/(store.ts|txn-store.ts|maelstrom.yaml)/.test(options)
 }
