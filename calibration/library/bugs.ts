@@ -227,4 +227,32 @@ export const memberBugs = {
   },
 } as const satisfies Record<string, Bug>
 
-export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs, ...memberBugs }
+/** Unfamiliar bugs of the same kinds, for `--set held-out-members`. Do not tune the search on this set. */
+export const heldOutMemberBugs = {
+  'installed-snapshot-keeps-members': {
+    mistake: 'a follower that installs a snapshot keeps its old configuration',
+    source: 'apache/ratis#253',
+  },
+  'removed-leader-counts-itself': {
+    mistake: 'a leader that removes itself still counts its own log toward a commit',
+    source: 'RedisLabs/raft#5, #13',
+  },
+  'lease-counts-learners': {
+    mistake: 'replies of learners keep a leader in office and extend its lease',
+    source: 'hashicorp/raft#308 (its lease only keeps the leader in office)',
+  },
+  'snapshot-sent-only-once': {
+    mistake: 'the leader remembers that a follower installed its snapshot, and does not send it again after a wipe',
+    source: 'atomix/atomix#1027, #1069',
+  },
+  'transfer-never-expires': {
+    mistake: 'a transfer has no timeout, so the leader refuses all writes if its target never takes over',
+    source: 'databendlabs/openraft#1747',
+  },
+  'shutdown-in-replay-deletes-state': {
+    mistake: 'a shutdown before the recovered log is applied counts as a failed start, which deletes the Raft state',
+    source: 'nats-io/nats-server#6061, #5687',
+  },
+} as const satisfies Record<string, Bug>
+
+export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs, ...memberBugs, ...heldOutMemberBugs }

@@ -4,7 +4,14 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import { execaNode } from 'execa'
-import { allBugs, bugs, furtherBugs, heldOutBugs, memberBugs } from '../../calibration/library/bugs.ts'
+import {
+  allBugs,
+  bugs,
+  furtherBugs,
+  heldOutBugs,
+  heldOutMemberBugs,
+  memberBugs,
+} from '../../calibration/library/bugs.ts'
 import { compileCache } from '../../cluster/processes/children.ts'
 import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
 import { wholeNumber } from './contenders.ts'
@@ -23,7 +30,13 @@ interface Options {
   readonly root?: string
 }
 
-const bugSets = { tuned: bugs, further: furtherBugs, 'held-out': heldOutBugs, members: memberBugs }
+const bugSets = {
+  tuned: bugs,
+  further: furtherBugs,
+  'held-out': heldOutBugs,
+  members: memberBugs,
+  'held-out-members': heldOutMemberBugs,
+}
 /** The options of the correct store that its definition does not vary. */
 const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]
 
@@ -56,7 +69,7 @@ const program = new Command('npm run bench:library --')
 const options = program.opts<Options>()
 const seeds = options.firstSeeds.split(',')
 const isOwnSystem = options.system === undefined
-const ownDefinition = `../../calibration/library/${options.set === 'members' ? 'members' : 'kv'}.yaml`
+const ownDefinition = `../../calibration/library/${options.set.endsWith('members') ? 'members' : 'kv'}.yaml`
 const system = options.system ?? relative('.', join(import.meta.dirname, ownDefinition))
 const unit = options.real ? 's' : 'CPU s'
 

@@ -1,5 +1,5 @@
 /** Receives entries and snapshots from the leader. */
-import { reloadConfiguration } from './configuration.ts'
+import { configurationAt, reloadConfiguration } from './configuration.ts'
 import { acceptLeader } from './election.ts'
 import type { AppendReply, AppendRequest, Item, Snapshot, SnapshotReply, SnapshotRequest } from './messages.ts'
 import { hasBug } from './settings.ts'
@@ -57,7 +57,8 @@ export function onSnapshot(request: SnapshotRequest): SnapshotReply {
   incoming.items.push(...request.data)
   incoming.nextOffset++
   if (request.done) {
-    const { lastIncludedIndex, lastIncludedTerm, configuration } = request
+    const { lastIncludedIndex, lastIncludedTerm } = request
+    const configuration = hasBug('installed-snapshot-keeps-members') ? configurationAt(applied) : request.configuration
     install({ index: lastIncludedIndex, term: lastIncludedTerm, items: incoming.items, configuration })
     incoming = undefined
   }

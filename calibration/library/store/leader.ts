@@ -33,6 +33,8 @@ interface Progress {
   lostChunks: number
   /** The number of snapshots that were begun. */
   transfers: number
+  /** The index of the latest snapshot that the follower has acknowledged. */
+  installed: number
 }
 
 const maxInFlight = 8
@@ -132,6 +134,7 @@ function newProgress(peer: string): Progress {
     isInSnapshot: false,
     lostChunks: 0,
     transfers: 0,
+    installed: 0,
   }
 }
 
@@ -153,7 +156,8 @@ function hasLease(): boolean {
 /** The time since the event last happened for a majority. */
 function ageOf(event: 'confirmed' | 'replied', clock: keyof Moment): number {
   const present = moment()[clock]
-  return present - agreed(present, (follower) => follower[event][clock])
+  const alsoCounted = hasBug('lease-counts-learners') ? configuration.learners : []
+  return present - agreed(present, (follower) => follower[event][clock], alsoCounted)
 }
 
 function moment(): Moment {
@@ -161,16 +165,16 @@ function moment(): Moment {
 }
 
 /** The highest value that a majority of the voters has reached. A leader that removes itself is not among them. */
-function agreed(own: number, reachedBy: (follower: Progress) => number): number {
-  const values = followers.filter(({ peer }) => isVoter(peer)).map(reachedBy)
-  if (isVoter(me)) values.push(own)
+function agreed(own: number, reachedBy: (follower: Progress) => number, alsoCounted: readonly string[] = []): number {
+  const values = followers.filter(({ peer }) => isVoter(peer) || alsoCounted.includes(peer)).map(reachedBy)
+  if (isVoter(me) || alsoCounted.includes(me)) values.push(own)
   return values.sort((a, b) => b - a)[majority() - 1] ?? -Infinity
 }
 
 /** Commits the entries and releases the reads that a majority has confirmed. */
 function advance(): void {
   if (hasBug('commit-stops-at-old-term') && applied < lastIndex() && termAt(applied + 1) !== term) return
-  const matched = agreed(lastIndex(), (follower) => follower.match)
+  const matched = agreed(lastIndex(), (follower) => follower.match, hasBug('removed-leader-counts-itself') ? [me] : [])
   const index = Math.min(matched, lastIndex())
   if (index > applied && termAt(index) === term) commitUpTo(index)
   if (termAt(applied) !== term) return
@@ -184,7 +188,7 @@ function replicateToIdle(): void {
 }
 
 async function replicate(follower: Progress): Promise<void> {
-  if (follower.next <= base.index && !follower.isInSnapshot) void sendSnapshot(follower)
+  if (follower.next <= base.index && !follower.isInSnapshot && !withholdsSnapshot(follower)) void sendSnapshot(follower)
   if (follower.inFlight >= maxInFlight) return
   const request = nextAppend(follower)
   const [sent, sentRound] = [moment(), round]
@@ -211,6 +215,10 @@ function showsWipe(request: AppendRequest, reply: AppendReply, match: number): b
   return !reply.success && reply.conflictIndex === 1 && request.prevLogIndex <= match
 }
 
+function withholdsSnapshot({ next, installed }: Progress): boolean {
+  return hasBug('snapshot-sent-only-once') && next <= base.index && installed === snapshot.index
+}
+
 function nextAppend({ next, isInSnapshot }: Progress): AppendRequest {
   const prevLogIndex = Math.min(Math.max(next - 1, base.index), lastIndex())
   const first = offsetOf(prevLogIndex + 1)
@@ -232,7 +240,8 @@ function onAppendReply(follower: Progress, { prevLogIndex, entries }: AppendRequ
   if (role !== 'leader') return
   continueTransfer(follower)
   const hasMoved = reply.success || follower.next <= prevLogIndex
-  const needsEntries = hasMoved && follower.next <= lastIndex() && !follower.isInSnapshot
+  const needsEntries =
+    hasMoved && follower.next <= lastIndex() && !follower.isInSnapshot && !withholdsSnapshot(follower)
   if (follower.inFlight === 0 && (needsEntries || reads.some((read) => read.round > follower.round)))
     void replicate(follower)
 }
@@ -256,6 +265,7 @@ async function sendSnapshot(follower: Progress): Promise<void> {
     }
     if (!reply?.success) break
     if (done) {
+      follower.installed = index
       follower.match = Math.max(follower.match, index)
       follower.next = Math.max(follower.next, index + 1)
     }

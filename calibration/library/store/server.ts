@@ -23,7 +23,7 @@ import { leadership, propose, readIndex, tick } from './leader.ts'
 import type { Respond, Write } from './messages.ts'
 import { hasBug, me, relaysWrites, tickMs } from './settings.ts'
 import { applied, data, restore, unknownOutcome, whenApplied } from './state-machine.ts'
-import { closeStorage, recover, snapshot, term } from './storage.ts'
+import { closeStorage, deleteState, lastIndex, recover, snapshot, term } from './storage.ts'
 import { outcomeOf, transfer } from './transfer.ts'
 
 const readIndexTimeoutMs = 1000
@@ -32,6 +32,7 @@ const relayEveryMs = 250
 
 const ticker = setInterval(tick, tickMs)
 recover()
+const recoveredIndex = lastIndex()
 restore(snapshot)
 reloadConfiguration()
 startElections(leadership)
@@ -68,6 +69,7 @@ async function shutDown(): Promise<void> {
   clearInterval(ticker)
   closeConnections()
   await closeStorage()
+  if (hasBug('shutdown-in-replay-deletes-state') && applied < recoveredIndex) deleteState()
 }
 
 /** Followers serve reads too, with an index from the leader. */

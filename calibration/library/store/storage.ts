@@ -50,6 +50,10 @@ export async function closeStorage(): Promise<void> {
   fs.closeSync(logFile)
 }
 
+export function deleteState(): void {
+  for (const path of ['log', 'snapshot', 'vote'].map(pathOf)) if (fs.existsSync(path)) fs.unlinkSync(path)
+}
+
 export function saveVote(newTerm: number, newVote: string | null): void {
   assert(!isClosed, 'the storage is closed')
   if (hasBug('vote-and-term-apart') && newTerm !== term) replaceFile('vote', JSON.stringify({ term, vote: newVote }))

@@ -51,6 +51,7 @@ export function endTransfer(reason: 'timeout' | 'stepdown'): void {
   if (transfer === undefined) return
   const { timer, listeners, hasSentTimeoutNow } = transfer
   clearTimeout(timer)
+  if (hasBug('transfer-never-expires') && reason === 'timeout') return
   if (hasBug('transfer-survives-stepdown') && reason === 'stepdown' && !hasSentTimeoutNow) return
   transfer = undefined
   const outcomeIfSent = reason === 'stepdown' ? 'resigned' : 'unknown'
