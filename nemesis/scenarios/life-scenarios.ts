@@ -26,6 +26,8 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
       const earlier = appliesLater ? holdAcknowledgements(s, old) : undefined
       const cut = earlier ? s.mute(old) : s.hit('partition', group)
       s.wait(0.02, 0.1)
+      // The change then lies beyond the snapshot that replaces this log.
+      if (!isQuiet && s.random.chance(0.5)) s.longTail(old)
       for (let changes = s.random.pick([1, 1, 2]); changes > 0; changes--)
         s.finish(s.change(s.random.pick(['remove', 'remove', 'remove-leader', 'add']), { at: old }), 0.1)
       if (earlier) s.end(earlier)
