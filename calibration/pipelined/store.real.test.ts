@@ -1,0 +1,34 @@
+/** The titles number the bugs instead of naming them, because the set is a blind test of the fault search. */
+import { globSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { checkedPlan } from '../../controller/plan/read-plan.ts'
+import { runSimulated } from '../../controller/simulate/simulate.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { bugs } from './bugs.ts'
+
+const names = Object.keys(bugs)
+const plans = join(import.meta.dirname, 'plans')
+const planOf = (bug: string): Plan => JSON.parse(readFileSync(join(plans, `${bug}.json`), 'utf8'))
+
+test('the store implements every bug of the table', () => {
+  const sources = globSync(join(import.meta.dirname, 'store/*.ts')).map((file) => readFileSync(file, 'utf8'))
+  expect(names.filter((bug) => !sources.some((text) => text.includes(`hasBug('${bug}')`)))).toEqual([])
+})
+
+test('every bug has one plan, which switches it on', () => {
+  expect(readdirSync(plans).sort()).toEqual(names.map((bug) => `${bug}.json`).sort())
+  expect(names.map((bug) => planOf(bug).system.options.bug)).toEqual(names)
+})
+
+test.for(names)('the plan of bug %$ fails with it, and passes without it', { tags: ['long'] }, async (name) => {
+  const plan = planOf(name)
+  const outcomeWith = async (bug: string) => {
+    const options = { ...plan.system.options, bug }
+    const system = { ...plan.system, name: join(import.meta.dirname, 'kv.yaml'), options }
+    const complete = checkedPlan({ ...plan, system }, { mode: 'sim' })
+    return (await runSimulated(complete, { repeats: 'never' })).outcome.outcome
+  }
+  expect(await outcomeWith(name)).toBeOneOf(['illegal', 'stuck', 'node-crash', 'invariant'])
+  expect(await outcomeWith('none')).toBe('valid')
+})
