@@ -39,6 +39,13 @@ const slowPollUs = 500_000
 const listTimeoutMs = 1000
 const changeTimeoutMs = 2000
 
+interface Listing {
+  readonly members: readonly Member[]
+  /** The node that has listed them. */
+  readonly receiver: NodeId
+  onPromotion(reply: ChangeReply): void
+}
+
 export class Roster {
   /** Whether a list has ever shown a learner. Such a system can grow from a single voter without losing its quorum. */
   hasLearners = false
@@ -173,9 +180,15 @@ export class Roster {
       this.#oddLists.observe({ node: receiver, members })
       this.hasListed = true
       this.hasLearners ||= members.some(({ isLearner }) => isLearner)
+      // A follower may serve the list, and refuse promotions. Several refusals count once, so that no node is skipped.
+      let hasRefused = false
+      const onPromotion = ({ type }: ChangeReply): void => {
+        if (type !== 'ok' && !hasRefused) onFailure(receiver)
+        hasRefused ||= type !== 'ok'
+      }
       for (const [at, node] of nodes.entries()) {
         const { isBeingWiped, version } = this.#seat(node)
-        if (version === versions[at] && !isBeingWiped) this.#learn(node, members, receiver)
+        if (version === versions[at] && !isBeingWiped) this.#learn(node, { members, receiver, onPromotion })
       }
       for (const done of this.#waiting.splice(0, waiting)) done()
       const isBusy = this.#waiting.length > 0 || this.in('learner').length > 0
@@ -184,7 +197,7 @@ export class Roster {
   }
 
   /** Draws the conclusions for one node from a list. */
-  #learn(node: NodeId, members: readonly Member[], receiver: NodeId): void {
+  #learn(node: NodeId, { members, onPromotion, receiver }: Listing): void {
     const { control, start } = this.#options
     const seat = this.#seat(node)
     const listed = members.filter((member) => member.node === node)
@@ -208,7 +221,7 @@ export class Roster {
       seat.isGone = false
       this.#mark(node, 'member', `${receiver} listed it again`)
     } else if (own.isLearner) {
-      if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, () => {})
+      if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, onPromotion)
     } else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
   }
 
