@@ -24,6 +24,12 @@ const conversation = [
   ['n1', { ...snapshot, done: true }, 'snapshot'],
   ['n2', { type: 'snapshot-reply', term: 2, success: true }, 'installed'],
   ['n1', { key: 'k', value: 1 }, ''],
+  // A store in the style of etcd sends its commit index in heartbeats, and acknowledges a snapshot like an append.
+  ['n1', { type: 'heartbeat', term: 2, commit: 3 }, 'commit'],
+  ['n1', { ...snapshot, lastIncludedIndex: 20 }, 'snapshot'],
+  ['n2', { type: 'append-reply', term: 2, success: true, matchIndex: 10 }, 'ack stored'],
+  ['n2', { type: 'append-reply', term: 2, success: true, matchIndex: 20 }, 'ack stored installed'],
+  ['n2', { type: 'append-reply', term: 2, success: true, matchIndex: 21 }, 'ack stored'],
 ] as const
 
 /** Returns the positions of the held messages. */
@@ -45,7 +51,7 @@ test.each(Object.keys(heldMessages) as Hold['message'][])('hold:%s catches its m
 test('a hold catches only the first message, or everything after it in both directions', () => {
   const links = [{ from: 'n1', to: 'n2' }]
   expect(heldBy({ message: 'candidacy', extent: 'first' }, links)).toEqual([0])
-  expect(heldBy({ message: 'snapshot', extent: 'onward' }, links)).toEqual([12, 13, 14])
+  expect(heldBy({ message: 'snapshot', extent: 'onward' }, links)).toEqual([12, 13, 14, 15, 16, 17, 18, 19])
   expect(heldBy({ message: 'installed', extent: 'onward' }, links)).toEqual([])
 })
 

@@ -93,6 +93,8 @@ class ActiveHold implements Held {
   /** By link: the last snapshot, and the last append with entries. They stand in for the request of an unpaired reply. */
   readonly #snapshots = new Map<string, RaftMessage>()
   readonly #appends = new Map<string, RaftMessage>()
+  /** The snapshots whose acknowledgement was seen. */
+  readonly #installed = new Set<RaftMessage | undefined>()
   /** By term: the first commit index that was seen. */
   readonly #commits = new Map<number | undefined, number>()
 
@@ -125,7 +127,7 @@ class ActiveHold implements Held {
     const { commit, term } = message.fields
     if (message.kind === 'snapshot') this.#snapshots.set(link, message)
     if (hasEntries(message)) this.#appends.set(link, message)
-    if (message.kind === 'append' && commit !== undefined && !this.#commits.has(term)) this.#commits.set(term, commit)
+    if (carriesCommit(message) && commit !== undefined && !this.#commits.has(term)) this.#commits.set(term, commit)
   }
 
   #is(wanted: HeldMessage, message: RaftMessage): boolean {
@@ -143,7 +145,7 @@ class ActiveHold implements Held {
       case 'entries':
         return hasEntries(message)
       case 'commit':
-        return kind === 'append' && (fields.commit ?? 0) > (this.#commits.get(fields.term) ?? 0)
+        return carriesCommit(message) && (fields.commit ?? 0) > (this.#commits.get(fields.term) ?? 0)
       case 'ack':
         return (kind === 'append-reply' || kind === 'heartbeat-reply') && isYes
       case 'stored':
@@ -151,11 +153,27 @@ class ActiveHold implements Held {
       case 'snapshot':
         return endsSnapshot(message)
       case 'installed':
-        return kind === 'snapshot-reply' && isYes && endsSnapshot(request ?? this.#snapshots.get(reverseOf(wire)))
+        return isYes && this.#acknowledgesSnapshot(message)
       default:
         return wanted satisfies never
     }
   }
+
+  /** Some stores acknowledge a snapshot with an ordinary reply to an append. Only the first one that covers it counts. */
+  #acknowledgesSnapshot({ fields, kind, request, wire }: RaftMessage): boolean {
+    const snapshot = this.#snapshots.get(reverseOf(wire))
+    const { snapshotIndex = Infinity } = snapshot?.fields ?? {}
+    const isCovered = kind === 'append-reply' && (fields.match ?? request?.fields.prevIndex ?? -1) >= snapshotIndex
+    if (kind === 'snapshot-reply') {
+      if (!endsSnapshot(request ?? snapshot)) return false
+    } else if (!isCovered || this.#installed.has(snapshot)) return false
+    this.#installed.add(snapshot)
+    return true
+  }
+}
+
+function carriesCommit({ kind }: RaftMessage): boolean {
+  return kind === 'append' || kind === 'heartbeat'
 }
 
 function hasEntries(message: RaftMessage | undefined): boolean {

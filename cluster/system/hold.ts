@@ -8,7 +8,7 @@ export const heldMessages = {
   vote: 'request for a vote',
   voted: 'granted vote',
   entries: 'append with entries',
-  commit: 'append that advances the commit index',
+  commit: 'message that advances the commit index',
   ack: 'acknowledgement',
   stored: 'acknowledgement of entries',
   snapshot: 'last chunk of a snapshot',
