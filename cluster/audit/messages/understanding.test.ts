@@ -177,3 +177,14 @@ test('a tally does not claim a number of voters that was not seen', () => {
   s.append('n1', 'n2', { term: 1, prev: '0/0' })
   expect(s.audit.result().broken[0]?.sentence).toContain('with only its own vote; it needed at least 2')
 })
+
+test.each([
+  ['pre-vote-reply', false],
+  ['reply', true],
+])('a vote without a known request follows a paired %s, which may be in doubt: %s', (type, isInDoubt) => {
+  const s = new Script().begin()
+  s.answer(s.ask('n2', 'n3', 2, '12/1', { type: 'pre-vote' }), true, { type })
+  s.ask('n2', 'n3', 2, '12/1', { type: 'vote' })
+  s.deliver(s.send('n3', 'n2', { type: 'vote-reply', term: 2, granted: true }))
+  expect(JSON.stringify(s.audit.result().switchedOff).includes('look alike')).toBe(isInDoubt)
+})

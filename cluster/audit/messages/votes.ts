@@ -101,7 +101,8 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   const { habits } = cluster
   if (reply.isYes) cluster.members.voted(from)
   if (reply.kind === 'pre-vote-reply') {
-    habits.marksPreVoteReplies ||= reply.request === undefined
+    // Without a request, only its own mark can have made it the reply to a pre-vote.
+    habits.marksPreVoteReplies ||= reply.request === undefined || reply.label.isPre === true
     return
   }
   habits.hasGrants ||= reply.isYes === true
