@@ -29,7 +29,7 @@ export const partition = defineFault({
   picks: cutPicks,
   takesNodes: true,
   resolve: resolveCut,
-  action: () => ({ control: 'links' }),
+  action: ({ isLossy }) => ({ control: 'links', ...(isLossy && { isLossy }) }),
   effect({ links }, events) {
     const healed = events
       .filter((event) => event.type === 'link-healed')

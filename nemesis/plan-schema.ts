@@ -34,6 +34,7 @@ const target = object({
   at: v.optional(oneOf(places)),
   nodes: v.optional(names),
   from: v.optional(names),
+  isLossy: v.optional(v.literal(true)),
   extent: v.optional(oneOf(holdExtents)),
   nth: v.optional(wholeAbove0),
 })

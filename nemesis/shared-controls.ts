@@ -177,7 +177,7 @@ export class SharedControls {
         }
         break
       case 'links':
-        if (freeLinks.length > 0) cuts?.heal(freeLinks)
+        if (freeLinks.length > 0) cuts?.heal(freeLinks, action.isLossy)
         break
       case 'weather':
         for (const link of links) if (!freeLinks.includes(link)) this.#applyWeather(link)

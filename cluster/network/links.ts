@@ -34,7 +34,8 @@ export type ProxyCommand =
   | ({ readonly do: 'processes'; readonly node: NodeId } & NodeProcesses)
   /** Asks for all recorded traffic, and for the line `synced` after it. `starts`: a dead node that starts next. */
   | { readonly do: 'sync'; readonly starts?: NodeId }
-  | { readonly do: 'cut' | 'heal'; readonly links: readonly Link[] }
+  | { readonly do: 'cut'; readonly links: readonly Link[] }
+  | { readonly do: 'heal'; readonly links: readonly Link[]; readonly isLossy?: boolean }
   | { readonly do: 'hold'; readonly id: number; readonly links: readonly Link[]; readonly hold: Hold }
   | { readonly do: 'release'; readonly id: number }
   /** Sets the weather on links, or ends it if `weather` is absent. */
@@ -139,8 +140,8 @@ export class LinkProxies {
     this.#send({ do: 'cut', links })
   }
 
-  heal(links: readonly Link[]): void {
-    this.#send({ do: 'heal', links })
+  heal(links: readonly Link[], isLossy = false): void {
+    this.#send({ do: 'heal', links, isLossy })
   }
 
   /** Sets the weather on these links, or ends it if `weather` is absent. */

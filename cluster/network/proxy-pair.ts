@@ -61,6 +61,10 @@ export class Pair implements Carried {
     else this.#connect(targets)
   }
 
+  uses(link: ProxyLink): boolean {
+    return link === this.#options.forward || link === this.#options.backward
+  }
+
   /** A connection that is not recorded yet is reset, because it would seem to belong to the node's next process. */
   nodeStarts(node: NodeId): void {
     const { from, to } = this.#options.forward.link

@@ -169,6 +169,20 @@ test('bytes sent before a connection broke during the cut still arrive after the
   expect(await text).toBe('last words')
 })
 
+test('a lossy heal resets the connection, and its held bytes never arrive', async () => {
+  const client = dial()
+  const upstream = await connectionAtNode()
+  const closed = new Promise((resolve) => upstream.on('error', () => undefined).on('close', resolve))
+  upstream.resume()
+  run({ do: 'cut', links: [link] })
+  await send(client, 'lost')
+  await sleep(30)
+  expect(run({ do: 'heal', links: [link], isLossy: true })).toMatchObject([{ held: 1, destroyed: 1 }])
+  expect(await errorOf(client)).toBe('ECONNRESET')
+  await closed
+  expect(upstream.bytesRead).toBe(0)
+})
+
 test('a connection made during the cut does not reach the node, and the heal resets it', async () => {
   run({ do: 'cut', links: [link] })
   const client = dial()

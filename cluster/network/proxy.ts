@@ -61,7 +61,7 @@ export class Proxies {
         for (const link of this.#known(command.links)) if (!link.isCut) this.#cut(link)
         return
       case 'heal':
-        for (const link of this.#known(command.links)) if (link.isCut) this.#heal(link)
+        for (const link of this.#known(command.links)) if (link.isCut) this.#heal(link, command.isLossy)
         return
       case 'hold':
         return this.#holding?.holds.begin(command.id, command.links, command.hold)
@@ -184,9 +184,10 @@ export class Proxies {
     this.#answer({ type: 'link-cut', link: link.link })
   }
 
-  #heal(link: ProxyLink): void {
+  #heal(link: ProxyLink, isLossy = false): void {
     for (const pair of this.#pairs) {
-      if (!pair.cutAtStart.includes(link)) continue
+      const isLost = isLossy && link.held > 0 && pair.uses(link)
+      if (!isLost && !pair.cutAtStart.includes(link)) continue
       link.destroyed++
       pair.destroy()
     }

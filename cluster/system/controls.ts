@@ -101,7 +101,8 @@ export interface Link {
 /** Cuts directed links. A cut link buffers its data. Healing resets the connections opened during the cut. */
 export interface LinksControl {
   cut(links: readonly Link[]): void
-  heal(links: readonly Link[]): void
+  /** With `isLossy`, it resets each connection with buffered data. A firewall or a command cannot do that. */
+  heal(links: readonly Link[], isLossy?: boolean): void
 }
 
 /**

@@ -28,6 +28,8 @@ export interface Target {
   readonly nodes?: readonly NodeId[]
   /** The nodes from which a partition separates `nodes`, or from which a hold keeps their messages. Default: all others. */
   readonly from?: readonly NodeId[]
+  /** Only for `partition`: the heal resets the connections, so the blocked data is lost. Default: it arrives late. */
+  readonly isLossy?: true
   /** Only for `hold`. Default: `first`. */
   readonly extent?: HoldExtent
   /** Only for `disk-step`: the only step with a death, counted from 1. Default: each distinct step. */

@@ -32,7 +32,8 @@ export interface ClusterView {
 /** What a fault does to its nodes or links until it ends, named after the control of the system that it uses. */
 export type Action =
   /** `crash`, `stop`, `wipe` and `power` keep nodes dead. */
-  | { readonly control: 'crash' | 'stop' | 'wipe' | 'pause' | 'links' }
+  | { readonly control: 'crash' | 'stop' | 'wipe' | 'pause' }
+  | { readonly control: 'links'; readonly isLossy?: boolean }
   | { readonly control: 'power'; readonly undoesNames?: boolean }
   | { readonly control: 'weather'; readonly weather: LinkWeather }
   | { readonly control: 'holds'; readonly hold: Hold }

@@ -99,10 +99,10 @@ function linkControls(system: ControlledSystem): Pick<Controls, 'links' | 'weath
           system.emit({ type: 'link-cut', link: link.link })
         }
       },
-      heal(links) {
+      heal(links, isLossy) {
         for (const each of links) {
           const link = system.link(each)
-          if (link?.isCut) system.emit({ type: 'link-healed', link: link.link, ...link.heal() })
+          if (link?.isCut) system.emit({ type: 'link-healed', link: link.link, ...link.heal(isLossy) })
         }
       },
     },

@@ -80,12 +80,12 @@ export class SimLink {
   }
 
   /** Returns how many frames were held since the cut, and how many of them were destroyed with their connection. */
-  heal(): { held: number; destroyed: number } {
+  heal(isLossy = false): { held: number; destroyed: number } {
     if (!this.#isCut) return { held: 0, destroyed: 0 }
     this.#isCut = false
     const held = this.#held
     this.#held = []
-    if (!this.#wasMadeDuringCut) {
+    if (!this.#wasMadeDuringCut && !(isLossy && held.length > 0)) {
       for (const frame of held) this.#sendInOrder(frame, 0)
       return this.#cutCounts
     }

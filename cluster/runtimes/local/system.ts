@@ -131,7 +131,7 @@ class ProcessSystem implements System {
       },
       links: {
         cut: (links) => this.#whileRunning(() => this.#network?.cut(links)),
-        heal: (links) => this.#whileRunning(() => this.#network?.heal(links)),
+        heal: (links, isLossy) => this.#whileRunning(() => this.#network?.heal(links, isLossy)),
       },
       holds: {
         begin: (id, links, hold) => this.#whileRunning(() => this.#network?.holds?.begin(id, links, hold)),

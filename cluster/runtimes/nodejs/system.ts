@@ -184,7 +184,7 @@ class NodeSystem implements System {
       pause: { pause: (id) => node(id).setPaused(true), resume: (id) => node(id).setPaused(false) },
       power: { cut: (id, undoesNames) => node(id).cutPower(undoesNames) },
       diskSteps: { watch: (id, observer) => node(id).watchSteps(observer) },
-      links: { cut: (links) => network.cut(links), heal: (links) => network.heal(links) },
+      links: { cut: (links) => network.cut(links), heal: (links, isLossy) => network.heal(links, isLossy) },
       ...(holds && { holds: { begin: holds.begin.bind(holds), end: holds.end.bind(holds) } }),
       weather: {
         set: (links, weather) => network.setWeather(links, weather),

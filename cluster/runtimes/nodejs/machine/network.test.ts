@@ -67,6 +67,18 @@ test('a cut link holds segments and the end until it is healed', () => {
   expect(reads).toEqual([...writes, 'end'])
 })
 
+test('a lossy heal resets both ends of the connections with blocked segments, and no others', () => {
+  const { connect, network, reads, wait } = twoMachines()
+  const [blocked, idle] = [connect(), connect()]
+  wait()
+  network.cut([link])
+  blocked.send(Buffer.from('lost'))
+  network.heal([link], true)
+  idle.send(Buffer.from('later'))
+  wait()
+  expect([reads.toSorted(), blocked.read(), idle.read()]).toEqual([['later', 'reset'], 'reset', undefined])
+})
+
 const requests = Array.from({ length: 20 }, (_none, at) => append(at + 1))
 const calm = { lossPercent: 0, duplicatePercent: 0, reorderPercent: 0, delayMs: [0, 0] } as const
 

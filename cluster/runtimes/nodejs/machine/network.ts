@@ -187,14 +187,17 @@ export class Network {
     }
   }
 
-  heal(links: readonly Link[]): void {
+  heal(links: readonly Link[], isLossy = false): void {
     for (const link of links) {
       const path = this.#path(link)
       const { held } = path
       if (held === undefined) continue
       path.held = undefined
+      const lost = isLossy ? [...path.blocked] : []
+      path.blocked.clear()
+      for (const socket of lost) socket.sever()
       for (const retransmit of held) retransmit()
-      this.options.emit({ type: 'link-healed', link, held: held.length, destroyed: 0 })
+      this.options.emit({ type: 'link-healed', link, held: held.length, destroyed: lost.length })
     }
   }
 
@@ -241,6 +244,8 @@ class Path {
   readonly isBetweenNodes: boolean
   /** Exists while the link is cut. */
   held: (() => void)[] | undefined
+  /** The sockets whose segments the cut holds. */
+  readonly blocked = new Set<Socket>()
   weather: LinkWeather | undefined
   /** The number of segments that the weather has delayed. */
   delayed = 0
@@ -291,7 +296,7 @@ export class Socket {
   readonly #isOpener: boolean
   /** Exists once a message was held. */
   #queue: HeldQueue | undefined
-  /** A hold has reset this end, so it sends and receives nothing more. */
+  /** A hold or a heal has reset this end, so it sends and receives nothing more. */
   #isStranded = false
   readonly #received: Segment[] = []
   /** When the last segment that was sent arrives. */
@@ -387,12 +392,21 @@ export class Socket {
     return this.isBetweenNodes && this.#path.options.world.mergesSegments === true
   }
 
+  /** Resets both ends, as a firewall does that has forgotten the connection. The bytes on their way are lost. */
+  sever(): void {
+    for (const end of [this, this.peer]) if (!end.#isStranded) end.#reset()
+  }
+
   /** Resets this end at once. The other end gets the held bytes first. */
   #strand(held: Held): void {
     const { clock } = this.#path.options
-    this.#isStranded = true
     held.onRelease(() => clock.after(lingerMs * 1000, () => this.#queue?.add(() => this.#transmitSegment('reset'))))
-    clock.after(this.#path.latencyUs(), () => {
+    this.#reset()
+  }
+
+  #reset(): void {
+    this.#isStranded = true
+    this.#path.options.clock.after(this.#path.latencyUs(), () => {
       if (this.#isClosed) return
       this.writeError ??= 'ECONNRESET'
       this.#received.push('reset')
@@ -407,6 +421,7 @@ export class Socket {
   }
 
   #transmitSegment(segment: Segment): void {
+    if (this.#path.held) this.#path.blocked.add(this)
     this.transmit(() => {
       const { clock, onSegment, random } = this.#path.options
       const { peer } = this
