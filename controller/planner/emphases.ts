@@ -10,7 +10,7 @@ import { memberScenarios, nodeScenarios } from '../../nemesis/scenarios/life-sce
 import type { Scenario } from '../../nemesis/scenarios/script.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
-import { elections, lateMessages, progress, staleLeaders, strikes, votes } from './message-emphases.ts'
+import { elections, lateMessages, progress, staleLeaders, strikes, votes, withShortBreaks } from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
 
 export interface Emphasis {
@@ -49,8 +49,14 @@ export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
 
 export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   ...emphasesOfV3,
+  rounds: { weight: 8, ...ofRounds('rounds') },
+  longReigns: { weight: 3, ...ofRounds('long-reign') },
   memberLife: { weight: 4, ...ofChanges(memberScenarios) },
   nodeLife: { weight: 4, ...ofChanges(nodeScenarios) },
+}
+
+function ofRounds(scenario: string): Omit<Emphasis, 'weight'> {
+  return { scenarios: [scenario], adds: ['hold', 'disk-step:kill'], amend: withShortBreaks }
 }
 
 function ofChanges(scenarios: Readonly<Record<string, Scenario>>): Omit<Emphasis, 'weight'> {

@@ -11,10 +11,9 @@ import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
 import { supportOf, type WhyNot } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
-import { keepsToDefaults } from './candidates.ts'
 import { drawPlan } from './draw-plan.ts'
 import type { Emphasis } from './emphases.ts'
-import { withFaults } from './needs.ts'
+import { addable, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
 
 /** Long enough for a write at an isolated leader to see the partition heal. */
@@ -90,11 +89,8 @@ function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
 }
 
 function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Workload): string[] {
-  const { given, subject } = ranges
   const { names, rare = [] } = ranges.faults(workload)
-  const listed = given.faults ?? subject.kind.vary?.faults ?? workload.faults
-  const added = listed || keepsToDefaults(subject) ? [] : adds.filter((fault) => !ranges.isExcluded(fault))
-  return [...names, ...rare, ...added]
+  return [...names, ...rare, ...addable(adds, ranges, workload)]
 }
 
 /** Gives the run the scenarios of the row, with the faults and nodes that they need. */

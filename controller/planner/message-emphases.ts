@@ -6,7 +6,6 @@ import type { Ranges } from './ranges.ts'
 
 const withHolds = {
   adds: ['hold'],
-  // An own fault may have taken the name. A reason against slow links also speaks against late messages.
   applies: ({ isExcluded, subject }: Ranges): boolean => subject.known.hold === hold && !isExcluded('weather'),
   amend: withShortBreaks,
 }
@@ -46,6 +45,6 @@ export const progress = {
 }
 
 /** These scenarios send the writes that they need, so they wait for only a few before they begin. */
-function withShortBreaks(plan: Plan): Plan {
+export function withShortBreaks(plan: Plan): Plan {
   return plan.scenarios ? { ...plan, scenarios: { ...plan.scenarios, healthyWrites: 3 } } : plan
 }

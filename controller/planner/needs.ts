@@ -1,5 +1,6 @@
 /** What `--scenario` and `--start-with` need of a plan: certain faults, and enough nodes. */
 import { setting, UsageError } from '../../cluster/base/usage.ts'
+import { hold } from '../../nemesis/hold-fault.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import { minNodesOf, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
 import { allows } from '../../nemesis/scenarios/script.ts'
@@ -8,6 +9,7 @@ import type { PlanOptions } from '../plan/options.ts'
 import { firstSeed } from '../plan/seed.ts'
 import { type Subject, supportOf } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
+import { keepsToDefaults } from './candidates.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
 
 /** The faults of the ranges, with those that are `needed`. Throws a `UsageError` if the given faults lack one. */
@@ -22,8 +24,10 @@ export function wantedFaults(
     ...first.map((name) => choiceFor(name, wanted.names)),
     ...namedScenarios(ranges).flatMap((name) => scenarioNamed(name).needs),
   ]
-  const names = withFaults(wanted.names, needed)
-  if (given.faults === undefined || names.length === given.faults.length) return { ...wanted, names, needed }
+  const uses = namedScenarios(ranges).flatMap((name) => scenarioNamed(name).uses ?? [])
+  const kept = [...(wanted.kept ?? []), ...addable(uses, ranges, workload)]
+  const names = withFaults(wanted.names, [...needed, ...addable(uses, ranges, workload)])
+  if (given.faults === undefined || names.length === given.faults.length) return { ...wanted, names, needed, kept }
   throw new UsageError({
     given: [
       setting('faults', given.faults),
@@ -31,6 +35,19 @@ export function wantedFaults(
     ],
     expected: `also ${names.slice(given.faults.length).join(', ')}`,
     type: setting('faults', names),
+  })
+}
+
+/** Those of these faults that a run may get beside its usual ones. A list of faults rules out all of them. */
+export function addable(faults: readonly string[], ranges: Ranges, workload: Workload): string[] {
+  const { given, isExcluded, subject } = ranges
+  if ((given.faults ?? subject.kind.vary?.faults ?? workload.faults) || keepsToDefaults(subject)) return []
+  return faults.filter((fault) => {
+    if (isExcluded(fault)) return false
+    // An own fault may have taken the name. A reason against slow links also speaks against late messages.
+    if (fault === 'hold') return subject.known.hold === hold && !isExcluded('weather')
+    // A reason against crash points also speaks against these deaths.
+    return fault !== 'disk-step:kill' || !isExcluded('crash-point')
   })
 }
 

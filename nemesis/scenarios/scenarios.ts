@@ -14,6 +14,7 @@ import { followerScenarios } from './follower-scenarios.ts'
 import { lateScenarios } from './late-scenarios.ts'
 import { leaderScenarios } from './leader-scenarios.ts'
 import { memberScenarios, nodeScenarios } from './life-scenarios.ts'
+import { roundScenarios } from './rounds/rounds.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 import { strikeScenarios } from './strike-scenarios.ts'
 import { voteScenarios } from './vote-scenarios.ts'
@@ -237,6 +238,7 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...leaderScenarios,
   ...memberScenarios,
   ...nodeScenarios,
+  ...roundScenarios,
 }
 
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
@@ -310,8 +312,8 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const named = Object.entries(allScenarios).filter((card) => only?.includes(card[0]) && isPossible(card))
   const first = (options.first ?? []).map((name) => cardFor(name, options))
   const cards = [...first, ...(named.length > 0 ? deal(named, count, random) : mixed)]
-  const list = cards.map(([name, { write, keepsLinks, needs }], at) => {
-    const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
+  const list = cards.map(([name, { write, keepsLinks, needs, uses = [] }], at) => {
+    const script = new Script(options, random.fork(`scenario ${at}`))
     // The first scenario measures the failover time.
     const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
     const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
@@ -322,7 +324,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     // A second change of members would take the size that a scenario has prepared.
     const extra = needs.includes('membership') ? own.filter((choice) => !isMembership(choice, options)) : own
     // The scenarios for disks place `disk-step` themselves.
-    const isOfDisks = Object.hasOwn(diskScenarios, name) || needs.includes('disk-step:kill')
+    const isOfDisks = Object.hasOwn(diskScenarios, name) || [...needs, ...uses].includes('disk-step:kill')
     if (extra.length > 0 && !isOfDisks && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
     return { id: `s${at + 1}`, name, steps: script.steps }
   })

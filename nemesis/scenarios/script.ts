@@ -65,9 +65,10 @@ export class Script {
   readonly isVersion1: boolean
   readonly #options: DrawScenariosOptions
 
-  constructor(options: DrawScenariosOptions) {
+  /** `options.random` is the stream of the run, and `random` that of this scenario. */
+  constructor(options: DrawScenariosOptions, random = options.random) {
     this.#options = options
-    this.random = options.random
+    this.random = random
     this.nodes = options.nodes
     this.isVersion1 = options.isVersion1 === true
   }
@@ -80,6 +81,11 @@ export class Script {
   has(fault: string): boolean {
     const { faults, without } = this.#options
     return allows(faults, fault) && !(fault.includes(':') && without.includes(fault))
+  }
+
+  /** Whether this is among the share of the runs that have an ingredient. All scenarios of a run get the same answer. */
+  mixes(ingredient: string, share: number): boolean {
+    return this.#options.random.fork(`mix ${ingredient}`).chance(share)
   }
 
   /** Whether the faults name exactly this target, and not only its kind. */
@@ -105,11 +111,11 @@ export class Script {
   }
 
   /** Begins a fault on chosen nodes. Returns the name for `end`. */
-  hit(fault: string, on: Label, from?: Label): string {
+  hit(fault: string, on: Label, from?: Label, { isLossy = false } = {}): string {
     const { fixed, name } = parseFault(fault)
     return this.#begin(
       name,
-      { pick: fixed.pick ?? 'these', draw: this.random.uint32() },
+      { pick: fixed.pick ?? 'these', draw: this.random.uint32(), ...(isLossy && { isLossy }) },
       { on, ...(from === undefined ? {} : { from }) },
     )
   }
@@ -215,9 +221,9 @@ export class Script {
     return this.#begin('disk-step', { pick: 'kill', draw: 0, nth }, { on: node })
   }
 
-  /** Cuts only the links from these nodes to the others. */
-  mute(nodes: Label): string {
-    return this.#begin('partition', { pick: 'one-way', draw: 0 }, { on: nodes })
+  /** Cuts only the links from these nodes to the receivers. Default: those to all other nodes. */
+  mute(nodes: Label, receivers?: Label): string {
+    return this.#begin('partition', { pick: 'one-way', draw: 0 }, { on: nodes, ...(receivers && { from: receivers }) })
   }
 
   silence(): void {
@@ -228,14 +234,14 @@ export class Script {
     this.steps.push({ step: 'resume' })
   }
 
-  write(on: Label, count: number): void {
-    this.steps.push({ step: 'write', on, count })
+  write(on: Label, count: number, timeoutMs?: number): void {
+    this.steps.push({ step: 'write', on, count, ...(timeoutMs !== undefined && { timeoutMs }) })
   }
 
   /** Gives an isolated leader more entries than most appends carry. The clients give up soon, as few may wait at once. */
   longTail(on: Label): void {
     for (let bursts = 4; bursts > 0; bursts--) {
-      this.steps.push({ step: 'write', on, count: 30, timeoutMs: 50 })
+      this.write(on, 30, 50)
       this.wait(0, 0, 60)
     }
   }

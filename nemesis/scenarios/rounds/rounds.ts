@@ -1,0 +1,110 @@
+/**
+ * Generated scenarios, after Twins (Bano et al., 2021). Each round draws a leader and the nodes that it cannot reach, and
+ * the next round begins before the cluster has recovered. Where messages cannot be held, the timeouts choose the leader.
+ */
+import type { Label } from '../../scenario.ts'
+import type { Scenario, Script } from '../script.ts'
+import { Chain } from './chain.ts'
+
+const common = {
+  needs: ['partition'],
+  uses: ['hold', 'kill', 'power', 'pause', 'disk:slow', 'disk-step:kill'],
+  keepsLinks: true,
+} as const
+
+export const roundScenarios: Readonly<Record<string, Scenario>> = {
+  /** Two to six short reigns. Former leaders often lead again. */
+  rounds: {
+    ...common,
+    write(s) {
+      s.silence()
+      const chain = new Chain(s)
+      const leaders = [s.choose('leader', 1)]
+      for (let left = s.random.between(2, 6); left > 0; left--) leaders.unshift(shortReign(chain, leaders))
+    },
+  },
+
+  /** One leader stays, while its followers miss writes and fail as they catch up. An election would reset its view of them. */
+  'long-reign': {
+    ...common,
+    write(s) {
+      if (s.mixes('silent clients', 0.7)) s.silence()
+      const chain = new Chain(s)
+      const leader = s.choose('leader', 1)
+      const followers = s.choose('follower', s.random.pick([1, s.minority]), [leader])
+      for (let left = s.random.between(1, 4); left > 0; left--) missWrites(chain, leader, followers)
+    },
+  },
+}
+
+/** The messages at which a candidate is cut off. With `none`, it becomes an ordinary leader. */
+const stops = ['vote', 'voted', 'entries', 'entries', 'commit', 'none', 'none', 'none'] as const
+
+/** Deposes the first of the leaders, and returns its successor. */
+function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[]): Label {
+  const { s } = chain
+  const { random } = s
+  if (random.chance(0.5)) {
+    // The last entries of the leader reach at most a minority.
+    chain.keep(chain.cut(old, s.choose('follower', random.between(s.nodes - s.minority, s.nodes - 1), [old])))
+    if (s.mixes('snapshots', 0.5) && random.chance(0.3)) s.longTail(old)
+    else chain.propose(old)
+  }
+  const restarts = s.has('kill') && random.chance(0.3)
+  const known = random.chance(0.5) ? [...earlier, ...earlier.slice(0, 1)] : []
+  const heir =
+    known.length > 0 ? random.pick(known) : restarts && random.chance(0.4) ? old : s.choose('follower', 1, [old])
+  const rivals = s.choose('follower', s.nodes, [heir])
+  const barred = s.has('hold') && random.chance(0.8) ? s.hold('each', 'candidacy', rivals) : undefined
+  const count = random.pick([s.minority, s.minority, restarts ? 0 : 1])
+  const absent =
+    count === 0 ? [] : [restarts ? s.choose('follower', count, [heir, old]) : s.choose('leader', count, [heir])]
+  const outages = absent.map((nodes) => chain.remove(nodes))
+  if (restarts) s.blink(s.hit(s.anyDeath(), old))
+  // The absent nodes of the last round return only now.
+  chain.endRound()
+  for (const outage of outages) chain.keep(outage)
+  if (random.chance(0.4)) chain.strike(anyOf(s, [heir, old]))
+
+  const stop = s.has('hold') ? random.pick(stops) : 'none'
+  if (stop === 'none') s.election(barred ? [rivals] : absent, 2)
+  else {
+    const missed = s.choose('follower', random.pick([1, s.nodes, s.nodes]), [heir, ...absent])
+    const hold = stop === 'voted' ? s.hold('onward', stop, missed, heir) : s.hold('onward', stop, heir, missed)
+    s.held(hold, 2)
+    chain.keep(hold, random.pick([1, 1, 2]))
+  }
+  if (barred) s.end(barred)
+
+  const leader = stop === 'none' ? s.choose('leader', 1, absent) : heir
+  const compacts = stop === 'none' && s.mixes('snapshots', 0.5) && random.chance(0.4)
+  s.read(leader)
+  if (stop === 'none') chain.commit(leader, absent, { compacts })
+  else chain.propose(leader)
+  s.read(old)
+  const [returning] = absent
+  if (stop === 'none' && returning && s.mixes('returns', 0.5) && random.chance(0.6))
+    chain.interruptReturn(returning, leader, { compacted: compacts })
+  else if (random.chance(0.4)) chain.strike(anyOf(s, [leader, old]))
+  return leader
+}
+
+function missWrites(chain: Chain, leader: Label, followers: Label): void {
+  const { s } = chain
+  const compacts = s.random.chance(s.mixes('snapshots', 0.5) ? 0.7 : 0.1)
+  const isOneWay = s.has('partition:one-way') && s.random.chance(0.3)
+  chain.keep(isOneWay ? chain.cut(followers, undefined, 'partition:one-way') : chain.remove(followers))
+  s.wait(0.01, 0.1)
+  // A follower may forward these to the leader.
+  if (s.random.chance(0.3)) chain.propose(followers, [1, 3])
+  chain.commit(leader, [followers], { compacts })
+  s.write(leader, 1)
+  chain.interruptReturn(followers, leader, { compacted: compacts })
+  chain.commit(leader, [followers], { compacts: compacts && s.random.chance(0.4) })
+  if (s.random.chance(0.5)) chain.endRound()
+}
+
+/** One of these nodes, or any follower. */
+function anyOf(s: Script, nodes: readonly Label[]): Label {
+  return s.random.chance(0.5) ? s.random.pick(nodes) : s.choose('follower', 1)
+}
