@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../../cluster/base/random.ts'
-import { builtInFaults } from '../../registry.ts'
-import { labelsOf, type Step } from '../../scenario.ts'
-import { drawScenarios } from '../scenarios.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { builtInFaults } from '../registry.ts'
+import { labelsOf, type Step } from '../scenario.ts'
+import { drawScenarios } from './scenarios.ts'
 
 const all = ['partition', 'hold', 'kill', 'power', 'pause', 'disk:slow', 'disk-step:kill']
 const seeds = Array.from({ length: 40 }, (_none, seed) => seed)

@@ -2,9 +2,9 @@
  * Generated scenarios, after Twins (Bano et al., 2021). Each round draws a leader and the nodes that it cannot reach, and
  * the next round begins before the cluster has recovered. Where messages cannot be held, the timeouts choose the leader.
  */
-import type { Label } from '../../scenario.ts'
-import type { Scenario, Script } from '../script.ts'
-import { Chain } from './chain.ts'
+import type { Label } from '../scenario.ts'
+import { Chain } from './round-chain.ts'
+import type { Scenario, Script } from './script.ts'
 
 const common = {
   needs: ['partition'],

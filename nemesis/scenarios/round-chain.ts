@@ -1,7 +1,7 @@
 /** The parts from which rounds are drawn. Nothing heals between two rounds, so a fault may last for several of them. */
-import type { HeldMessage } from '../../../cluster/system/hold.ts'
-import type { Label } from '../../scenario.ts'
-import type { Script } from '../script.ts'
+import type { HeldMessage } from '../../cluster/system/hold.ts'
+import type { Label } from '../scenario.ts'
+import type { Script } from './script.ts'
 
 interface Strike {
   readonly needs: string
