@@ -1,17 +1,12 @@
-/** Measures how soon blind campaigns find the bugs of `calibration/library`: `npm run bench:library -- --help`. */
+/** Measures how soon blind campaigns find the bugs of the stores in `calibration/`: `npm run bench:library -- --help`. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import { execaNode } from 'execa'
-import {
-  allBugs,
-  bugs,
-  furtherBugs,
-  heldOutBugs,
-  heldOutMemberBugs,
-  memberBugs,
-} from '../../calibration/library/bugs.ts'
+import * as library from '../../calibration/library/bugs.ts'
+import * as pipelined from '../../calibration/pipelined/bugs.ts'
+import * as streaming from '../../calibration/streaming/bugs.ts'
 import { compileCache } from '../../cluster/processes/children.ts'
 import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
 import { wholeNumber } from './contenders.ts'
@@ -30,20 +25,30 @@ interface Options {
   readonly root?: string
 }
 
-const bugSets = {
-  tuned: bugs,
-  further: furtherBugs,
-  'held-out': heldOutBugs,
-  members: memberBugs,
-  'held-out-members': heldOutMemberBugs,
+interface BugSet {
+  /** Relative to `calibration/`. */
+  readonly definition: string
+  readonly bugs: object
+  /** The options of the correct store that its definition does not vary. Default: one mode without options. */
+  readonly modes?: readonly (readonly string[])[]
 }
-/** The options of the correct store that its definition does not vary. */
-const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]
+
+const libraryModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]
+const bugSets = {
+  tuned: { definition: 'library/kv.yaml', bugs: library.bugs, modes: libraryModes },
+  further: { definition: 'library/kv.yaml', bugs: library.furtherBugs, modes: libraryModes },
+  'held-out': { definition: 'library/kv.yaml', bugs: library.heldOutBugs, modes: libraryModes },
+  members: { definition: 'library/members.yaml', bugs: library.memberBugs, modes: libraryModes },
+  'held-out-members': { definition: 'library/members.yaml', bugs: library.heldOutMemberBugs, modes: libraryModes },
+  streaming: { definition: 'streaming/kv.yaml', bugs: streaming.bugs },
+  'streaming-mutants': { definition: 'streaming/kv.yaml', bugs: streaming.mutants },
+  pipelined: { definition: 'pipelined/kv.yaml', bugs: pipelined.bugs },
+} satisfies Record<string, BugSet>
 
 const program = new Command('npm run bench:library --')
   .description('Runs a blind campaign for each bug and first seed, until the store fails or the time is up.')
   .argument('[bugs...]', 'values of the option `bug` (default: all bugs of --set)')
-  .option('--system <file>', 'a definition with the option `bug` (default: the library store)')
+  .option('--system <file>', 'a definition with the option `bug` (default: the store of --set)')
   .option('--first-seeds <seeds>', 'comma-separated first seeds', firstSeed)
   .option('--limit <s>', 'CPU seconds of each campaign (default: 60; with --real, 300 s of wall time)', wholeNumber)
   .addOption(
@@ -52,7 +57,7 @@ const program = new Command('npm run bench:library --')
       .conflicts(['limit', 'correct']),
   )
   .addOption(
-    new Option('--set <name>', 'a set of bugs in calibration/library/bugs.ts')
+    new Option('--set <name>', 'a set of bugs, which also selects their store')
       .choices(Object.keys(bugSets))
       .default('tuned'),
   )
@@ -69,16 +74,19 @@ const program = new Command('npm run bench:library --')
 const options = program.opts<Options>()
 const seeds = options.firstSeeds.split(',')
 const isOwnSystem = options.system === undefined
-const ownDefinition = `../../calibration/library/${options.set.endsWith('members') ? 'members' : 'kv'}.yaml`
-const system = options.system ?? relative('.', join(import.meta.dirname, ownDefinition))
+const set: BugSet = bugSets[options.set]
+const system = options.system ?? relative('.', join(import.meta.dirname, '../../calibration', set.definition))
 const unit = options.real ? 's' : 'CPU s'
 
-const unknown = program.args.find((name) => isOwnSystem && !Object.hasOwn(allBugs, name))
-if (unknown !== undefined) program.error(`${unknown} is not a bug in calibration/library/bugs.ts`)
+const store = dirname(set.definition)
+const setsOfStore = Object.values(bugSets).filter(({ definition }) => dirname(definition) === store)
+const unknown = program.args.find((name) => isOwnSystem && !setsOfStore.some(({ bugs }) => Object.hasOwn(bugs, name)))
+if (unknown !== undefined)
+  program.error(`${unknown} is not a bug in calibration/${store}/bugs.ts. Select another store with --set.`)
 if (options.correct !== undefined && program.args.length > 0) program.error('--correct cannot be combined with bugs')
 
 if (options.correct !== undefined) for (const seed of seeds) await runCorrect(seed, options.correct)
-else await findBugs(program.args.length > 0 ? program.args : Object.keys(bugSets[options.set]))
+else await findBugs(program.args.length > 0 ? program.args : Object.keys(set.bugs))
 
 async function findBugs(names: readonly string[]): Promise<void> {
   const limitS = options.limit ?? (options.real ? 300 : 60)
@@ -107,7 +115,7 @@ async function findBugs(names: readonly string[]): Promise<void> {
 
 /** Gives each mode its own range of seeds. Exits with 1 unless all runs are valid. */
 async function runCorrect(first: string, total: number): Promise<void> {
-  const modes = isOwnSystem ? correctModes.slice(0, total) : [[]]
+  const modes = isOwnSystem && set.modes ? set.modes.slice(0, total) : [[]]
   const all: Result[] = []
   printRow(['mode', 'seed', 'runs', unit, 'outcomes'])
   for (const [at, mode] of modes.entries()) {
