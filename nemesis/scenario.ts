@@ -51,7 +51,7 @@ export interface BeginStep {
   readonly target: Target
   /** The nodes to hit, in place of those that the target would choose. For `membership`: the node that gets the requests. */
   readonly on?: Label
-  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `hold`: the receivers. For `membership`: the nodes to remove. */
+  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `hold`: the receivers. For `membership`: the nodes to remove or add. */
   readonly from?: Label
 }
 

@@ -136,8 +136,9 @@ export class Change {
   }
 
   *#add(): Script {
-    const { roster } = this.#options
-    const node = roster.in('joining')[0] ?? roster.in('wiped')[0] ?? this.#shuffled(roster.in('removed'))[0]
+    const { roster, subjects } = this.#options
+    const named = subjects.find((each) => roster.in('removed', 'wiped').includes(each))
+    const node = roster.in('joining')[0] ?? named ?? roster.in('wiped')[0] ?? this.#shuffled(roster.in('removed'))[0]
     if (node === undefined) return
     const is = (...states: MemberState[]): boolean => roster.in(...states).includes(node)
     for (; is('removed'); yield stepMs) roster.wipe(node)

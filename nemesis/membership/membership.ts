@@ -43,7 +43,7 @@ export class Membership {
     return this.#roster.hasContradiction
   }
 
-  /** `target.nodes` names the node that gets all requests, and `target.from` the nodes that are removed first. */
+  /** `target.nodes` names the node that gets all requests, and `target.from` those that are removed or added first. */
   begin(change: MemberChange, { draw, from = [], nodes = [] }: Target): Change {
     const { clock, control, system } = this.#options
     const damaged = (): number => control.damagedNodes?.().length ?? 0

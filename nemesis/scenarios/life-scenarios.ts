@@ -52,6 +52,8 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
     uses: ['move-leader', 'restart'],
     write(s) {
       s.finish(s.change('grow'))
+      // Only beside an odd number of voters does a learner that counts complete a wrong majority.
+      if (s.nodes >= 5 && s.random.chance(0.5)) s.finish(s.change('remove'))
       const node = s.choose(s.random.pick(['follower', 'follower', 'leader']), 1)
       const away = s.random.chance(0.4) ? s.hit(s.anyWay(), node) : undefined
       s.finish(s.change('remove', { of: node }))
@@ -98,19 +100,36 @@ export const nodeScenarios: Readonly<Record<string, Scenario>> = {
       if (away) s.end(away)
       if (s.has('power') && s.random.chance(0.3)) s.blink(s.hit('power', node))
       if (s.random.chance(0.6)) s.writes(5, [node])
+      const cut = s.random.chance(0.4) ? s.hit('partition', node) : undefined
       s.end(stop)
       s.wait(0.5, 1)
+      if (cut) {
+        // The node has read its disk, but has not learned what is committed.
+        s.blink(s.hit('restart', node))
+        s.wait(0.5, 0.8)
+        s.end(cut)
+      }
       lead(s, node)
     },
   },
 
-  /** A member loses its disk, often after the others have compacted their logs. */
+  /** A member loses its disk, often after the others have compacted their logs. It may just have caught up by a snapshot. */
   'lost-disk': {
     needs: ['wipe'],
+    uses: ['partition'],
     keepsLinks: true,
     write(s) {
-      if (s.random.chance(0.5)) s.manyWrites([])
-      s.drawn('wipe')
+      if (!s.has('partition') || !s.has('wipe:idle') || s.random.chance(0.5)) {
+        if (s.random.chance(0.5)) s.manyWrites([])
+        return void s.drawn('wipe')
+      }
+      const node = s.choose('follower', 1)
+      s.silence()
+      const away = s.hit(s.anyWay(), node)
+      s.manyWrites([node], 10)
+      s.end(away)
+      s.wait(0.5, 0.8)
+      s.hit('wipe:idle', node)
     },
   },
 }
@@ -151,20 +170,21 @@ function lead(s: Script, node: Label): void {
 function joinDisturbed(s: Script, node: Label): void {
   const disturbance = s.random.pick(['none', 'late', 'minority', 'leader'])
   const late = disturbance === 'late' || disturbance === 'minority' ? s.hit('partition', node) : undefined
-  const add = s.change('add')
+  const add = s.change('add', { of: node })
   s.wait(0.1, late ? 0.8 : 0.4)
   if (disturbance === 'late') writeWithout(s, node)
-  if (disturbance === 'minority' || disturbance === 'leader') isolateLeader(s, node, late)
+  if (disturbance === 'minority' || disturbance === 'leader')
+    isolateLeader(s, node, { keepsJoining: late !== undefined, late })
   else if (late) s.end(late)
   s.finish(add)
 }
 
 /** The node remains a learner through a fault. It may then miss its promotion, and be needed for the next election. */
 function stayLearner(s: Script, node: Label): void {
-  const add = s.change('add-learner')
+  const add = s.change('add-learner', { of: node })
   s.wait(1, 1.5, 1000)
-  const fault = s.random.pick(['none', 'leader', 'reload', 'writes'])
-  if (fault === 'leader') isolateLeader(s, node, undefined)
+  const fault = s.random.pick(['none', 'leader', 'minority', 'minority', 'reload', 'writes'])
+  if (fault === 'leader' || fault === 'minority') isolateLeader(s, node, { keepsJoining: fault === 'minority' })
   if (fault === 'reload') reload(s, s.random.chance(0.5) ? node : s.choose('leader', 1))
   if (fault === 'writes') s.manyWrites([], 10)
   s.writes(5, [], 3)
@@ -180,11 +200,15 @@ function stayLearner(s: Script, node: Label): void {
   s.end(away)
 }
 
-/** Leaves the leader in a minority. If the joining node was cut off, it now reaches only that minority. */
-function isolateLeader(s: Script, joining: Label, late: string | undefined): void {
-  const group = s.choose('leader', s.random.between(1, Math.max(1, s.minority)), [joining])
+/** Leaves the leader in a minority. With `keepsJoining`, the joining node reaches only that. `late` has cut it off so far. */
+function isolateLeader(
+  s: Script,
+  joining: Label,
+  { keepsJoining, late }: { readonly keepsJoining: boolean; readonly late?: string | undefined },
+): void {
+  const group = s.choose('leader', s.random.pick([1, 1, Math.max(1, s.minority)]), [joining])
   const rest = s.choose('follower', s.nodes, [group, joining])
-  const cuts = [s.hit('partition', group, rest), ...(late ? [s.hit('partition', joining, rest)] : [])]
+  const cuts = [s.hit('partition', group, rest), ...(keepsJoining ? [s.hit('partition', joining, rest)] : [])]
   if (late) s.end(late)
   s.write(group, 3)
   s.election([group, joining], 2)

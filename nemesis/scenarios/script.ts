@@ -131,7 +131,7 @@ export class Script {
     }
   }
 
-  /** Begins a change of members. `at` gets the requests, and `of` is removed. Default: the leader, and a follower. */
+  /** Begins a change of members. `at` gets the requests, and `of` is removed or added. Default: the leader, and a follower. */
   change(pick: MemberChange, { at, of }: { readonly at?: Label; readonly of?: Label } = {}): string {
     return this.#begin(
       'membership',
