@@ -51,8 +51,8 @@ export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   ...emphasesOfV3,
   rounds: { weight: 8, ...ofRounds('rounds') },
   longReigns: { weight: 3, ...ofRounds('long-reign') },
-  memberLife: { weight: 4, ...ofChanges(memberScenarios) },
-  nodeLife: { weight: 4, ...ofChanges(nodeScenarios) },
+  memberLife: { weight: 6, ...ofChanges(memberScenarios) },
+  nodeLife: { weight: 5, ...ofChanges(nodeScenarios) },
 }
 
 function ofRounds(scenario: string): Omit<Emphasis, 'weight'> {

@@ -50,16 +50,19 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
   newcomer: {
     needs: ['membership', 'partition'],
     uses: ['move-leader', 'restart'],
+    keepsLinks: true,
     write(s) {
       s.finish(s.change('grow'))
       // Only beside an odd number of voters does a learner that counts complete a wrong majority.
-      if (s.nodes >= 5 && s.random.chance(0.5)) s.finish(s.change('remove'))
+      const voters = s.nodes >= 5 && s.random.chance(0.5) ? s.nodes - 1 : s.nodes
+      if (voters < s.nodes) s.finish(s.change('remove'))
       const node = s.choose(s.random.pick(['follower', 'follower', 'leader']), 1)
       const away = s.random.chance(0.4) ? s.hit(s.anyWay(), node) : undefined
       s.finish(s.change('remove', { of: node }))
       if (away) s.end(away)
       writeWithout(s, node)
-      s.random.pick([joinDisturbed, stayLearner])(s, node)
+      if (s.random.chance(0.4)) joinDisturbed(s, node)
+      else stayLearner(s, node, voters)
       if (s.random.chance(0.5)) reload(s, s.random.chance(0.5) ? node : s.choose('leader', s.nodes))
       lead(s, node)
     },
@@ -180,7 +183,7 @@ function joinDisturbed(s: Script, node: Label): void {
 }
 
 /** The node remains a learner through a fault. It may then miss its promotion, and be needed for the next election. */
-function stayLearner(s: Script, node: Label): void {
+function stayLearner(s: Script, node: Label, voters: number): void {
   const add = s.change('add-learner', { of: node })
   s.wait(1, 1.5, 1000)
   const fault = s.random.pick(['none', 'leader', 'minority', 'minority', 'reload', 'writes'])
@@ -193,7 +196,7 @@ function stayLearner(s: Script, node: Label): void {
   const cut = s.random.chance(0.7) ? s.hit('partition', node) : undefined
   s.wait(0.5, 0.8, 400)
   if (cut === undefined) return
-  const absent = s.choose('leader', s.minority, [node])
+  const absent = s.choose('leader', (voters - 1) >> 1, [node])
   const away = s.hit(s.anyWay(), absent)
   s.end(cut)
   s.writes(5, [absent], patientFailovers)

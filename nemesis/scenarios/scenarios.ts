@@ -24,6 +24,8 @@ const mostScenarios = 100
 
 /** The share of scenarios that an own fault or a change of the cluster overlaps, if there are such faults. */
 const ownShare = 0.6
+/** The same for scenarios that draw their own disturbances. An overlapping fault would excuse each of their stalls. */
+const ownShareOfDrawn = 0.25
 
 const isolation = 'partition:isolate-leader'
 
@@ -325,7 +327,8 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     const extra = needs.includes('membership') ? own.filter((choice) => !isMembership(choice, options)) : own
     // The scenarios for disks place `disk-step` themselves.
     const isOfDisks = Object.hasOwn(diskScenarios, name) || [...needs, ...uses].includes('disk-step:kill')
-    if (extra.length > 0 && !isOfDisks && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
+    const share = uses.length > 0 ? ownShareOfDrawn : ownShare
+    if (extra.length > 0 && !isOfDisks && script.random.chance(share)) script.overlap(script.random.pick(extra))
     return { id: `s${at + 1}`, name, steps: script.steps }
   })
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }
