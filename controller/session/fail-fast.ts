@@ -1,7 +1,7 @@
 /** Watches the history during the run. For `--fail-fast`, it also freezes the nodes to keep their state at a violation. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { System } from '../../cluster/system/system.ts'
+import type { NodeId, System } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { SessionResult } from './result.ts'
 import type { Alarm, Watcher } from './watcher.ts'
@@ -18,11 +18,15 @@ export interface FailFastOptions {
 
 /** Interval of the checks that run while all clients are silent. */
 const watchMs = 100
+/** The longest wait for the events that confirm a freeze. */
+const confirmUs = 2_000_000
 
 export class FailFast {
   /** Absent until `freeze` is called. */
   frozen: SessionResult['frozen']
   readonly #options: FailFastOptions
+  /** The nodes that are known to be paused or dead. */
+  readonly #halted = new Set<NodeId>()
   #hasAlarm = false
   #cancelWatch: Cancel = () => undefined
 
@@ -37,6 +41,8 @@ export class FailFast {
 
   /** A node that was just starting when all others were frozen is frozen as well. */
   observeSystem(event: SystemEvent): void {
+    if (event.type === 'node-paused' || event.type === 'node-dead') this.#halted.add(event.node)
+    if (event.type === 'node-resumed' || event.type === 'node-started') this.#halted.delete(event.node)
     const isStarting = event.type === 'node-started' || event.type === 'node-ready'
     if (isStarting && this.frozen) this.#options.system.controls.pause?.pause(event.node)
   }
@@ -45,6 +51,14 @@ export class FailFast {
     const { system, clock, startUs } = this.#options
     this.frozen = { alarm, timeUs: clock.monotonicUs() - startUs }
     for (const node of system.nodes) system.controls.pause?.pause(node)
+  }
+
+  /** Whether a node was told to freeze, and no event has confirmed that yet. */
+  get isFreezing(): boolean {
+    const { clock, startUs, system } = this.#options
+    if (!this.frozen || !system.controls.pause) return false
+    const isOverdue = clock.monotonicUs() - startUs - this.frozen.timeUs > confirmUs
+    return !isOverdue && system.nodes.some((node) => !this.#halted.has(node))
   }
 
   stop(): void {

@@ -408,7 +408,8 @@ export class Session {
   #collectStatuses(): void {
     const { clock, system } = this.#options
     // After an interrupt, the code that ends a fault may still need the nodes.
-    if (this.#schedule?.hasOpenFaults()) return void clock.after(pollMs * 1000, () => this.#collectStatuses())
+    if (this.#schedule?.hasOpenFaults() || this.#failFast?.isFreezing)
+      return void clock.after(pollMs * 1000, () => this.#collectStatuses())
     if (this.#failFast?.frozen) return this.#finish([])
     requestStatuses(system, (statuses) => this.#finish(statuses))
   }
