@@ -9,6 +9,7 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import type { Cancel } from '../../cluster/base/clock.ts'
+import type { MemberState } from '../../cluster/system/members.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
 import type { Baseline } from '../../nemesis/baseline.ts'
@@ -185,19 +186,22 @@ export class Examinations {
   }
 
   #excuseFor(absence: Absence): Excuse | undefined {
-    const { audit, events, kind } = this.#options
+    const { audit, events, kind, system } = this.#options
     const { candidates = [], voters = [] } = audit?.electorate() ?? {}
     const reported = events.flatMap((each) =>
       each.type === 'trace' && each.event.type === 'role' && ['candidate', 'leader'].includes(each.event.role)
         ? each.node
         : [],
     )
-    const hasChangedMembers = events.some(({ type }) => type === 'member')
+    const changes = events.filter((each) => each.type === 'member')
+    const hasChangedMembers = changes.length > 0
+    const has = (state: MemberState): boolean => changes.some((each) => each.state === state)
     return excuseFor(absence, {
       kind,
       // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
       voters: hasChangedMembers ? [] : voters,
       candidates: [...candidates, ...reported],
+      mayHideLearners: system.controls.members?.promote !== undefined && has('joining') && !has('learner'),
       mayMissChange: hasChangedMembers && !knowsVoters(absence, this.#scene()),
       ...(this.#service.needsClients && { clientWrites: this.#changes() }),
     })

@@ -42,6 +42,7 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
     'no excuse',
   ],
   ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'] }, 'learners'],
+  ['with a list that marks no learner', { isCalm: true }, { mayHideLearners: true }, 'isLearner'],
   ['with messages that are not understood', {}, { voters: [] }, 'no excuse'],
   ['with a voter that never stood for election', {}, { candidates: ['n1', 'n2'] }, 'n3 never stood'],
   ['the same with equal logs', { isCalm: true }, { candidates: ['n1'] }, 'no excuse'],

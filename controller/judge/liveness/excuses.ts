@@ -17,6 +17,8 @@ export interface Known {
   readonly voters: readonly NodeId[]
   /** The nodes that have stood for election, or led. */
   readonly candidates: readonly NodeId[]
+  /** The definition promotes learners, and a node has joined, but no list has ever marked one. Default: false. */
+  readonly mayHideLearners?: boolean
   /** The members have changed, and the majority may not know that yet. */
   readonly mayMissChange: boolean
   /** The writes of the ordinary clients. Present only if the examination cannot send its own. */
@@ -35,7 +37,9 @@ export function whyUnpromised({ isPartial }: Pick<Majority, 'isPartial'>, kind: 
   return `the definition has no \`promises: { progress: ${needed} }\``
 }
 
-function lacksVoters({ nodes }: Majority, { voters }: Known): string | undefined {
+function lacksVoters({ nodes }: Majority, { mayHideLearners, voters }: Known): string | undefined {
+  if (mayHideLearners)
+    return 'a new member may still be a learner, as no list has marked one. Check `members.list.isLearner`'
   const hasMajority = voters.filter((node) => nodes.includes(node)).length >= majorityOf(voters.length)
   return voters.length === 0 || hasMajority ? undefined : 'some of these nodes never voted, and may be learners'
 }
