@@ -42,6 +42,6 @@ export async function tryFault(fault: Fault, system: System, clock: Clock): Prom
   const how = effect === undefined ? `had no effect: ${why}` : `took effect: ${effect}`
   return {
     result: effect === undefined ? 'no effect' : 'effect',
-    text: `the fault ${fault.name} on ${resolved?.text ?? pick} ${how}`,
+    text: `the fault ${fault.name} ${fault === moveLeader ? '' : 'on '}${resolved?.text ?? pick} ${how}`,
   }
 }
