@@ -141,7 +141,8 @@ const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonl
   'raft-kv-blind': { exchanges: [register] },
   'single-copy': { setup: { nodes: 1 }, exchanges: [register] },
   'stale-replica': { exchanges: [register] },
-  antietcd: { exchanges: [register] },
+  // antietcd crashes if it elects a leader during a write. A third node that starts late causes that, as does a short timeout.
+  antietcd: { setup: { nodes: 2, election_timeout: 3000 }, exchanges: [register] },
   cowsql: { exchanges: [register, transactions, bank] },
   dqlite: { exchanges: [register, transactions, bank] },
   etcd: { exchanges: [register, bank, ...locksAndIds] },
