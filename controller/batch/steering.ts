@@ -1,13 +1,14 @@
 /**
- * Gives the next run of a campaign what the earlier ones have missed. It only adds `--workload` and `--start-with`, so the
- * printed command of the run still repeats it.
+ * Gives the next run of a campaign what the earlier ones have missed. It only adds `--workload`, `--start-with` and
+ * `--without`, so the printed command of the run still repeats it.
  */
 import { UsageError } from '../../cluster/base/usage.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
 import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
 import { countOf, type Offer } from '../../results/situations/coverage.ts'
 import { sumOf, type Tally } from '../../results/situations/tally.ts'
+import { deadTriggers } from '../../results/situations/triggers.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed } from '../plan/seed.ts'
 import { hasOwnScenarios, planOf } from '../planner/planner.ts'
@@ -25,8 +26,10 @@ export class Steering {
   readonly #turns = new Map<string, number>()
 
   /** `seen` counts the finished runs. Seeds of version 1 keep their plans. */
-  steered(asked: PlanOptions, seen: Tally): PlanOptions {
-    if (parseSeed(asked.seed) === undefined) return asked
+  steered(drawn: PlanOptions, seen: Tally): PlanOptions {
+    const seed = parseSeed(drawn.seed)
+    if (seed === undefined) return drawn
+    const asked = seed.version < 4 ? drawn : withoutDeadTriggers(drawn, seen)
     const chosen = hasOwnScenarios(asked) ? asked : this.#withWorkload(asked, seen)
     const startsWith = this.#firstOf(chosen, seen)
     return startsWith.length > 0 && isPossible({ ...chosen, startsWith }) ? { ...chosen, startsWith } : chosen
@@ -77,6 +80,16 @@ export class Steering {
   #give(offer: Offer, turns: number): void {
     this.#turns.set(`${offer.kind} ${offer.name}`, this.#turnsOf(offer) + turns)
   }
+}
+
+/** What the user has named stays. So does a run that needs none of these holds. */
+function withoutDeadTriggers(asked: PlanOptions, seen: Tally): PlanOptions {
+  const dead = deadTriggers(seen)
+  const isHeld = ({ fault, target }: Pick<PlannedFault, 'fault' | 'target'>): boolean =>
+    dead.includes(fault) || dead.includes(`${fault}:${target.pick}`)
+  if (dead.length === 0 || !faultsOf(planOf(asked)).some(isHeld)) return asked
+  const spared = { ...asked, without: [...(asked.without ?? []), ...dead] }
+  return isPossible(spared) ? spared : asked
 }
 
 /** An option that this seed has drawn may rule out a fault which other runs can have. */

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { tableRows } from '../../results/situations/table.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
@@ -28,25 +28,32 @@ function evidenceOf(plan: Plan, idle?: string): FaultEvidence[] {
       }),
   )
   return [...plan.faults, ...played].map((planned) =>
-    planned.fault === idle ? { planned, skipped: 'it was busy' } : { planned, beganUs: 0, effect: 'seen' },
+    [planned.fault, `${planned.fault}:${planned.target.pick}`].includes(idle ?? '')
+      ? { planned, skipped: 'it was busy' }
+      : { planned, beganUs: 0, effect: 'seen' },
   )
 }
 
-function resultOf({ plan, ...planned }: PlannedRun, idle?: string): CampaignRun {
+function resultOf({ plan, ...planned }: PlannedRun, idle?: string, understood = 100): CampaignRun {
   const counts = { ok: 100, fail: 5, info: 5, keys: 1 }
-  const outcome = { outcome: 'valid', verdict: 'valid', cause: 'fine', counts } as const
+  const audited = { messages: 100, understood, mapping: {}, uncheckedRules: [] }
+  const outcome = { outcome: 'valid', verdict: 'valid', cause: 'fine', counts, audited } as const
   const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) })
   return { ...planned, seedNumber: numberOf(plan.seed), outcome: 'valid', cause: 'fine', seconds: 30, tally }
 }
 
 /** Does, or resumes, a campaign whose runs are only imagined. */
-function imagined(options: Partial<CampaignCommandOptions>, count: number, { dir = newDir(), idle = '' } = {}) {
+function imagined(
+  options: Partial<CampaignCommandOptions>,
+  count: number,
+  { dir = newDir(), idle = '', understood = 100 } = {},
+) {
   const planned = realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1000, ...options }))
   const results = new CampaignResults({ dir, root, system: planned.system, known: () => [], modes: ['real'] })
   results.begin(planned, { isTimed: true })
   const runs = Array.from({ length: count }, () => {
     const run = results.next()!
-    results.add(resultOf(run, idle))
+    results.add(resultOf(run, idle, understood))
     return run
   })
   const summary = results.write({ isCutShort: false })
@@ -103,6 +110,30 @@ test('a campaign passes if a fault that was only drawn never took effect, and so
   expect(table).toContainEqual(expect.stringMatching(/^never: clock \| No effect/))
   expect(runs.slice(0, -3).some(({ repeat }) => repeat?.includes('clock'))).toBe(true)
   expect(runs.slice(-3).filter(({ repeat }) => repeat?.includes('clock'))).toEqual([])
+})
+
+const holdsOf = ({ plan }: PlannedRun) =>
+  faultsOf(plan).flatMap(({ fault, target }) => (fault === 'hold' ? target.pick : []))
+const raftStore = { system: 'calibration/library/kv.yaml', firstSeed: 'v4-1' }
+
+test('a hold that never catches its message is reported, and no longer drawn', { tags: ['slow'] }, () => {
+  const { runs, table } = imagined({ ...raftStore, scenario: ['rounds', 'figure-8'] }, 24, { idle: 'hold:commit' })
+  expect(table).toContainEqual(expect.stringMatching(/^never: hold:commit \| No such message was ever caught/))
+  expect(holdsOf(runs[0]!)).toContain('commit')
+  for (const run of runs.slice(-4)) {
+    expect(holdsOf(run)).toContain('entries')
+    expect(holdsOf(run)).not.toContain('commit')
+    expect(plansOfCommand(run.repeat!.split(' ').slice(2))).toEqual([run.plan])
+  }
+})
+
+test('nothing is held after a run whose messages could not be read', { tags: ['slow'] }, () => {
+  expect(imagined(raftStore, 8).runs.slice(1).flatMap(holdsOf)).not.toEqual([])
+  const { runs, table } = imagined(raftStore, 8, { idle: 'hold', understood: 0 })
+  expect(runs.slice(1).flatMap(holdsOf)).toEqual([])
+  expect(table).toContainEqual(
+    expect.stringMatching(/^never: hold, after-snapshot.* \| No message between the nodes could be read/),
+  )
 })
 
 test('a combination with default faults that there was no time for does not fail a campaign, but a named one does', () => {

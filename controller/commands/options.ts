@@ -277,8 +277,12 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 }
 
 /** `--scenario all` and `--scenario none` supersede `--scenarios` and `--no-scenarios`. */
-function scenariosFrom({ scenario, scenarios }: SetupOptions): Pick<PlanOptions, 'hasScenarios' | 'scenarios'> {
-  if (scenario === 'all' || scenario?.length === 0) return { hasScenarios: scenario === 'all' }
+function scenariosFrom({
+  scenario,
+  scenarios,
+}: SetupOptions): Pick<PlanOptions, 'hasScenarios' | 'hasAllScenarios' | 'scenarios'> {
+  if (scenario === 'all') return { hasScenarios: true, hasAllScenarios: true }
+  if (scenario?.length === 0) return { hasScenarios: false }
   return { ...(scenarios !== undefined && { hasScenarios: scenarios }), ...(scenario && { scenarios: scenario }) }
 }
 

@@ -78,6 +78,7 @@ export const schemas = {
   systemOptions: values,
   workloadOptions: values,
   hasScenarios: flag,
+  hasAllScenarios: flag,
   without: names,
   scenarios: names,
   startsWith: names,

@@ -1,18 +1,20 @@
 /** Removes faults from a plan. */
 import type { Examination } from '../../nemesis/examination.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../nemesis/scenario.ts'
 
-/** Removes all faults of one kind, also from the scenarios and examinations. */
+/** Removes all faults of one kind, also from the scenarios and examinations. `hold:TARGET` removes only those holds. */
 export function withoutKind(whole: Plan, kind: string): Plan {
+  const isKind = ({ fault, target }: Pick<PlannedFault, 'fault' | 'target'>): boolean =>
+    fault === kind || `${fault}:${target.pick}` === kind
   const plan = withTasks(whole, (tasks) => tasks.filter((task) => !('fault' in task && task.fault === kind)))
   const list = (plan.scenarios?.list ?? []).map((scenario) =>
     withoutSteps(
       scenario,
-      scenario.steps.flatMap((step) => (step.step === 'begin' && step.fault === kind ? step.as : [])),
+      scenario.steps.flatMap((step) => (step.step === 'begin' && isKind(step) ? step.as : [])),
     ),
   )
-  return withOnlyScenarios({ ...plan, faults: plan.faults.filter(({ fault }) => fault !== kind) }, list)
+  return withOnlyScenarios({ ...plan, faults: plan.faults.filter((fault) => !isKind(fault)) }, list)
 }
 
 /** Changes the tasks of each examination. One without tasks is removed. */

@@ -44,7 +44,9 @@ export interface PlanOptions {
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults may be scenarios, which react to the system. Otherwise they have fixed times. */
   readonly hasScenarios?: boolean
-  /** The only scenarios that are played. Their faults are added, unless `faults` is given. Default: all. */
+  /** As with `--scenario all`. Seeds before `v4` ignore it. */
+  readonly hasAllScenarios?: boolean
+  /** The only scenarios that are played. Their faults are added, unless `faults` is given. Default: the seed decides. */
   readonly scenarios?: readonly string[]
   /** Scenarios and faults that come first, so that the run has time for them. Default: none. */
   readonly startsWith?: readonly string[]

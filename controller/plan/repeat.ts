@@ -38,11 +38,19 @@ const simulatedRun = 'npx faultline simulate'
 
 /** The switches that stand before and after the settings. */
 function switchesOf(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
-  const { seed, scenarios, hasScenarios, hasChanges } = options
+  const { seed, hasChanges } = options
   if (seed !== undefined && parseSeed(seed) === undefined) return flagsOfV1(options)
-  const timing = hasScenarios === undefined || scenarios?.length ? [] : ['--scenario', hasScenarios ? 'all' : 'none']
   const changes = hasChanges === undefined ? [] : [hasChanges ? '--changes' : '--no-changes']
-  return { before: [], after: [...timing, ...changes] }
+  return { before: [], after: [...scenarioSwitch(options), ...changes] }
+}
+
+/** From `v4` on, `--scenario all` does more than turn scenarios on. */
+function scenarioSwitch({ hasAllScenarios, hasScenarios, scenarios, seed }: Partial<PlanOptions>): string[] {
+  if (scenarios?.length) return []
+  if (hasAllScenarios) return ['--scenario', 'all']
+  if (hasScenarios === undefined) return []
+  if (!hasScenarios) return ['--scenario', 'none']
+  return seed !== undefined && (parseSeed(seed)?.version ?? 1) < 4 ? ['--scenario', 'all'] : ['--scenarios']
 }
 
 /** The flags that a repeat command needs beside a seed of version 1. */

@@ -6,6 +6,7 @@ import { portableFormats } from '../../cluster/messages/decode-file.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
 import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/system/runtime.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import { hold } from '../../nemesis/hold-fault.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'
@@ -59,7 +60,11 @@ export function supportOf({ kind, known, mode, runtime, whyUndrawn }: Subject, c
     // An own fault may have replaced the built-in one of its name.
     if (known[name] !== builtInFaults[name]) return mode === 'sim' ? whyNotSimulated(known[name], kind) : undefined
     if (name === 'hold')
-      return whyNoHold(kind, mode) ?? runtime.whyNot('weather', cluster) ?? runtime.whyNot(name, cluster)
+      return (
+        whyNoHold(kind, mode) ??
+        runtime.whyNot('weather', cluster) ??
+        runtime.whyNot(choice.split(':', 2).join(':'), cluster)
+      )
     const { minNodes = 1 } = known[name] ?? {}
     const tooFew = cluster.nodes < minNodes ? `it needs at least ${minNodes} nodes` : undefined
     return runtime.whyNot(choice.split(':', 2).join(':'), cluster) ?? tooFew
@@ -98,10 +103,12 @@ export function unsupportedText(fault: string, whyNot: WhyNot): string {
 
 export const leftOutOnRequest = 'the run was asked to do without it'
 
-/** Throws a `UsageError` unless each name in `--without` is a built-in kind of fault. */
+/** Throws a `UsageError` unless each name in `--without` is a built-in kind of fault, or a target of `hold`. */
 export function checkWithout({ known }: Pick<Subject, 'known'>, names: readonly string[]): void {
   const builtIn = Object.fromEntries(Object.entries(known).filter(([name, fault]) => fault === builtInFaults[name]))
-  for (const name of names) lookUp('fault', builtIn, name, (similar) => setting('without', [similar]))
+  const triggers = Object.fromEntries(Object.keys(builtIn.hold?.picks ?? {}).map((pick) => [`hold:${pick}`, hold]))
+  for (const name of names)
+    lookUp('fault', { ...builtIn, ...triggers }, name, (similar) => setting('without', [similar]))
 }
 
 /** Throws a `UsageError` if one of the faults is not supported. */

@@ -3,7 +3,7 @@
 import { type Picker, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
-import { allScenarios, minNodesOf, scenarioNamed, whyUnplayable } from '../../nemesis/scenarios/scenarios.ts'
+import { generalScenarios, minNodesOf, scenarioNamed, whyUnplayable } from '../../nemesis/scenarios/scenarios.ts'
 import { allows } from '../../nemesis/scenarios/script.ts'
 import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -66,13 +66,14 @@ export function replacementOf(name: string, ranges: Ranges, emphases: readonly E
 }
 
 function keptScenarios(ranges: Ranges, emphases: readonly Emphasis[]): string[] {
-  return Object.keys(allScenarios).filter((name) => replacementOf(name, ranges, emphases) === undefined)
+  return (ranges.among ?? generalScenarios).filter((name) => replacementOf(name, ranges, emphases) === undefined)
 }
 
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   const { given, subject } = ranges
+  if (ranges.onlyScenarios || ranges.among || !ranges.scenarios.includes(true)) return []
   // Ops on cue would distort the share of successes.
-  if (ranges.onlyScenarios || !ranges.scenarios.includes(true) || given.availability !== undefined) return []
+  if (given.availability !== undefined) return []
   const needsChanges = !ranges.changes.includes(false) || given.faults?.some((fault) => isMembership(fault, subject))
   if (needsChanges && !row.changesCluster) return []
   const nodes = Math.max(...ranges.nodes)
@@ -84,7 +85,7 @@ function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   return (row.scenarios ?? []).filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
 }
 
-function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
+export function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
   return supportOf(subject, checkedSystem(subject, { ...given, nodes: Math.max(...nodes) }).stored)
 }
 

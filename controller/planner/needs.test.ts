@@ -32,6 +32,36 @@ test.each(['run --seed v2-plain-1', 'run --seed 1', 'simulate --seed v2-plain-1 
   },
 )
 
+test.each(['run', 'simulate'])('%s --scenario all draws every scenario, and its command repeats it', (command) => {
+  const flags = `${command} --system calibration/library/members.yaml --nodes 5 --time 200 --scenario all`.split(' ')
+  const runs = Array.from({ length: 40 }, (_none, at) =>
+    runsOfCommand([...flags, '--seed', `v4${command === 'simulate' ? '' : '-plain'}-${at}`]),
+  ).flat()
+  const drawn = new Set(runs.flatMap(({ plan }) => namesIn(plan)))
+  // A machine may lack the tools for the faults of disks and clocks.
+  const isPortable = (name: string) =>
+    command === 'simulate' || !/disk|crash-point|power|clock/.test(allScenarios[name]!.needs.join())
+  expect(Object.keys(allScenarios).filter((name) => isPortable(name) && !drawn.has(name))).toEqual([])
+  for (const { plan, repeat } of runs.slice(0, 4)) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
+})
+
+test('--scenario all keeps to a list of faults, and --scenarios only turns the general ones on', () => {
+  const [all, general] = ['--scenario all', '--scenarios'].map((flag) => {
+    const [run] = runsOfCommand(`run --seed v4-plain-1 --time 200 --faults partition ${flag}`.split(' '))
+    expect(plansOfCommand(run!.repeat.split(' ').slice(2))).toEqual([run!.plan])
+    expect(new Set(faultsOf(run!.plan).map(({ fault }) => fault))).toEqual(new Set(['partition']))
+    return new Set(namesIn(run!.plan))
+  })
+  expect([...all!].filter((name) => !general!.has(name)).sort()).toEqual([
+    'exile',
+    'holdout',
+    'long-reign',
+    'returnee',
+    'rounds',
+    'unheard',
+  ])
+})
+
 test('--start-with puts scenarios and faults first, and its command repeats the run', () => {
   const words = 'simulate --system raft-kv-blind --start-with rivals,disk,straggler'.split(' ')
   for (const { plan, repeat } of runsOfCommand(words, 10)) {

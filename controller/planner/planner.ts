@@ -11,9 +11,8 @@ import { parseSeed, withVariation } from '../plan/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../plan/subject.ts'
 import { withFinalRestart } from './disk-emphases.ts'
 import { emphasisOf } from './emphasize.ts'
-import { rangesOf } from './ranges.ts'
 import { namingVary } from './vary-errors.ts'
-import { drawByVersion, emphasesOf, knownToSeed } from './versions.ts'
+import { drawByVersion, emphasesOf, knownToSeed, rangesFor } from './versions.ts'
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
@@ -33,7 +32,7 @@ export function hasOwnScenarios(given: PlanOptions): boolean {
   const emphases = emphasesOf(seed)
   if (seed === undefined || emphases === undefined) return false
   const subject = restricted(knownToSeed(subjectOf(withOneBug(given)), given), given.without ?? [], new Set())
-  return emphasisOf(rangesOf(subject, given, true), seed, emphases).row.scenarios !== undefined
+  return emphasisOf(rangesFor(subject, given, seed), seed, emphases).row.scenarios !== undefined
 }
 
 function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
@@ -44,11 +43,11 @@ function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
 }
 
-/** The subject without these kinds of faults. Adds to `lacking` each kind that the planner wants and this machine lacks. */
+/** The subject without these kinds of faults and targets of `hold`. Adds to `lacking` each kind that the planner wants and this machine lacks. */
 function restricted(subject: Subject, without: readonly string[], lacking: Set<string>): Subject {
   checkWithout(subject, without)
   const whyNot: Runtime['whyNot'] = (fault, cluster) => {
-    if (without.includes(nameIn(fault))) return leftOutOnRequest
+    if (without.includes(nameIn(fault)) || without.includes(fault)) return leftOutOnRequest
     const why = subject.runtime.whyNot(fault, cluster)
     if (why !== undefined && isLackOfMachine(fault, (each) => subject.runtime.whyNot(each, cluster)))
       lacking.add(nameIn(fault))

@@ -58,7 +58,7 @@ interface FaultRanges {
   readonly scenarios: readonly boolean[]
   /** The names of the only scenarios that are drawn. Default: all. */
   readonly onlyScenarios?: readonly string[] | undefined
-  /** The names of the scenarios that may be drawn. Default: all. */
+  /** The names of the scenarios that may be drawn. Default: the general ones. */
   readonly among?: readonly string[]
   readonly faultLengthMs: number | undefined
   readonly calmMs: number | undefined

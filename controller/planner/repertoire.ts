@@ -2,13 +2,7 @@
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
 import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
-import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
-import {
-  allScenarios,
-  scenarios as generalScenarios,
-  scenarioNamed,
-  whyUnplayable,
-} from '../../nemesis/scenarios/scenarios.ts'
+import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from '../../nemesis/scenarios/scenarios.ts'
 import { allows, type Scenario } from '../../nemesis/scenarios/script.ts'
 import type { Offer } from '../../results/situations/coverage.ts'
 import type { PlanOptions } from '../plan/options.ts'
@@ -21,8 +15,8 @@ import { addedChanges, changesMembers } from './draw-plan.ts'
 import type { Emphasis } from './emphases.ts'
 import { emphasesFor, replacementOf } from './emphasize.ts'
 import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
-import { type Ranges, rangesOf } from './ranges.ts'
-import { emphasesOf, knownToSeed } from './versions.ts'
+import type { Ranges } from './ranges.ts'
+import { emphasesOf, knownToSeed, rangesFor } from './versions.ts'
 
 /** The ranges of a campaign, with what follows from them. */
 interface Drawn {
@@ -66,7 +60,7 @@ function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly 
   const isVaried = seed?.isVaried ?? given.isVaried === true
   const bug = given.bug?.split(',', 1).join()
   const subject = knownToSeed(subjectOf({ ...given, ...(bug !== undefined && { bug }) }), given)
-  const ranges = rangesOf(subject, given, isVaried)
+  const ranges = rangesFor(subject, given, seed)
   const mayChange = ranges.changes.includes(true)
   const mayGrow = changesMembers(ranges, {
     faults: given.faults ?? subject.kind.vary?.faults ?? [],
@@ -192,7 +186,7 @@ function scenarioOffers(drawn: Drawn): Offer[] {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
     if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
     if (drawn.emphases && replacementOf(name, drawn.ranges, drawn.emphases)) return []
-    const isGeneral = Object.hasOwn(generalScenarios, name) || Object.hasOwn(changeScenarios, name)
+    const isGeneral = (drawn.ranges.among ?? generalScenarios).includes(name)
     if (!isGeneral && drawn.emphasized === undefined) return []
     const undrawn = isGeneral
       ? undefined

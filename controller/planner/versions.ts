@@ -9,6 +9,7 @@ import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, type Seed, type SeedVersion } from '../plan/seed.ts'
 import { needsRealProcesses, type Subject } from '../plan/subject.ts'
+import { withAllScenarios } from './all-scenarios.ts'
 import { drawPlan } from './draw-plan.ts'
 import { type Emphasis, emphasesOfV3, emphasesOfV4 } from './emphases.ts'
 import { drawEmphasizedPlan } from './emphasize.ts'
@@ -22,6 +23,8 @@ interface Planner {
   readonly emphases?: readonly Emphasis[]
   /** Why it draws a fault only on request, although the runtime has it by now. */
   whyUndrawn?(fault: string, subject: Subject): string | undefined
+  /** Changes the ranges before the draw. */
+  widen?(ranges: Ranges): Ranges
   /** Adds to the drawn plan. */
   complete?(plan: Plan, ranges: Ranges, seed: Seed): Plan
 }
@@ -29,7 +32,7 @@ interface Planner {
 const planners: Readonly<Record<SeedVersion, Planner>> = {
   2: { whyUndrawn: lackedUntilV3 },
   3: { emphases: Object.values(emphasesOfV3), whyUndrawn: lackedUntilV3 },
-  4: { emphases: Object.values(emphasesOfV4), complete: examined },
+  4: { emphases: Object.values(emphasesOfV4), widen: withAllScenarios, complete: examined },
 }
 
 /** Draws the plan with the planner that the seed names. Seeds without a version have their own, in `v1/`. */
@@ -39,10 +42,16 @@ export function drawByVersion(subject: Subject, options: PlanOptions): Plan {
     refuseNamedScenarios(options)
     return planOfV1(subject, options)
   }
-  const ranges = rangesOf(subject, options, seed.isVaried)
+  const ranges = rangesFor(subject, options, seed)
   const emphases = emphasesOf(seed)
   const plan = emphases ? drawEmphasizedPlan(ranges, seed, emphases) : drawPlan(ranges, seed)
   return planners[seed.version].complete?.(plan, ranges, seed) ?? plan
+}
+
+/** The ranges as the planner of the seed knows them. */
+export function rangesFor(subject: Subject, options: PlanOptions, seed: Seed | undefined): Ranges {
+  const ranges = rangesOf(subject, options, seed?.isVaried ?? options.isVaried === true)
+  return (seed && planners[seed.version].widen?.(ranges)) ?? ranges
 }
 
 /** The subject as the planner of the seed knows it. The faults that the options name are never withheld. */

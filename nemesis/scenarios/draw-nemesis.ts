@@ -25,7 +25,7 @@ export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'l
   readonly requestFaults?: readonly string[]
   /** The names of the only scenarios that are drawn. Default: all. */
   readonly only?: readonly string[] | undefined
-  /** The names of the scenarios that may be drawn. Default: all. */
+  /** The names of the scenarios that may be drawn. Default: the general ones. */
   readonly among?: readonly string[] | undefined
   /** The scenarios and faults with which the scenarios begin. Default: none. */
   readonly first?: readonly string[] | undefined

@@ -5,9 +5,9 @@
 
 import type { Random } from '../../cluster/base/random.ts'
 import { lookUp, setting } from '../../cluster/base/usage.ts'
-import { hold } from '../hold-fault.ts'
+import { hold, isHold } from '../hold-fault.ts'
 import { isExtra, isMembership, parseFault } from '../registry.ts'
-import type { Label, Scenarios } from '../scenario.ts'
+import type { Label, Scenarios, Step } from '../scenario.ts'
 import { changeScenarios } from './change-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { followerScenarios } from './follower-scenarios.ts'
@@ -21,6 +21,8 @@ import { voteScenarios } from './vote-scenarios.ts'
 
 /** A long run repeats its scenarios. */
 const mostScenarios = 100
+/** How often one scenario is drawn to avoid the holds that the run cannot have. */
+const mostDraws = 20
 
 /** The share of scenarios that an own fault or a change of the cluster overlaps, if there are such faults. */
 const ownShare = 0.6
@@ -243,6 +245,9 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...roundScenarios,
 }
 
+/** The scenarios of a run that names none, and has no emphasis. */
+export const generalScenarios: readonly string[] = Object.keys({ ...scenarios, ...changeScenarios })
+
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
 export function scenarioNamed(name: string, faults?: Readonly<Record<string, unknown>>): Scenario {
   if (faults && !Object.hasOwn(allScenarios, name))
@@ -294,47 +299,80 @@ function handOver(s: Script, first: Outage | undefined, times: number): void {
 
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
-  const { among, calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random, slowShare } = options
-  const { requestFaults = [] } = options
+  const { among = generalScenarios, calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
-  const isPossible = ([name, scenario]: Card): boolean =>
-    among?.includes(name) !== false && !whyUnplayable(scenario, { nodes, hasFault: (fault) => allows(faults, fault) })
+  const possible = Object.entries(allScenarios).filter(
+    ([, scenario]) => !whyUnplayable(scenario, { nodes, hasFault: (fault) => allows(faults, fault) }),
+  )
+  const open = possible.filter(([name]) => among.includes(name))
+  const isOfMembers = ([, { needs }]: Card): boolean => needs.includes('membership')
   const changesMembers = faults.some((choice) => isMembership(choice, options))
-  const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
-  const deck = changesMembers ? Object.entries(changeScenarios).filter(isPossible) : []
+  const usual = deal(
+    open.filter((card) => !isOfMembers(card)),
+    count,
+    random,
+  )
+  const deck = changesMembers ? open.filter(isOfMembers) : []
   // A run without a confirmed change is vacuous, so a scenario with a plain one comes first.
   const openers = random.fork('opener').shuffle(deck.filter(([, { mayOpen }]) => mayOpen))
   const changing = [...openers.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
-  const own = faults.filter(
-    (choice) =>
-      (isExtra(choice) && parseFault(choice, options).fault !== hold) || options.overlapping?.includes(choice),
-  )
   // With the fault `membership`, three of four scenarios are about it.
   const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)
-  const named = Object.entries(allScenarios).filter((card) => only?.includes(card[0]) && isPossible(card))
+  const named = possible.filter(([name]) => only?.includes(name))
   const first = (options.first ?? []).map((name) => cardFor(name, options))
   const cards = [...first, ...(named.length > 0 ? deal(named, count, random) : mixed)]
-  const list = cards.map(([name, { write, keepsLinks, needs, uses = [] }], at) => {
-    const script = new Script(options, random.fork(`scenario ${at}`))
-    // The first scenario measures the failover time.
-    const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
-    const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
-    if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
-    else if (at > 0 && !keepsLinks && requestFaults.length > 0 && script.random.chance(0.5))
-      script.drawn(script.random.pick(requestFaults), 'all')
-    write(script)
-    // A second change of members would take the size that a scenario has prepared.
-    const extra = needs.includes('membership') ? own.filter((choice) => !isMembership(choice, options)) : own
-    // The scenarios for disks place `disk-step` themselves.
-    const isOfDisks = Object.hasOwn(diskScenarios, name) || [...needs, ...uses].includes('disk-step:kill')
-    const share = uses.length > 0 ? ownShareOfDrawn : ownShare
-    if (extra.length > 0 && !isOfDisks && script.random.chance(share)) script.overlap(script.random.pick(extra))
-    return { id: `s${at + 1}`, name, steps: script.steps }
-  })
+  const written = cards.map((card, at) => ({
+    id: `s${at + 1}`,
+    name: card[0],
+    steps: reachableSteps(card, at, options),
+  }))
+  const reachable = written.filter(({ steps }) => !waitsInVain(steps, options))
+  const list = reachable.length > 0 ? reachable : written
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }
 }
 
 type Card = readonly [name: string, scenario: Scenario]
+
+/** A scenario that waits for a message which the run cannot hold is drawn again. A generated one then takes another way. */
+function reachableSteps(card: Card, at: number, options: DrawScenariosOptions): readonly Step[] {
+  let steps = stepsOf(card, { isFirst: at === 0, random: options.random.fork(`scenario ${at}`) }, options)
+  for (let again = 1; again < mostDraws && waitsInVain(steps, options); again++)
+    steps = stepsOf(card, { isFirst: at === 0, random: options.random.fork(`scenario ${at} draw ${again}`) }, options)
+  return steps
+}
+
+function waitsInVain(steps: readonly Step[], { without }: DrawScenariosOptions): boolean {
+  return steps.some((step) => step.step === 'begin' && isHold(step) && without.includes(`hold:${step.target.pick}`))
+}
+
+/** The steps of a scenario, with the faults that some plays get in addition. */
+function stepsOf(
+  [name, { write, keepsLinks, needs, uses = [] }]: Card,
+  { isFirst, random }: { readonly isFirst: boolean; readonly random: Random },
+  options: DrawScenariosOptions,
+): readonly Step[] {
+  const { faults, requestFaults = [], slowShare } = options
+  const script = new Script(options, random)
+  // The first scenario measures the failover time.
+  const mayChangeLinks = !isFirst && !keepsLinks
+  const isSlow = mayChangeLinks && script.has('weather:slow') && random.chance(slowShare)
+  const isCrawling = isSlow && script.has('weather:crawling') && random.chance(0.25)
+  if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
+  else if (mayChangeLinks && requestFaults.length > 0 && random.chance(0.5))
+    script.drawn(random.pick(requestFaults), 'all')
+  write(script)
+  const own = faults.filter(
+    (choice) =>
+      (isExtra(choice) && parseFault(choice, options).fault !== hold) || options.overlapping?.includes(choice),
+  )
+  // A second change of members would take the size that a scenario has prepared.
+  const extra = needs.includes('membership') ? own.filter((choice) => !isMembership(choice, options)) : own
+  // The scenarios for disks place `disk-step` themselves.
+  const isOfDisks = Object.hasOwn(diskScenarios, name) || [...needs, ...uses].includes('disk-step:kill')
+  const share = uses.length > 0 ? ownShareOfDrawn : ownShare
+  if (extra.length > 0 && !isOfDisks && random.chance(share)) script.overlap(random.pick(extra))
+  return script.steps
+}
 
 /** `name` is that of a scenario, or one of the faults. */
 function cardFor(name: string, options: DrawScenariosOptions): Card {

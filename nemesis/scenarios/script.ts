@@ -26,7 +26,7 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly first?: readonly string[] | undefined
   /** Faults that overlap the steps of scenarios, as own faults do. Default: none. */
   readonly overlapping?: readonly string[]
-  /** The names of the scenarios that may be drawn. Default: all. */
+  /** The names of the scenarios that may be drawn. Default: the general ones. */
   readonly among?: readonly string[] | undefined
   /** Seeds of version 1 keep the steps that were released. Default: false. */
   readonly isVersion1?: boolean

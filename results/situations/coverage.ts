@@ -1,7 +1,9 @@
 /** What a campaign has tested: sets what it could have run against what really ran, and says why something never did. */
 import { nameIn } from '../../nemesis/registry.ts'
+import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import { plural } from '../report/figures.ts'
 import { type Count, sumOf, type Tally } from './tally.ts'
+import { deadTriggers, isUnreadable } from './triggers.ts'
 
 export type Kind = 'workload' | 'fault' | 'scenario'
 
@@ -51,13 +53,30 @@ export interface Coverage {
   readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
 }
 
+const unreadable =
+  'No message between the nodes could be read as Raft, so none can be held. The notes of a run say why.'
+const neverCaught =
+  'No such message was ever caught. Either the store sends none with these settings, or `audit.fields` must describe it.'
+
 /** If several offers have one name, the campaign draws it as soon as one of them says so. */
 export function coverageRows(offers: readonly Offer[], tally: Tally): CoverageRow[] {
   const groups = Map.groupBy([...offers, ...unoffered(offers, tally)], ({ kind, name }) => `${kind} ${name}`)
-  return [...groups.values()].flatMap((group) => {
+  const rows = [...groups.values()].flatMap((group) => {
     const offer = group.find(({ isRequired }) => isRequired) ?? group.find(({ leftOut }) => !leftOut) ?? group.at(-1)
     return offer === undefined ? [] : rowOf(offer, countOf(offer, tally))
   })
+  if (isUnreadable(tally))
+    return rows.map((row) =>
+      row.times === 0 && needsHold(row) ? { ...row, isLeftOut: true, advice: unreadable } : row,
+    )
+  const dead = deadTriggers(tally).filter((name) => !groups.has(`fault ${name}`))
+  return [...rows, ...dead.map((name): CoverageRow => ({ kind: 'fault', name, times: 0, advice: neverCaught }))]
+}
+
+function needsHold({ kind, name }: CoverageRow): boolean {
+  return kind === 'fault'
+    ? nameIn(name) === 'hold'
+    : kind === 'scenario' && !!allScenarios[name]?.needs.includes('hold')
 }
 
 export function countOf({ kind, name, picks }: Offer, tally: Tally): Count {

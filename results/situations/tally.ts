@@ -18,6 +18,8 @@ export interface Tally {
   readonly scenarios: Counts
   /** Absent if there were none. */
   readonly examinations?: number
+  /** The messages that the audit has read as those of Raft. Absent if no run was audited. */
+  readonly understood?: number
   readonly diskSteps?: FaultEvidence['diskSteps']
 }
 
@@ -37,12 +39,12 @@ export const emptyTally: Tally = { runs: 0, operations: 0, workloads: {}, faults
 
 export interface CountedRun {
   readonly plan: Plan
-  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages' | 'examinations'>
+  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages' | 'examinations' | 'audited'>
   readonly evidence: readonly FaultEvidence[]
 }
 
 export function tallyOf(run: CountedRun): Tally {
-  const { outcome, cause, verdict, counts } = run.outcome
+  const { outcome, cause, verdict, counts, audited } = run.outcome
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
   // The faults of examinations are no substitute for those that the campaign was meant to test.
   const planned = run.evidence.filter((each) => !isOfExamination(each))
@@ -53,6 +55,7 @@ export function tallyOf(run: CountedRun): Tally {
     faults: sumByName(planned.map((each) => faultCount(each, run))),
     scenarios: sumByName(scenarioCounts(run)),
     ...examinationCount(run.outcome.examinations?.length),
+    ...(audited && { understood: audited.understood }),
     ...allDiskSteps(run.evidence),
   }
 }
@@ -68,6 +71,9 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     faults: both('faults'),
     scenarios: both('scenarios'),
     ...examinationCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
+    ...((sum.understood ?? run.understood) !== undefined && {
+      understood: (sum.understood ?? 0) + (run.understood ?? 0),
+    }),
     ...allDiskSteps([sum, run]),
   }
 }

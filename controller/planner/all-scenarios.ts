@@ -1,0 +1,33 @@
+/** What `--scenario all` means from version 4 of the seeds on. Before, it only turned scenarios on. */
+import { changes, nameIn } from '../../nemesis/registry.ts'
+import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
+import { isExcluded, keepsToDefaults } from './candidates.ts'
+import { supportAtLargest } from './emphasize.ts'
+import { addable, withFaults } from './needs.ts'
+import type { Ranges } from './ranges.ts'
+
+/** Lets a run draw every scenario, and gives it their faults, unless a list or an exclusion rules those out. */
+export function withAllScenarios(ranges: Ranges): Ranges {
+  const { given, subject } = ranges
+  // Ops on cue would distort the share of successes.
+  if (!given.hasAllScenarios || ranges.onlyScenarios || given.availability !== undefined) return ranges
+  const { vary = {} } = subject.kind
+  const whyNot = supportAtLargest(ranges)
+  const mayChange = given.hasChanges !== false
+  // Only some runs change their members, because those runs play little else.
+  const needs = Object.values(allScenarios)
+    .flatMap(({ needs }) => needs)
+    .filter((fault) => !Object.hasOwn(changes, nameIn(fault)) && (mayChange || fault !== 'restart') && !whyNot(fault))
+  const isOpen = (given.hasChanges ?? given.faults ?? vary.faults) === undefined && !keepsToDefaults(subject)
+  const excluding: Ranges = { ...ranges, isExcluded: (fault) => isExcluded(vary, fault) }
+  return {
+    ...excluding,
+    ...(isOpen && { changes: [false, true] }),
+    scenarios: [true],
+    among: Object.keys(allScenarios),
+    faults(workload) {
+      const wanted = ranges.faults(workload)
+      return { ...wanted, names: withFaults(wanted.names, addable(needs, excluding, workload)) }
+    },
+  }
+}
