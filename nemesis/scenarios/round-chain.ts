@@ -10,9 +10,14 @@ interface Strike {
 
 const lateMessages = ['stored', 'ack', 'voted', 'vote', 'pre-vote', 'entries', 'snapshot'] as const
 
+/**
+ * How a message of a node that catches up is disturbed. It is overtaken, or arrives together with its retransmissions, or
+ * a fault strikes before or just after its arrival.
+ */
+const extents = { late: 'first', repeated: 'each', before: 'onward', after: 'onward' } as const
+
 /** The extra faults of a round. Each run uses only some of them. */
 const strikes: Readonly<Record<string, Strike>> = {
-  restart: { needs: 'kill', begin: (chain, node) => chain.restart('kill', node) },
   power: { needs: 'power', begin: (chain, node) => chain.restart('power', node) },
   pause: { needs: 'pause', begin: (chain, node) => chain.keep(chain.s.hit('pause', node)) },
   'slow disk': { needs: 'disk:slow', begin: (chain, node) => chain.keep(chain.s.hit('disk:slow', node)) },
@@ -25,21 +30,6 @@ const strikes: Readonly<Record<string, Strike>> = {
     begin(chain, node) {
       const { s } = chain
       chain.keep(chain.cut(node, s.choose('follower', 1, [node]), 'partition:one-way'), s.random.between(1, 2))
-    },
-  },
-  /** A follower that forwards writes gets no response. Its write takes effect, and is then overwritten. */
-  'lost response': {
-    needs: 'partition:one-way',
-    begin(chain) {
-      const { s } = chain
-      const leader = s.choose('leader', 1)
-      const follower = s.choose('follower', 1, [leader])
-      chain.keep(s.mute(leader, follower), s.random.between(1, 2))
-      for (const node of [follower, leader]) {
-        s.write(node, 1)
-        s.wait(0.03, 0.05)
-        s.read(leader)
-      }
     },
   },
   'late message': {
@@ -92,11 +82,12 @@ export class Chain {
     s.blink(s.hit(death, s.mixes('blackouts', 0.5) && s.random.chance(0.5) ? s.choose('follower', s.nodes - 1) : node))
   }
 
-  /** Begins one extra fault of the run's mix. */
+  /** Begins one extra fault: a restart, which shows what the node has stored, or one of the run's mix. */
   strike(node: Label): void {
     const { s } = this
     const mixed = Object.entries(strikes).filter(([name, { needs }]) => s.has(needs) && s.mixes(name, 0.35))
-    if (mixed.length > 0) s.random.pick(mixed)[1].begin(this, node)
+    if (s.has('kill') && (mixed.length === 0 || s.random.chance(0.4))) this.restart('kill', node)
+    else if (mixed.length > 0) s.random.pick(mixed)[1].begin(this, node)
   }
 
   /** Writes at a leader that has a majority: nothing, a few writes, a burst, or enough for a snapshot. */
@@ -125,12 +116,16 @@ export class Chain {
     }
     const message: HeldMessage = s.random.pick(compacted ? ['snapshot', 'installed'] : ['entries', 'stored'])
     const [senders, receivers] = message === 'snapshot' || message === 'entries' ? [leader, nodes] : [nodes, leader]
-    // A late message is overtaken. Otherwise the strike comes before the message arrives, or just after it.
-    const timing = s.random.pick(['late', 'before', 'before', 'after'])
-    const hold = s.hold(timing === 'late' ? 'first' : 'onward', message, senders, receivers)
+    const timing = s.random.pick(['late', 'repeated', 'before', 'before', 'after'] as const)
+    const hold = s.hold(extents[timing], message, senders, receivers)
     this.endRound()
     s.held(hold, 1)
     if (timing === 'late') return this.keep(hold, s.random.between(1, 2))
+    if (timing === 'repeated') {
+      s.wait(0.5, 1.5)
+      s.end(hold)
+      return s.wait(0.05, 0.3)
+    }
     if (timing === 'after') s.end(hold)
     if (timing === 'after') s.wait(0, 0, s.random.pick([1, 2, 5, 30]))
     this.strike(nodes)

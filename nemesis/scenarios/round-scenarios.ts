@@ -32,7 +32,11 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
       const chain = new Chain(s)
       const leader = s.choose('leader', 1)
       const followers = s.choose('follower', s.random.pick([1, s.minority]), [leader])
-      for (let left = s.random.between(1, 4); left > 0; left--) missWrites(chain, leader, followers)
+      for (let left = s.random.between(1, 4); left > 0; left--) {
+        const isUnheard = s.has('partition:one-way') && s.random.chance(0.35)
+        if (isUnheard) loseAcknowledgements(chain, leader, followers)
+        else missWrites(chain, leader, followers)
+      }
     },
   },
 }
@@ -40,23 +44,30 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
 /** The messages at which a candidate is cut off. With `none`, it becomes an ordinary leader. */
 const stops = ['vote', 'voted', 'entries', 'entries', 'commit', 'none', 'none', 'none'] as const
 
+/** What a reign leaves behind. */
+interface Legacy {
+  /** The leader has so many uncommitted entries that a snapshot of its successor may end among them. */
+  readonly hasLongTail?: boolean
+  /** A follower that lacks committed entries. */
+  readonly behind?: Label
+}
+
 /** Deposes the first of the leaders, and returns its successor. */
 function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[]): Label {
   const { s } = chain
   const { random } = s
-  if (random.chance(0.5)) {
-    // The last entries of the leader reach at most a minority.
-    chain.keep(chain.cut(old, s.choose('follower', random.between(s.nodes - s.minority, s.nodes - 1), [old])))
-    if (s.mixes('snapshots', 0.5) && random.chance(0.3)) s.longTail(old)
-    else chain.propose(old)
-  }
-  const restarts = s.has('kill') && random.chance(0.3)
-  const known = random.chance(0.5) ? [...earlier, ...earlier.slice(0, 1)] : []
-  const heir =
-    known.length > 0 ? random.pick(known) : restarts && random.chance(0.4) ? old : s.choose('follower', 1, [old])
+  const { behind, hasLongTail = false } = endReign(chain, old)
+  // Such a legacy matters only under a successor that commits.
+  const isOrderly = (hasLongTail || behind !== undefined) && random.chance(0.75)
+  const restarts = !isOrderly && s.has('kill') && random.chance(0.3)
+  const known = !isOrderly && random.chance(0.5) ? [...earlier, ...earlier.slice(0, 1)] : []
+  const anyFollower = (): Label => s.choose('follower', 1, isOrderly && behind ? [old, behind] : [old])
+  const heir = known.length > 0 ? random.pick(known) : restarts && random.chance(0.4) ? old : anyFollower()
   const rivals = s.choose('follower', s.nodes, [heir])
-  const barred = s.has('hold') && random.chance(0.8) ? s.hold('each', 'candidacy', rivals) : undefined
-  const count = random.pick([s.minority, s.minority, restarts ? 0 : 1])
+  // Rivals that get through the pre-vote split the votes, and their requests arrive when the term has a leader.
+  const bar = s.mixes('split votes', 0.4) && random.chance(0.6) ? 'vote' : 'candidacy'
+  const barred = s.has('hold') && random.chance(0.8) ? s.hold('each', bar, rivals) : undefined
+  const count = isOrderly ? 1 : random.pick([s.minority, s.minority, restarts ? 0 : 1])
   const absent =
     count === 0 ? [] : [restarts ? s.choose('follower', count, [heir, old]) : s.choose('leader', count, [heir])]
   const outages = absent.map((nodes) => chain.remove(nodes))
@@ -64,9 +75,9 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
   // The absent nodes of the last round return only now.
   chain.endRound()
   for (const outage of outages) chain.keep(outage)
-  if (random.chance(0.4)) chain.strike(anyOf(s, [heir, old]))
+  if (!isOrderly && random.chance(0.4)) chain.strike(anyOf(s, [heir, old]))
 
-  const stop = s.has('hold') ? random.pick(stops) : 'none'
+  const stop = s.has('hold') && !isOrderly ? random.pick(stops) : 'none'
   if (stop === 'none') s.election(barred ? [rivals] : absent, 2)
   else {
     const missed = s.choose('follower', random.pick([1, s.nodes, s.nodes]), [heir, ...absent])
@@ -77,22 +88,48 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
   if (barred) s.end(barred)
 
   const leader = stop === 'none' ? s.choose('leader', 1, absent) : heir
-  const compacts = stop === 'none' && s.mixes('snapshots', 0.5) && random.chance(0.4)
+  const replacesTail = isOrderly && hasLongTail
+  const compacts = replacesTail || (stop === 'none' && s.mixes('snapshots', 0.5) && random.chance(0.4))
+  // The first read may come before the leader has committed anything, and the second one comes before any new write.
+  s.read(leader)
   s.read(leader)
   if (stop === 'none') chain.commit(leader, absent, { compacts })
   else chain.propose(leader)
   s.read(old)
   const [returning] = absent
-  if (stop === 'none' && returning && s.mixes('returns', 0.5) && random.chance(0.6))
-    chain.interruptReturn(returning, leader, { compacted: compacts })
+  const returns = replacesTail || (stop === 'none' && s.mixes('returns', 0.5) && random.chance(0.6))
+  if (returning && returns) chain.interruptReturn(returning, leader, { compacted: compacts })
   else if (random.chance(0.4)) chain.strike(anyOf(s, [leader, old]))
   return leader
+}
+
+/** Leaves the last entries of a leader uncommitted, or committed without the knowledge of a follower, or settled. */
+function endReign(chain: Chain, leader: Label): Legacy {
+  const { s } = chain
+  const ending = s.random.pick(['uncommitted', 'uncommitted', 'uncommitted', 'unannounced', 'settled', 'settled'])
+  if (ending === 'uncommitted') {
+    chain.keep(chain.cut(leader, s.choose('follower', s.random.between(s.nodes - s.minority, s.nodes - 1), [leader])))
+    const hasLongTail = s.mixes('snapshots', 0.5) && s.random.chance(0.35)
+    if (hasLongTail) s.longTail(leader)
+    else chain.propose(leader)
+    return { hasLongTail }
+  }
+  if (ending === 'settled' || !s.has('partition:one-way')) return {}
+  // A follower that forwards writes gets no response. Its write takes effect, and is then overwritten.
+  const behind = s.choose('follower', 1, [leader])
+  chain.keep(s.mute(leader, behind, { isLossy: s.random.chance(0.5) }))
+  for (const node of [behind, leader]) {
+    s.write(node, 1)
+    s.wait(0.03, 0.05)
+    s.read(leader)
+  }
+  return { behind }
 }
 
 function missWrites(chain: Chain, leader: Label, followers: Label): void {
   const { s } = chain
   const compacts = s.random.chance(s.mixes('snapshots', 0.5) ? 0.7 : 0.1)
-  const isOneWay = s.has('partition:one-way') && s.random.chance(0.3)
+  const isOneWay = s.has('partition:one-way') && s.random.chance(0.2)
   chain.keep(isOneWay ? chain.cut(followers, undefined, 'partition:one-way') : chain.remove(followers))
   s.wait(0.01, 0.1)
   // A follower may forward these to the leader.
@@ -102,6 +139,22 @@ function missWrites(chain: Chain, leader: Label, followers: Label): void {
   chain.interruptReturn(followers, leader, { compacted: compacts })
   chain.commit(leader, [followers], { compacts: compacts && s.random.chance(0.4) })
   if (s.random.chance(0.5)) chain.endRound()
+}
+
+/** The followers get and commit entries, but their acknowledgements are lost. They then have more than the leader knows. */
+function loseAcknowledgements(chain: Chain, leader: Label, followers: Label): void {
+  const { s } = chain
+  chain.endRound()
+  s.wait(0.1, 0.3)
+  const cut = s.mute(followers, leader, { isLossy: true })
+  // Each append carries the commit index of the write before it.
+  for (let left = s.random.between(3, 15); left > 0; left--) {
+    s.write(leader, 1)
+    s.writes(1, [followers], 0.1)
+  }
+  s.wait(0.1, 1.5)
+  s.end(cut)
+  s.wait(0.1, 0.3)
 }
 
 /** One of these nodes, or any follower. */

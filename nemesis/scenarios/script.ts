@@ -222,8 +222,12 @@ export class Script {
   }
 
   /** Cuts only the links from these nodes to the receivers. Default: those to all other nodes. */
-  mute(nodes: Label, receivers?: Label): string {
-    return this.#begin('partition', { pick: 'one-way', draw: 0 }, { on: nodes, ...(receivers && { from: receivers }) })
+  mute(nodes: Label, receivers?: Label, { isLossy = false } = {}): string {
+    return this.#begin(
+      'partition',
+      { pick: 'one-way', draw: 0, ...(isLossy && { isLossy }) },
+      { on: nodes, ...(receivers && { from: receivers }) },
+    )
   }
 
   silence(): void {
