@@ -6,8 +6,6 @@
 import type { Random } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { followerScenarios } from '../../nemesis/scenarios/follower-scenarios.ts'
-import { memberScenarios, nodeScenarios } from '../../nemesis/scenarios/life-scenarios.ts'
-import type { Scenario } from '../../nemesis/scenarios/script.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
 import { elections, lateMessages, progress, staleLeaders, strikes, votes, withShortBreaks } from './message-emphases.ts'
@@ -30,12 +28,18 @@ export interface Emphasis {
   amend?(plan: Plan, draw: { readonly random: Random; readonly ranges: Ranges }): Plan
 }
 
+type Row = Omit<Emphasis, 'weight'>
+
+/** The general scenarios, and faults at fixed times. */
+const mixed: Row = { narrow: (ranges) => (drawsMembership(ranges) ? { changes: [false] } : {}) }
+
+/** The same with changes of the cluster. */
+const members: Row = { applies: drawsMembership, narrow: () => ({ changes: [true] }) }
+
 /** Released, so a change of a row or of their order changes the plans of printed seeds. */
 export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
-  /** The general scenarios, and faults at fixed times. */
-  mixed: { weight: 4, narrow: (ranges) => (drawsMembership(ranges) ? { changes: [false] } : {}) },
-  /** The same with changes of the cluster. */
-  members: { weight: 4, applies: drawsMembership, narrow: () => ({ changes: [true] }) },
+  mixed: { weight: 4, ...mixed },
+  members: { weight: 4, ...members },
   strikes: { weight: 2, ...strikes },
   lateMessages: { weight: 2, ...lateMessages },
   staleLeaders: { weight: 1, ...staleLeaders },
@@ -47,21 +51,36 @@ export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
   followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
 }
 
+/** `docs/nightly.md` describes each row. A system without the faults of a row leaves its runs to the others. */
 export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
-  ...emphasesOfV3,
-  rounds: { weight: 8, ...ofRounds('rounds') },
+  mixed: { weight: 4, ...mixed },
+  rounds: { weight: 7, ...ofRounds('rounds') },
   longReigns: { weight: 3, ...ofRounds('long-reign') },
-  memberLife: { weight: 6, ...ofChanges(memberScenarios) },
-  nodeLife: { weight: 5, ...ofChanges(nodeScenarios) },
+  strikes: { weight: 2, ...strikes },
+  lateMessages: {
+    weight: 3,
+    ...lateMessages,
+    scenarios: [...new Set([...lateMessages.scenarios, ...staleLeaders.scenarios])],
+  },
+  elections: { weight: 1, ...elections },
+  votes: { weight: 1, ...votes },
+  progress: { weight: 1, ...progress },
+  diskSteps: { weight: 3, ...diskSteps },
+  diskErrors: { weight: 1, ...diskErrors },
+  members: { weight: 4, ...members },
+  joins: { weight: 6, ...ofChanges(['pending-change', 'newcomer']) },
+  transfers: { weight: 2, ...ofChanges(['transfer']) },
+  shutdowns: { weight: 2, ...ofChanges(['shutdown']) },
+  lostDisks: { weight: 2, ...ofChanges(['lost-disk']) },
 }
 
-function ofRounds(scenario: string): Omit<Emphasis, 'weight'> {
+function ofRounds(scenario: string): Row {
   return { scenarios: [scenario], adds: ['hold', 'disk-step:kill'], amend: withShortBreaks }
 }
 
-function ofChanges(scenarios: Readonly<Record<string, Scenario>>): Omit<Emphasis, 'weight'> {
+function ofChanges(scenarios: readonly string[]): Row {
   return {
-    scenarios: Object.keys(scenarios),
+    scenarios,
     adds: ['membership', 'move-leader', 'restart', 'wipe', 'hold'],
     changesCluster: true,
     applies: ({ changes, given, subject }) =>

@@ -33,7 +33,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
       const leader = s.choose('leader', 1)
       const followers = s.choose('follower', s.random.pick([1, s.minority]), [leader])
       for (let left = s.random.between(1, 4); left > 0; left--) {
-        const isUnheard = s.has('partition:one-way') && s.random.chance(0.35)
+        const isUnheard = s.has('partition:one-way') && s.mixes('lossy heals', 0.5) && s.random.chance(0.5)
         if (isUnheard) loseAcknowledgements(chain, leader, followers)
         else missWrites(chain, leader, followers)
       }
@@ -117,7 +117,7 @@ function endReign(chain: Chain, leader: Label): Legacy {
   if (ending === 'settled' || !s.has('partition:one-way')) return {}
   // A follower that forwards writes gets no response. Its write takes effect, and is then overwritten.
   const behind = s.choose('follower', 1, [leader])
-  chain.keep(s.mute(leader, behind, { isLossy: s.random.chance(0.5) }))
+  chain.keep(s.mute(leader, behind, { isLossy: s.mixes('lossy heals', 0.5) }))
   for (const node of [behind, leader]) {
     s.write(node, 1)
     s.wait(0.03, 0.05)
