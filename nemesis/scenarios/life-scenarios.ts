@@ -9,7 +9,7 @@ import type { Scenario, Script } from './script.ts'
 /** A wait for writes that must succeed. It is long enough for a stall to be examined. */
 const patientFailovers = 40
 
-export const memberScenarios: Readonly<Record<string, Scenario>> = {
+export const lifeScenarios: Readonly<Record<string, Scenario>> = {
   /** A change reaches at most a minority. It is then snapshotted, reloaded, overwritten, or followed by a second one. */
   'pending-change': {
     needs: ['membership', 'partition'],
@@ -67,9 +67,7 @@ export const memberScenarios: Readonly<Record<string, Scenario>> = {
       lead(s, node)
     },
   },
-}
 
-export const nodeScenarios: Readonly<Record<string, Scenario>> = {
   /** The leader hands over to a node that may lag or be away, and is interrupted. It leads again later. */
   transfer: {
     needs: ['move-leader', 'partition'],

@@ -13,7 +13,7 @@ import { diskScenarios } from './disk-scenarios.ts'
 import { followerScenarios } from './follower-scenarios.ts'
 import { lateScenarios } from './late-scenarios.ts'
 import { leaderScenarios } from './leader-scenarios.ts'
-import { memberScenarios, nodeScenarios } from './life-scenarios.ts'
+import { lifeScenarios } from './life-scenarios.ts'
 import { roundScenarios } from './round-scenarios.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 import { strikeScenarios } from './strike-scenarios.ts'
@@ -240,8 +240,7 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...voteScenarios,
   ...lateScenarios,
   ...leaderScenarios,
-  ...memberScenarios,
-  ...nodeScenarios,
+  ...lifeScenarios,
   ...roundScenarios,
 }
 

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import { execaNode } from 'execa'
+import * as beginner from '../../calibration/beginner/bugs.ts'
 import * as library from '../../calibration/library/bugs.ts'
 import * as pipelined from '../../calibration/pipelined/bugs.ts'
 import * as streaming from '../../calibration/streaming/bugs.ts'
@@ -29,6 +30,8 @@ interface BugSet {
   /** Relative to `calibration/`. */
   readonly definition: string
   readonly bugs: object
+  /** Writes the store into a directory, and returns its definition. Default: it is in `calibration/`. */
+  readonly write?: (directory: string) => string
   /** The options of the correct store that its definition does not vary. Default: one mode without options. */
   readonly modes?: readonly (readonly string[])[]
 }
@@ -43,6 +46,7 @@ const bugSets = {
   streaming: { definition: 'streaming/kv.yaml', bugs: streaming.bugs },
   'streaming-mutants': { definition: 'streaming/kv.yaml', bugs: streaming.mutants },
   pipelined: { definition: 'pipelined/kv.yaml', bugs: pipelined.bugs },
+  beginner: { definition: 'beginner/kv.yaml', bugs: beginner.bugs, write: beginner.writeStores },
 } satisfies Record<string, BugSet>
 
 const program = new Command('npm run bench:library --')
@@ -75,7 +79,7 @@ const options = program.opts<Options>()
 const seeds = options.firstSeeds.split(',')
 const isOwnSystem = options.system === undefined
 const set: BugSet = bugSets[options.set]
-const system = options.system ?? relative('.', join(import.meta.dirname, '../../calibration', set.definition))
+const system = options.system ?? definitionOf(set)
 const unit = options.real ? 's' : 'CPU s'
 
 const store = dirname(set.definition)
@@ -87,6 +91,13 @@ if (options.correct !== undefined && program.args.length > 0) program.error('--c
 
 if (options.correct !== undefined) for (const seed of seeds) await runCorrect(seed, options.correct)
 else await findBugs(program.args.length > 0 ? program.args : Object.keys(set.bugs))
+
+function definitionOf({ definition, write }: BugSet): string {
+  if (write === undefined) return relative('.', join(import.meta.dirname, '../../calibration', definition))
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-bench-store-'))
+  process.on('exit', () => rmSync(directory, { recursive: true }))
+  return write(directory)
+}
 
 async function findBugs(names: readonly string[]): Promise<void> {
   const limitS = options.limit ?? (options.real ? 300 : 60)
