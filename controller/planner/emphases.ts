@@ -65,7 +65,7 @@ export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   elections: { weight: 1, ...elections },
   votes: { weight: 1, ...votes },
   progress: { weight: 1, ...progress },
-  diskSteps: { weight: 3, ...diskSteps },
+  diskSteps: { weight: 3, ...diskSteps, scenarios: ['stumble', 'backtrack'] },
   diskErrors: { weight: 1, ...diskErrors },
   members: { weight: 4, ...members },
   joins: { weight: 6, ...ofChanges(['pending-change', 'newcomer']) },

@@ -35,6 +35,24 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
+  /** The same, but the conflict may span several files, and may reach beyond the snapshot that replaces it. */
+  backtrack: {
+    needs: [...deaths, 'partition'],
+    keepsLinks: true,
+    write(s) {
+      const role = s.random.pick(['leader', 'leader', 'leader', 'follower'] as const)
+      const behind = s.choose(role, 1)
+      const cut = s.hit('partition', behind)
+      if (role === 'leader' && s.random.chance(0.75)) s.longTail(behind)
+      if (role === 'leader') s.failover([behind])
+      const bursts = s.random.pick([0, 0, 3, 5, 10])
+      if (bursts > 0) s.manyWrites([behind], bursts)
+      s.hit(stepFault(s), behind)
+      s.end(cut)
+      s.wait(2.5, 3.5)
+    },
+  },
+
   /** A disk fails for a moment. A node that survives it serves on, and is then restarted, as an operator would do. */
   hiccup: {
     needs: ['disk:full', 'disk:error', 'kill'],

@@ -20,7 +20,10 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
       s.silence()
       const chain = new Chain(s)
       const leaders = [s.choose('leader', 1)]
-      for (let left = s.random.between(2, 6); left > 0; left--) leaders.unshift(shortReign(chain, leaders))
+      for (let left = s.random.between(2, 6); left > 0; left--) {
+        const isBare = s.has('power') && s.mixes('bare quorums', 0.4) && s.random.chance(0.25)
+        leaders.unshift(isBare ? bareQuorum(chain) : shortReign(chain, leaders))
+      }
     },
   },
 
@@ -124,6 +127,32 @@ function endReign(chain: Chain, leader: Label): Legacy {
     s.read(leader)
   }
   return { behind }
+}
+
+/** The smallest quorum commits a write. One of its nodes loses power, and is then the only one of them in the next quorum. */
+function bareQuorum(chain: Chain): Label {
+  const { s } = chain
+  chain.endRound()
+  s.election([], 1)
+  const leader = s.choose('leader', 1)
+  const behind = s.choose('follower', s.minority, [leader])
+  const witness = s.random.chance(0.5) ? leader : s.choose('follower', 1, [leader, behind])
+  const others = s.choose('follower', s.minority, [witness, behind])
+  chain.keep(chain.cut(behind))
+  if (s.has('disk:slow')) chain.keep(s.hit('disk:slow', witness))
+  s.wait(0.05, 0.2)
+  s.write(leader, 1)
+  s.writes(1, [behind], 2)
+  const power = s.hit('power', witness)
+  const outage = chain.remove(others)
+  s.blink(power)
+  chain.endRound()
+  chain.keep(outage)
+  s.election([others], 3)
+  const heir = s.choose('leader', 1, [others])
+  s.read(heir)
+  s.read(heir)
+  return heir
 }
 
 function missWrites(chain: Chain, leader: Label, followers: Label): void {
