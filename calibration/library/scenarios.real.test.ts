@@ -29,6 +29,20 @@ test.for([
   expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
 })
 
+// A candidate that has stepped down cannot win, so its second vote breaks no invariant.
+test('split-vote gives a hint for same-term-clears-vote, and none for the correct store', {
+  tags: ['long'],
+}, async () => {
+  const hintsWith = async (bug: string) => {
+    const words = `${flags} --time 6 --scenario split-vote --set bug=${bug}`.split(' ')
+    const [plan] = plansOfCommand(['simulate', '--system', system, ...words])
+    const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+    return [outcome.outcome, ...(outcome.readings ?? []).map(({ name }) => name)]
+  }
+  expect(await hintsWith('same-term-clears-vote')).toEqual(['valid', 'candidate-voted-for-another'])
+  expect(await hintsWith('none')).toEqual(['valid'])
+})
+
 test('an append that was applied twice is shown as repeated', { tags: ['long'] }, async () => {
   const more = '--workload append --faults kill:all --time 8 --with opsPerKey=100 --set bug=sessions-not-in-snapshot'
   const [plan] = plansOfCommand(['simulate', '--system', system, ...`${flags} ${more}`.split(' ')])

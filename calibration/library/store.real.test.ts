@@ -4,7 +4,7 @@ import { execaNode } from 'execa'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
-import { allBugs, bugs, furtherBugs, heldOutBugs, heldOutMemberBugs, memberBugs } from './bugs.ts'
+import { allBugs, bugs, furtherBugs, furtherMemberBugs, heldOutBugs, memberBugs } from './bugs.ts'
 
 const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')
 const flags = '--nodes 3 --time 5 --clients 3 --faults kill:leader --fault-length 1 --set snapshotEvery=10'
@@ -15,7 +15,7 @@ test('the store implements every bug of the table', () => {
 })
 
 test('each bug belongs to exactly one set', () => {
-  expect([bugs, furtherBugs, heldOutBugs, memberBugs, heldOutMemberBugs].flatMap(Object.keys)).toEqual(
+  expect([bugs, furtherBugs, heldOutBugs, memberBugs, furtherMemberBugs].flatMap(Object.keys)).toEqual(
     Object.keys(allBugs),
   )
 })
@@ -23,7 +23,7 @@ test('each bug belongs to exactly one set', () => {
 test('the benchmark refuses an unknown set, and lists the known ones', { tags: ['slow'] }, async () => {
   const { exitCode, stderr } = await execaNode(bench, ['--set=other'], { reject: false })
   expect(exitCode).toBe(1)
-  expect(stderr).toContain('tuned, further, held-out, members, held-out-members')
+  expect(stderr).toContain('tuned, further, held-out, members, further-members')
 })
 
 test('the correct store survives the loss of its leader', { tags: ['long'] }, async () => {

@@ -62,7 +62,7 @@ export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
     ...lateMessages,
     scenarios: [...new Set([...lateMessages.scenarios, ...staleLeaders.scenarios])],
   },
-  elections: { weight: 1, ...elections },
+  elections: { weight: 1, ...elections, scenarios: [...elections.scenarios, 'split-vote'] },
   votes: { weight: 1, ...votes },
   progress: { weight: 1, ...progress },
   diskSteps: { weight: 3, ...diskSteps, scenarios: ['stumble', 'backtrack'] },

@@ -187,7 +187,8 @@ function scenarioOffers(drawn: Drawn): Offer[] {
     if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
     if (drawn.emphases && replacementOf(name, drawn.ranges, drawn.emphases)) return []
     const isGeneral = (drawn.ranges.among ?? generalScenarios).includes(name)
-    if (!isGeneral && drawn.emphasized === undefined) return []
+    // Other scenarios have replaced it in this version of the seeds, or it came with a later one.
+    if (!isGeneral && !drawn.emphases?.some(({ scenarios }) => scenarios?.includes(name))) return []
     const undrawn = isGeneral
       ? undefined
       : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`

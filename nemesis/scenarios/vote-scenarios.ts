@@ -68,6 +68,49 @@ export const voteScenarios: Readonly<Record<string, Scenario>> = {
     write: (s) => askTwice(s, (voter) => s.hit(s.anyDeath(), voter)),
   },
 
+  /** Three nodes stand in one term. The requests of the losers arrive when the winner has led and is gone. */
+  'split-vote': {
+    needs,
+    minNodes: 5,
+    keepsLinks: true,
+    write(s) {
+      s.silence()
+      s.wait(0.2, 0.2)
+      const winner = s.choose('leader', 1)
+      const first = s.choose('follower', 1, [winner])
+      const second = s.choose('follower', 1, [winner, first])
+      const voters = s.choose('follower', s.nodes, [winner, first, second])
+      const losers = s.choose('follower', 2, [winner, voters])
+      s.hold('each', 'candidacy', voters)
+      const requests = [first, second].map((loser) => ({ loser, hold: s.hold('each', 'vote', loser) }))
+      // The responses of a candidate would tell the other nodes of its term.
+      s.hold('each', 'pre-vote', s.choose('follower', s.nodes), losers)
+      // With a longer log, the winner's first append is refused, so a loser follows it without getting its entries.
+      const cut = s.hit('partition', winner, undefined, { isLossy: true })
+      s.write(winner, 1, 50)
+      s.wait(0.1, 0.1)
+      const early = s.hold('each', 'candidacy', winner)
+      s.blink(s.hit('kill', winner))
+      s.end(cut)
+      for (const { hold, loser } of requests) {
+        s.held(hold, 3)
+        s.hold('each', 'pre-vote', loser)
+      }
+      const append = s.hold('onward', 'entries', winner, losers)
+      s.end(early)
+      s.held(append, 3)
+      s.wait(0.02, 0.02)
+      s.end(append)
+      s.hold('each', 'entries', winner, losers)
+      s.wait(0.05, 0.1)
+      s.hit('partition', winner)
+      if (s.random.chance(0.5)) s.blink(s.hit(s.anyDeath(), s.random.pick([first, voters])))
+      s.wait(1, 1.2)
+      for (const { hold } of requests) s.end(hold)
+      s.wait(0.1, 0.3)
+    },
+  },
+
   /** A node dies at one of the disk steps with which it replaces its vote, when its candidate tries the next term. */
   'between-votes': {
     needs: [...needs, 'disk-step:kill'],

@@ -42,7 +42,7 @@ const bugSets = {
   further: { definition: 'library/kv.yaml', bugs: library.furtherBugs, modes: libraryModes },
   'held-out': { definition: 'library/kv.yaml', bugs: library.heldOutBugs, modes: libraryModes },
   members: { definition: 'library/members.yaml', bugs: library.memberBugs, modes: libraryModes },
-  'held-out-members': { definition: 'library/members.yaml', bugs: library.heldOutMemberBugs, modes: libraryModes },
+  'further-members': { definition: 'library/members.yaml', bugs: library.furtherMemberBugs, modes: libraryModes },
   streaming: { definition: 'streaming/kv.yaml', bugs: streaming.bugs },
   'streaming-mutants': { definition: 'streaming/kv.yaml', bugs: streaming.mutants },
   pipelined: { definition: 'pipelined/kv.yaml', bugs: pipelined.bugs },
