@@ -62,6 +62,11 @@ test('--scenario all keeps to a list of faults, and --scenarios only turns the g
   ])
 })
 
+test.each(['all', 'late-snapshot'])('the bursts of --scenario %s meet no sessions that expire', (names) => {
+  const hasSessions = (flag: string) => plansOf(`simulate --scenario ${flag}`, 20).some(({ sessionTtl }) => sessionTtl)
+  expect([hasSessions(names), hasSessions('sleeper')]).toEqual([false, true])
+})
+
 test('--start-with puts scenarios and faults first, and its command repeats the run', () => {
   const words = 'simulate --system raft-kv-blind --start-with rivals,disk,straggler'.split(' ')
   for (const { plan, repeat } of runsOfCommand(words, 10)) {

@@ -9,7 +9,7 @@ import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, type Seed, type SeedVersion } from '../plan/seed.ts'
 import { needsRealProcesses, type Subject } from '../plan/subject.ts'
-import { withAllScenarios } from './all-scenarios.ts'
+import { withAskedScenarios } from './asked-scenarios.ts'
 import { drawPlan } from './draw-plan.ts'
 import { type Emphasis, emphasesOfV3, emphasesOfV4 } from './emphases.ts'
 import { drawEmphasizedPlan } from './emphasize.ts'
@@ -24,7 +24,7 @@ interface Planner {
   /** Why it draws a fault only on request, although the runtime has it by now. */
   whyUndrawn?(fault: string, subject: Subject): string | undefined
   /** Changes the ranges before the draw. */
-  widen?(ranges: Ranges): Ranges
+  prepare?(ranges: Ranges): Ranges
   /** Adds to the drawn plan. */
   complete?(plan: Plan, ranges: Ranges, seed: Seed): Plan
 }
@@ -32,7 +32,7 @@ interface Planner {
 const planners: Readonly<Record<SeedVersion, Planner>> = {
   2: { whyUndrawn: lackedUntilV3 },
   3: { emphases: Object.values(emphasesOfV3), whyUndrawn: lackedUntilV3 },
-  4: { emphases: Object.values(emphasesOfV4), widen: withAllScenarios, complete: examined },
+  4: { emphases: Object.values(emphasesOfV4), prepare: withAskedScenarios, complete: examined },
 }
 
 /** Draws the plan with the planner that the seed names. Seeds without a version have their own, in `v1/`. */
@@ -51,7 +51,7 @@ export function drawByVersion(subject: Subject, options: PlanOptions): Plan {
 /** The ranges as the planner of the seed knows them. */
 export function rangesFor(subject: Subject, options: PlanOptions, seed: Seed | undefined): Ranges {
   const ranges = rangesOf(subject, options, seed?.isVaried ?? options.isVaried === true)
-  return (seed && planners[seed.version].widen?.(ranges)) ?? ranges
+  return (seed && planners[seed.version].prepare?.(ranges)) ?? ranges
 }
 
 /** The subject as the planner of the seed knows it. The faults that the options name are never withheld. */

@@ -1,13 +1,20 @@
-/** What `--scenario all` means from version 4 of the seeds on. Before, it only turned scenarios on. */
+/** What `--scenario` does to the ranges from version 4 of the seeds on. Before, `all` only turned scenarios on. */
 import { changes, nameIn } from '../../nemesis/registry.ts'
-import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
+import { allScenarios, generalScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import { isExcluded, keepsToDefaults } from './candidates.ts'
 import { supportAtLargest } from './emphasize.ts'
 import { addable, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
 
+export function withAskedScenarios(ranges: Ranges): Ranges {
+  const open = withAllScenarios(ranges)
+  const hasBursts = (open.onlyScenarios ?? open.among ?? []).some((name) => !generalScenarios.includes(name))
+  // The clients of a burst would keep expiring each other's sessions.
+  return hasBursts && open.sessionTtls.includes(0) ? { ...open, sessionTtls: [0] } : open
+}
+
 /** Lets a run draw every scenario, and gives it their faults, unless a list or an exclusion rules those out. */
-export function withAllScenarios(ranges: Ranges): Ranges {
+function withAllScenarios(ranges: Ranges): Ranges {
   const { given, subject } = ranges
   // Ops on cue would distort the share of successes.
   if (!given.hasAllScenarios || ranges.onlyScenarios || given.availability !== undefined) return ranges
