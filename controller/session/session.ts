@@ -471,6 +471,7 @@ export class Session {
     const { clock, failFast, plan } = this.#options
     if (this.#phase === 'start') this.#ruleBrokenAtStart ??= rule
     if (this.#phase === 'start' || this.#phase === 'over') return
+    this.#patience?.sawBrokenRule()
     // Not synchronously, because a node is sending the message.
     if (failFast) clock.after(0, () => this.#freeze({ rule, time: timeUs - this.#startUs }))
     else if (plan.endsAtBrokenRule && this.#phase === 'main') this.#endAtViolation(`the rule ${rule} had been broken`)

@@ -29,6 +29,7 @@ export class Patience {
   /** Only half of the start counts as an election, because it includes the start of the processes. */
   #slowestMs: number
   #hasWaitedInVain = false
+  #hasFailed = false
 
   constructor(options: PatienceOptions) {
     this.#options = options
@@ -60,6 +61,7 @@ export class Patience {
   /** Present if the waits for a majority end before the bound. */
   get excuse(): Excuse | undefined {
     const { majorityWaitMs = Infinity } = this.#options
+    if (this.#hasFailed) return { text: 'the wait was cut short, as a rule of Raft had already been broken' }
     return majorityWaitMs < this.#boundMs
       ? { text: 'an earlier run of the campaign has waited for the whole bound' }
       : undefined
@@ -68,7 +70,7 @@ export class Patience {
   /** A wait that cannot fail the run is short, unless it is cheap or the campaign asks for it. */
   majorityMs({ isCalm }: Majority, { isExcused }: { readonly isExcused: boolean }): number {
     const { backoffMs, isSimulated, majorityWaitMs } = this.#options
-    const isLong = !isExcused || (isCalm && (isSimulated || majorityWaitMs !== undefined))
+    const isLong = !this.#hasFailed && (!isExcused || (isCalm && (isSimulated || majorityWaitMs !== undefined)))
     return Math.min(isLong ? this.#boundMs : this.stallMs, majorityWaitMs ?? Infinity) + (isExcused ? 0 : backoffMs())
   }
 
@@ -94,6 +96,11 @@ export class Patience {
   /** The system has had its time, so the check of the recovery need not be generous too. */
   waitedInVain(): void {
     this.#hasWaitedInVain = true
+  }
+
+  /** The run fails in any case. A broken store may flood its links, which makes a long wait expensive even in simulation. */
+  sawBrokenRule(): void {
+    this.#hasFailed = this.#hasWaitedInVain = true
   }
 
   get #boundMs(): number {

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest'
+import type { Majority } from '../examination.ts'
+import { Patience } from './patience.ts'
+
+test('after a broken rule the waits are short, and a majority that misses them is excused', () => {
+  const patience = new Patience({
+    plan: { recoveryMs: 15_000, hasOpenRecovery: true },
+    startMs: 100,
+    timeoutMs: 1000,
+    isSimulated: true,
+    expectsIdleCatchUp: true,
+    backoffMs: () => 0,
+  })
+  const waits = () => [patience.majorityMs({ isCalm: true } as Majority, { isExcused: false }), patience.recoveryMs()]
+  expect([waits(), patience.excuse]).toEqual([[120_000, 120_000], undefined])
+  patience.sawBrokenRule()
+  expect([waits(), patience.excuse?.text]).toEqual([[8000, 15_000], expect.stringContaining('cut short')])
+})
