@@ -14,5 +14,5 @@ test('after a broken rule the waits are short, and a majority that misses them i
   const waits = () => [patience.majorityMs({ isCalm: true } as Majority, { isExcused: false }), patience.recoveryMs()]
   expect([waits(), patience.excuse]).toEqual([[120_000, 120_000], undefined])
   patience.sawBrokenRule()
-  expect([waits(), patience.excuse?.text]).toEqual([[8000, 15_000], expect.stringContaining('cut short')])
+  expect([waits(), patience.excuse?.text]).toEqual([[8000, 8000], expect.stringContaining('cut short')])
 })

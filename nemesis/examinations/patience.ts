@@ -84,6 +84,7 @@ export class Patience {
   /** How long a node may need to catch up after it has been away for `awayMs`. Its return may cause elections. */
   catchUpMs(awayMs: number): number {
     const { backoffMs, plan } = this.#options
+    if (this.#hasFailed && plan.hasOpenRecovery) return this.stallMs + backoffMs()
     const electionsMs = plan.hasOpenRecovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
     return plan.recoveryMs + electionsMs + Math.min(awayMs, this.#boundMs) + backoffMs()
   }
