@@ -1,4 +1,4 @@
-/** What `--scenario` does to the ranges from version 4 of the seeds on. Before, `all` only turned scenarios on. */
+/** What `--scenario` does to the ranges from version 4 of the seeds on. For older seeds, `all` only turns scenarios on. */
 import { changes, nameIn } from '../../nemesis/registry.ts'
 import { allScenarios, generalScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import { isExcluded, keepsToDefaults } from './candidates.ts'

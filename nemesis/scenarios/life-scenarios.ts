@@ -105,7 +105,7 @@ export const lifeScenarios: Readonly<Record<string, Scenario>> = {
       s.end(stop)
       s.wait(0.5, 1)
       if (cut) {
-        // The node has read its disk, but has not learned what is committed.
+        // The second shutdown comes after the node has loaded its log, and before a leader has sent it the commit index.
         s.blink(s.hit('restart', node))
         s.wait(0.5, 0.8)
         s.end(cut)

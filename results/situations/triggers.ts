@@ -3,7 +3,7 @@ import { hold } from '../../nemesis/hold-fault.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import type { Tally } from './tally.ts'
 
-/** On a store that sends the message, the rarest holds catch it in about a third of their tries. */
+/** A hold may miss a message that the store does send, for example if no snapshot is due. So a few misses prove nothing. */
 const mostIdleTries = 10
 
 /** Whether the nodes have served clients, and the audit has read no message as one of Raft. TLS does that. */
