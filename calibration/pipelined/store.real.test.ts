@@ -3,6 +3,7 @@ import { globSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkedPlan } from '../../controller/plan/read-plan.ts'
+import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { bugs } from './bugs.ts'
@@ -31,4 +32,16 @@ test.for(names)('the plan of bug %$ fails with it, and passes without it', { tag
   }
   expect(await outcomeWith(name)).toBeOneOf(['illegal', 'stuck', 'node-crash', 'invariant'])
   expect(await outcomeWith('none')).toBe('valid')
+})
+
+test.for([
+  ['backtrack', 'truncation-leaves-gap', '--seed v4-109 --with rate=3', 'node-crash'],
+  ['rounds', 'leader-counts-unsynced-entries', '--seed v4-101 --with rate=2', 'illegal'],
+])('%s finds %s, and the correct store passes', { tags: ['long'] }, async ([scenario, bug, more, failure]) => {
+  const outcomeWith = async (name = 'none') => {
+    const words = `${more} --nodes 3 --time 20 --scenario ${scenario} --set bug=${name}`.split(' ')
+    const [plan] = plansOfCommand(['simulate', '--system', join(import.meta.dirname, 'kv.yaml'), ...words])
+    return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
+  }
+  expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
 })
