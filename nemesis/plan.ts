@@ -88,7 +88,7 @@ export interface Plan {
   readonly recoveryMs: number
   /** The system's timeouts are unknown, so it may take as long to recover as to fail over. Default: false. */
   readonly hasOpenRecovery?: boolean
-  /** The times of the plan stretch if the calm cluster fails over slowly. Default: false. */
+  /** The times of the plan stretch if the calm cluster fails over slowly, and a broken rule ends it early. Default: false. */
   readonly hasOpenPace?: boolean
   /** Takes place on the calm cluster, before the first fault. Default: none. */
   readonly examination?: Examination

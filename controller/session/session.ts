@@ -56,6 +56,8 @@ export interface SessionOptions extends FinalReadsOptions {
 
 /** Time without ops between recovery and final ops, so that late effects of the faults come to an end. */
 const quietMs = 1_000
+/** A run with an open pace goes on for so many failovers after a broken rule, so that the clients can see the harm. */
+const harmFailovers = 2
 const untestedRecovery =
   'recovery could not be checked, because the clients sent no operation after the faults. Give the workload a `probe`'
 
@@ -332,6 +334,9 @@ export class Session {
   #final(): void {
     const reads = this.#finalReads
     const boundMs = this.#patience?.recoveryMs() ?? this.#options.plan.recoveryMs
+    // The run has failed, and reads that no node serves would only time out.
+    if (this.#options.plan.hasOpenPace && this.#hasViolation && this.#recovery?.servedMs === undefined)
+      return this.#collectStatuses()
     this.#enter('final')
     reads?.run({ baseline: this.#baseline, boundMs }, () => this.#findHungNodes(() => this.#sweep(reads)))
   }
@@ -471,10 +476,13 @@ export class Session {
     const { clock, failFast, plan } = this.#options
     if (this.#phase === 'start') this.#ruleBrokenAtStart ??= rule
     if (this.#phase === 'start' || this.#phase === 'over') return
+    const reason = `the rule ${rule} had been broken`
     this.#patience?.sawBrokenRule()
     // Not synchronously, because a node is sending the message.
     if (failFast) clock.after(0, () => this.#freeze({ rule, time: timeUs - this.#startUs }))
-    else if (plan.endsAtBrokenRule && this.#phase === 'main') this.#endAtViolation(`the rule ${rule} had been broken`)
+    else if (plan.endsAtBrokenRule && this.#phase === 'main') this.#endAtViolation(reason)
+    else if (plan.hasOpenPace && this.#patience && this.#phase === 'main')
+      clock.after(harmFailovers * this.#patience.failoverMs * 1000, () => this.#endAtViolation(reason))
   }
 
   #enter(phase: Phase): void {
