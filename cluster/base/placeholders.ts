@@ -31,7 +31,17 @@ export function contextOf(node: object, ...values: (object | undefined)[]): obje
 }
 
 /** Scripts in definitions use these names for their own variables, so `${members}` is never a placeholder. */
-const commonVariables = ['generation', 'joins', 'members', 'number', 'requestId', 'clientId', 'serial']
+const commonVariables = [
+  'generation',
+  'joins',
+  'members',
+  'number',
+  'requestId',
+  'clientId',
+  'serial',
+  'steps',
+  'version',
+]
 
 /** Matches `{env.NAME}` with its filters, as its only group. */
 export const environmentPlaceholder = /(\{env\.[\w.|-]+\})/g
@@ -70,10 +80,11 @@ function lookUp(placeholder: string, context: object): unknown {
     addSecret(String(value), `{${placeholder}}`)
     return value
   }
-  const found = extract(context, path)
+  const [, nodes] = /^(all|others|members)\.length$/.exec(path) ?? []
+  const found = nodes === undefined ? extract(context, path) : Object(extract(context, nodes)).length
   if (isScalar(found)) return applyFilters(found, names)
-  // The value of an operation may be any JSON. Other lists are those of nodes, which are joined by commas.
-  if (/^value\b/.test(path) && typeof found === 'object' && found !== null) return applyFilters(found, names)
+  // The value of an operation and the result of a step may be any JSON. Other lists are those of nodes, joined by commas.
+  if (/^(value\b|steps\.)/.test(path) && typeof found === 'object' && found !== null) return applyFilters(found, names)
   if (![found].flat(Infinity).every(isScalar)) {
     const names = [...namesIn({ ...Object.getPrototypeOf(context), ...context }), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))
@@ -146,6 +157,7 @@ const filters: Readonly<Record<string, (value: unknown) => unknown>> = {
     String(value)
       .split('\n')
       .filter((line) => line !== ''),
+  not: (value) => value === false,
   base64: (value) => Buffer.from(String(value)).toString('base64'),
   unbase64: (value) => Buffer.from(String(value), 'base64').toString(),
 }

@@ -13,6 +13,7 @@ const spellings = new Map<string, string>()
 /** The same for the spellings in Base64, which `base64`, MIME and PEM wrap into lines. */
 const wrappable = new Map<string, string>()
 let textPattern: RegExp | undefined
+const listeners = new Set<() => void>()
 
 /** Shorter values occur by chance inside other words. */
 const shortestInWord = 6
@@ -51,6 +52,13 @@ export function addSecret(value: string, placeholder: string): void {
   }
   textPattern = undefined
   if (encoded !== placeholder) addSecret(Buffer.from(value).toString('base64'), encoded)
+  for (const listener of listeners) listener()
+}
+
+/** Calls `listener` after each new secret, until the result is called. */
+export function watchSecrets(listener: () => void): () => void {
+  listeners.add(listener)
+  return () => void listeners.delete(listener)
 }
 
 export function knownSecrets(): readonly (readonly [value: string, placeholder: string])[] {

@@ -1,4 +1,4 @@
-/** Sends the requests of the fields `members` and `moveLeader` of a definition, each over a new client and with a time limit. */
+/** Sends the requests of the fields `members`, `moveLeader` and `steps` of a definition, each over a new client and with a time limit. */
 
 import { inspect } from 'node:util'
 import type { Clock } from '../base/clock.ts'
@@ -34,6 +34,10 @@ export function memberRequests(options: RequestOptions & { readonly members: Mem
       void sendChange(options, `members.${name}`, via, (client) => members[name]?.(client, id, nodeNamed(node, nodes)))
         .then(change)
         .then(done)
+  const add: MemberRequests['add'] = (via, node, done) =>
+    void sendChange(options, 'members.add', via, (client) => members.add?.(client, nodeNamed(node, nodes)))
+      .then(change)
+      .then(done)
   return {
     list(via, done) {
       const list = async (client: unknown, node: DefinedNode) => membersIn(await members.list(client, node), nodes)
@@ -41,11 +45,7 @@ export function memberRequests(options: RequestOptions & { readonly members: Mem
         response.type === 'ok' ? done(response.value) : done(undefined, response.error),
       )
     },
-    add(via, node, done) {
-      void sendChange(options, 'members.add', via, (client) => members.add(client, nodeNamed(node, nodes)))
-        .then(change)
-        .then(done)
-    },
+    ...(members.add && { add }),
     remove: about('remove'),
     ...(members.promote && { promote: about('promote') }),
   }

@@ -114,7 +114,7 @@ class Channel {
       if (progress.isOver) return // The client may belong to the next call by now.
       this.#drop() // A late answer must not be taken for that to the next request.
       // A read changes nothing, so it does not matter whether it was executed.
-      const isReadOnly = this.#options.workload.operations[request.f]?.readOnly === true
+      const isReadOnly = this.#options.workload.operations[request.f]?.readOnly === true || responses.isOnlyReading
       end(progress.isSent && !isReadOnly ? { type: 'info', error } : { type: 'fail', error })
     }
     const cancelTimeout = this.#options.clock.after(timeoutMs * 1000, () =>

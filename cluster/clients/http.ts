@@ -49,6 +49,7 @@ export interface HttpResponse extends Received {
   readonly status: number
   readonly text: string
   readonly location: string | undefined
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>
 }
 
 /** A longer answer is an error, so that an endless one cannot fill the memory. */
@@ -92,7 +93,8 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
     const text = await answer.body.text()
     const received = { status: answer.statusCode, body: parsed(text) }
     noteResponse(`status ${received.status} ${text}`, address, received)
-    return { status: received.status, body: received.body, text, location: answer.headers.location?.toString() }
+    const location = answer.headers.location?.toString()
+    return { status: received.status, body: received.body, text, location, headers: answer.headers }
   }
   const stream = async (request: HttpRequest): Promise<AsyncIterable<Uint8Array>> => {
     const answer = await send(request)

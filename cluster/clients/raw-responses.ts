@@ -19,7 +19,7 @@ export function noteResponse(text: string, address?: string, received?: Received
 }
 
 /** How the present operation is to be sent, and where its client notes the ids. Absent outside of an operation. */
-export function presentOperation(): Pick<RawResponses, 'delivery' | 'ids'> | undefined {
+export function presentOperation(): Pick<RawResponses, 'delivery' | 'ids' | 'isOnlyReading'> | undefined {
   return current.getStore()
 }
 
@@ -27,6 +27,8 @@ export class RawResponses {
   readonly delivery: Delivery
   /** Set by a client that has sent a client id and a serial. */
   ids: RequestIds | undefined
+  /** Set by a client while an operation that changes data has not begun its change. */
+  isOnlyReading = false
   readonly #asked: DefinedNode
   readonly #texts: string[] = []
   #responder: NodeId | undefined

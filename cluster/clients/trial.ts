@@ -9,10 +9,12 @@ import { realClock } from '../processes/clock.ts'
 import { type Json, type Reply, type Request, resultOf } from '../system/operation.ts'
 import { OtherWorkload, trialValues, type WorkloadSpec } from '../system/workload-spec.ts'
 import { type Call, isRefusal } from './calls.ts'
+import { membersIn, sendChange } from './change-requests.ts'
 import { ClientConnection, type ClientConnectionOptions, closeClient } from './client-connection.ts'
 import { RawResponses } from './raw-responses.ts'
 import { refuseRetries } from './retries.ts'
 import { operationNames } from './signatures.ts'
+import { performSteps, type StepsOptions } from './steps.ts'
 import {
   changedValue,
   failuresAdvice,
@@ -56,9 +58,45 @@ const visibleMs = 3_000
 
 /** Prepares the system for a run. All nodes must be ready. */
 export async function prepareSystem(subject: Subject, nodes: readonly DefinedNode[]): Promise<void> {
-  const { definition, workload } = subject
+  const { definition, workload, signal = new AbortController().signal } = subject
+  const options = { definition, signal, limitMs: Math.max(usualLimitMs(subject), subject.patienceMs ?? 0) }
+  if (definition.steps) await performSteps(options, nodes)
+  if (definition.members && !definition.members.add) await awaitVoters(options, nodes)
   await definition.prepare?.(nodes, workload)
   await refuseRetries(subject, await tryOperations(subject, servingNodes(definition, nodes)))
+}
+
+function usualLimitMs({ definition }: Subject): number {
+  return Math.max(limitMs, definition.defaults?.recoveryMs ?? 0)
+}
+
+/** Nodes that join by themselves may have no vote at first, and could not replace the leader. */
+async function awaitVoters(
+  { definition, limitMs, signal }: StepsOptions & { readonly limitMs: number },
+  nodes: readonly DefinedNode[],
+): Promise<void> {
+  let problem = 'no node responded'
+  // A list may be empty or incomplete while the cluster forms. A lasting mistake shows as the last error.
+  const onMistake = (): void => undefined
+  const list = async (client: unknown, node: DefinedNode) =>
+    membersIn(await definition.members?.list(client, node), nodes)
+  const endMs = performance.now() + limitMs
+  while (performance.now() < endMs) {
+    for (const { id } of nodes) {
+      const via = { node: id, timeoutMs: callMs }
+      const response = await sendChange(
+        { definition, nodes, clock: realClock(), signal, onMistake },
+        'members.list',
+        via,
+        list,
+      )
+      const voters = response.type === 'ok' ? response.value.flatMap((each) => (each.isLearner ? [] : each.node)) : []
+      if (nodes.every((node) => voters.includes(node.id))) return
+      problem = response.type === 'ok' ? `${id} listed the voters ${voters.join(', ')}` : `${id}: ${response.error}`
+      await sleep(100, undefined, { signal })
+    }
+  }
+  throw new TrialError(`members.list did not show all nodes as voters within ${limitMs / 1000} s. At last, ${problem}`)
 }
 
 /** The nodes have started, but their operations fail. */
@@ -69,7 +107,7 @@ export class TrialError extends Error {}
  * never written, and an error with the last responses if no node completes them in time.
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
-  const usualMs = Math.max(limitMs, subject.definition.defaults?.recoveryMs ?? 0)
+  const usualMs = usualLimitMs(subject)
   const withinMs = Math.max(usualMs, subject.patienceMs ?? 0)
   const startMs = performance.now()
   const endMs = startMs + withinMs

@@ -67,7 +67,7 @@ export function definitionWarnings(value: unknown): string[] {
 }
 
 /**
- * Earlier versions ignored `audit`, `faults`, `members`, `promises`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
+ * Earlier versions ignored `audit`, `faults`, `members`, `promises`, `steps`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
  * unless it has something that only later versions know.
  */
 export function withoutStrayFields(value: unknown): unknown {
@@ -81,6 +81,7 @@ export function withoutStrayFields(value: unknown): unknown {
 
 function isStray(name: string, given: unknown): boolean {
   if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
+  if (name === 'steps') return !isObject(given) || !Object.values(given).some((each) => isObject(each) && 'run' in each)
   if (name === 'members') return !isObject(given) || !['list', 'add', 'remove'].some((field) => field in given)
   if (['audit', 'promises', 'upgrade', 'workloads'].includes(name)) return !isObject(given)
   const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))

@@ -78,6 +78,14 @@ export type OperationsFor<Client, Specs> = {
 /** A workload whose types `defineSystem` has compared with the operations. The field exists only as a type. */
 type ListedWorkload = WorkloadSpec & { readonly hasTypedOperations: true }
 
+/** A request or command that a running node needs before it serves. It is repeated until it returns without an exception. */
+export interface StartStep<Client> {
+  /** Whether only one node performs it, when the cluster is new. Default: each node does, after each of its starts. */
+  readonly once?: boolean
+  /** The result appears in `steps` of the node or, with `once`, of all nodes. Its strings are masked once they are read. */
+  run(client: Client, node: DefinedNode): unknown
+}
+
 /** An entry in the configuration of a cluster. */
 export interface ListedMember {
   /** What `remove` needs. It should differ between the generations of a node, so that a late request hits no successor. */
@@ -98,8 +106,11 @@ export interface Members<Client> {
    * that is missing in it.
    */
   list(client: Client, node: DefinedNode): readonly ListedMember[] | Promise<readonly ListedMember[]>
-  /** Adds the node `other`, which is wiped. The tester starts it once it is listed. */
-  add(client: Client, other: DefinedNode): unknown
+  /**
+   * Adds the node `other`, which is wiped. The tester starts it once it is listed. Without `add`, the tester starts it at
+   * once, and it must join by itself.
+   */
+  add?(client: Client, other: DefinedNode): unknown
   /** Removes the member that `list` returned with this id. `other` is its node. */
   remove(client: Client, id: string, other: DefinedNode): unknown
   /** Makes a learner a full member. It is called again after each list that still shows the learner. */
@@ -167,7 +178,9 @@ export interface SystemDefinition<Client = unknown> {
   readonly parallel?: boolean
   /** For a node of several processes: one check for each name. */
   readonly ready?: ReadyCheck | Readonly<Record<string, ReadyCheck>>
-  /** Called once when all nodes are ready for the first time, for example to create a table for the run's workload. */
+  /** What the nodes need after their start, in this order: to initialise the cluster, to unseal a node, to create a bucket. */
+  readonly steps?: Readonly<Record<string, StartStep<Client>>>
+  /** Called once after the `steps` of a new cluster, for example to create a table for the run's workload. */
   prepare?(nodes: readonly DefinedNode[], workload?: Pick<WorkloadSpec, 'name' | 'operations'>): unknown
   /** Whether clients send requests to this node. Default: to all. Faults also hit the others, such as an arbiter. */
   servesClients?(node: DefinedNode): boolean

@@ -156,6 +156,7 @@ export function definedNodes(given: NodeViewOptions, subnet = subnetFor(given)):
         return all.filter((node) => roster?.members?.includes(node.id) ?? true)
       },
       options,
+      steps: {},
     })
   }
   return all

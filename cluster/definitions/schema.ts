@@ -5,7 +5,7 @@ import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
 import type { MessageFormats } from '../messages/formats.ts'
 import { stopSignals } from '../processes/process-tree.ts'
 import { type AuditSettings, fieldRoles, messageKinds, messageRules } from '../system/audit-settings.ts'
-import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
+import type { LogEventName, MaelstromDefinition, Members, StartStep, SystemDefinition } from './definition.ts'
 
 /** Makes the compiler check that a schema has exactly the fields of a type. */
 type FieldsOf<Type> = Record<keyof Type, v.GenericSchema>
@@ -98,9 +98,11 @@ const ready = v.lazy((given) =>
     : readyCheck,
 )
 
+const step = object({ once: v.optional(v.boolean()), run: v.function() } satisfies FieldsOf<StartStep<unknown>>)
+
 const members = object({
   list: v.function(),
-  add: v.function(),
+  add: v.optional(v.function()),
   remove: v.function(),
   promote: v.optional(v.function()),
 } satisfies FieldsOf<Members<unknown>>)
@@ -268,6 +270,7 @@ export const systemSchema = object({
   ready: v.optional(ready),
   startsInOrder: v.nullish(v.boolean()),
   logEvents: v.nullish(v.pipe(record(v.unknown()), v.record(oneOf(logEventNames), regularExpression))),
+  steps: v.optional(record(step)),
   members: v.optional(members),
   moveLeader: v.optional(v.function()),
   messages: v.optional(messages),

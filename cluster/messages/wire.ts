@@ -26,6 +26,8 @@ export interface TappedConnection {
   sent(sender: NodeId, bytes: Uint8Array, timeUs: number): void
   /** The next `count` bytes of the stream may have reached the other node. */
   delivered(sender: NodeId, count: number, timeUs: number): void
+  /** A cut link has dropped the packets of the next bytes since this time. */
+  delayed?(sender: NodeId, sinceUs: number): void
   /** The stream has no more bytes. Those that were sent may still be delivered. */
   ended?(sender: NodeId, timeUs: number): void
   /** Nothing more is sent or delivered. */
@@ -40,6 +42,8 @@ export interface WireMessage {
   readonly to: NodeId
   /** When it was seen. The sender made it earlier. */
   readonly sentUs: number
+  /** When its sender first tried to send it, if a cut link kept it from being seen then. */
+  readonly delayedSinceUs?: number
   /** When its connection was opened. It belongs to the last process started before then, as bytes can outlive their sender. */
   readonly openedUs: number
   /** The path of an HTTP request, or the method of a remote call. */
@@ -61,6 +65,11 @@ export interface WireMessage {
   readonly isPairGuessed?: boolean
 }
 
+/** The time of a message in reports. */
+export function datedUs({ delayedSinceUs, sentUs }: WireMessage): number {
+  return delayedSinceUs ?? sentUs
+}
+
 /** From `timeUs` on, messages between these nodes may be missing. `not-captured` may be reported after later messages. */
 export interface Gap {
   readonly from: NodeId
@@ -69,6 +78,8 @@ export interface Gap {
   readonly why: 'undecodable' | 'encrypted' | 'too-large' | 'not-captured'
   /** The reason, as a clause about the messages: `they are encrypted with TLS`. */
   readonly detail?: string
+  /** The traffic is UDP, goes to an unlisted port, or began in no known format. A known library of Raft sends none of it. */
+  readonly isOtherProtocol?: true
 }
 
 /** Is called in the order of time. A message is reported as delivered before anything that its receiver then sends. */

@@ -11,7 +11,7 @@ import type { Hold } from '../system/hold.ts'
 import type { NodeId } from '../system/system.ts'
 import type { NodeProcesses } from './connection-owner.ts'
 import type { Place } from './stand-ins.ts'
-import { type TrafficBatch, TrafficReader } from './traffic.ts'
+import { type SocketPorts, type TrafficBatch, TrafficReader } from './traffic.ts'
 
 /** A port of a node that others know by the address of its proxy. */
 export interface SharedPort {
@@ -134,6 +134,11 @@ export class LinkProxies {
    */
   processes(node: NodeId, processes: NodeProcesses): void {
     this.#send({ do: 'processes', node, ...processes })
+  }
+
+  /** See `TrafficReader`. */
+  delayed(sender: NodeId, ports: SocketPorts, sinceUs: number): void {
+    this.#traffic?.delayed(sender, ports, sinceUs)
   }
 
   cut(links: readonly Link[]): void {

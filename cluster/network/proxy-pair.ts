@@ -10,7 +10,7 @@ import type { RaftReader } from '../messages/raft/reader.ts'
 import type { Tap, TappedConnection } from '../messages/wire.ts'
 import type { NodeId } from '../system/system.ts'
 import { type Carried, carry, type ProxyLink, random } from './proxy-link.ts'
-import type { RecordedConnection, TrafficWriter } from './traffic.ts'
+import type { RecordedConnection, SocketPorts, Sockets, TrafficWriter } from './traffic.ts'
 
 export interface PairOptions {
   /** It is paused. */
@@ -73,9 +73,9 @@ export class Pair implements Carried {
     if (this.#upstream?.connecting) this.destroy()
   }
 
-  recordAside(): RecordedConnection | undefined {
+  recordAside(sockets?: Sockets): RecordedConnection | undefined {
     const { forward, targets, traffic } = this.#options
-    return traffic?.open(forward.link.from, forward.link.to, targets[0]?.port)
+    return traffic?.open(forward.link.from, forward.link.to, targets[0]?.port, sockets)
   }
 
   take(link: ProxyLink, chunk: Buffer): number {
@@ -119,7 +119,8 @@ export class Pair implements Carried {
   #begin(upstream: Socket | undefined): void {
     const { downstream, forward, backward } = this.#options
     if (downstream.destroyed) return this.destroy()
-    this.recorded = this.recordAside()
+    const portsOf = (socket?: Socket): SocketPorts => [socket?.remotePort ?? 0, socket?.localPort ?? 0]
+    this.recorded = this.recordAside({ [forward.link.from]: portsOf(downstream), [forward.link.to]: portsOf(upstream) })
     carry(forward, downstream, upstream, this)
     downstream.resume()
     if (upstream === undefined) return

@@ -17,8 +17,22 @@ export interface TrafficBatch {
   readonly bytes: string
 }
 
+/** The port of a node's socket, and that of the proxies at its other end. */
+export type SocketPorts = readonly [node: number, proxies: number]
+
+/** The two sockets of a connection through the proxies, by node. */
+export type Sockets = Readonly<Record<NodeId, SocketPorts>>
+
 type TrafficRecord =
-  | readonly [type: 'open', timeUs: number, connection: number, from: NodeId, to: NodeId, port: number]
+  | readonly [
+      type: 'open',
+      timeUs: number,
+      connection: number,
+      from: NodeId,
+      to: NodeId,
+      port: number,
+      sockets: Sockets,
+    ]
   | readonly [type: 'sent' | 'delivered', timeUs: number, connection: number, sender: NodeId, count: number]
   | readonly [type: 'ended', timeUs: number, connection: number, sender: NodeId]
   | readonly [type: 'close', timeUs: number, connection: number]
@@ -46,6 +60,9 @@ const batchRecords = 10_000
 /** Beyond this, connections lose their recording. The proxies must never wait for a busy controller. */
 export const maxUnreadBytes = 32 * 1024 * 1024
 
+/** The kernel dates a dropped packet no more exactly than this. */
+const tickUs = 10_000
+
 const clock = realClock()
 
 /** The side of the proxies. */
@@ -62,10 +79,10 @@ export class TrafficWriter {
     this.#output = output
   }
 
-  open(from: NodeId, to: NodeId, port = 0): RecordedConnection {
+  open(from: NodeId, to: NodeId, port = 0, sockets: Sockets = {}): RecordedConnection {
     const id = this.#connections++
     let isOpen = this.#hasRoom(from, to)
-    if (isOpen) this.#add(['open', clock.monotonicUs(), id, from, to, port])
+    if (isOpen) this.#add(['open', clock.monotonicUs(), id, from, to, port, sockets])
     const close = (): void => {
       if (isOpen) this.#add(['close', clock.monotonicUs(), id])
       isOpen = false
@@ -119,10 +136,17 @@ export class TrafficWriter {
   }
 }
 
+interface OpenConnection {
+  readonly tapped: TappedConnection
+  readonly sockets: Sockets
+  /** By sender. */
+  readonly delaysUs: Map<NodeId, number>
+}
+
 /** The side of the controller. */
 export class TrafficReader {
   readonly #wire: Wire
-  readonly #connections = new Map<number, TappedConnection>()
+  readonly #connections = new Map<number, OpenConnection>()
   #earliestUs = 0
 
   constructor(wire: Wire) {
@@ -137,6 +161,12 @@ export class TrafficReader {
     this.#earliestUs = clock.monotonicUs() + 1
   }
 
+  /** A cut has dropped the data of this socket since that time, so the proxies see it only after the heal. */
+  delayed(sender: NodeId, ports: SocketPorts, sinceUs: number): void {
+    for (const { delaysUs, sockets } of this.#connections.values())
+      if (String(sockets[sender]) === String(ports)) delaysUs.set(sender, sinceUs)
+  }
+
   read(batch: TrafficBatch): void {
     const bytes = Buffer.from(batch.bytes, 'base64')
     let at = 0
@@ -146,15 +176,21 @@ export class TrafficReader {
         this.#wire.listener.gap({ from: record[2], to: record[3], timeUs, why: 'not-captured', detail: record[4] })
         continue
       }
-      const connection = this.#connections.get(record[2])
+      const { tapped: connection, delaysUs } = this.#connections.get(record[2]) ?? {}
       switch (record[0]) {
-        case 'open':
-          this.#connections.set(record[2], this.#wire.tap.open(record[3], record[4], timeUs, record[5]))
+        case 'open': {
+          const tapped = this.#wire.tap.open(record[3], record[4], timeUs, record[5])
+          this.#connections.set(record[2], { tapped, sockets: record[6], delaysUs: new Map() })
           break
-        case 'sent':
+        }
+        case 'sent': {
+          // The bytes from before the cut may be read only now.
+          const sinceUs = delaysUs?.get(record[3]) ?? Infinity
+          if (sinceUs + tickUs < timeUs && delaysUs?.delete(record[3])) connection?.delayed?.(record[3], sinceUs)
           connection?.sent(record[3], bytes.subarray(at, at + record[4]), timeUs)
           at += record[4]
           break
+        }
         case 'delivered':
           connection?.delivered(record[3], record[4], timeUs)
           break

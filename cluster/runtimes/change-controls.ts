@@ -16,7 +16,7 @@ export interface Changes {
 export interface MemberChanges extends MemberRequests {
   /** The node's processes are gone and its directory is empty. Called before the node is added again. */
   wiped?(node: NodeId): void
-  /** Called before the first start of a wiped node. `members` includes it. Its later restarts keep their data. */
+  /** Called before the first start of a wiped node. Its later restarts keep their data. */
   joins(node: NodeId, members: readonly Member[]): void
 }
 
@@ -46,9 +46,13 @@ export function changeControls({ leadership, members }: Changes, system: Changin
 
 function membersControl(members: MemberChanges, system: ChangingSystem): MembersControl {
   const { damaged, emit, wiped } = system
+  const retire = (node: NodeId, done: () => void): void => {
+    wiped.add(node)
+    system.retire(node, done)
+  }
   return {
     list: (via, done) => members.list(via, done),
-    add: (via, node, done) => members.add(via, node, done),
+    ...(members.add ? { add: members.add.bind(members) } : { retire }),
     remove: (via, member, done) => members.remove(via, member, done),
     ...(members.promote && { promote: members.promote.bind(members) }),
     wipe(node, done) {
@@ -60,7 +64,8 @@ function membersControl(members: MemberChanges, system: ChangingSystem): Members
       wiped.delete(node)
     },
     damagedNodes: () => [...damaged],
-    mark: (node, state, why) => emit({ type: 'member', node, state, why }),
+    mark: (node, state, why) =>
+      emit({ type: 'member', node, state, why, ...(!members.add && { joinsByItself: true }) }),
     report: (list) => emit({ type: 'member-list', ...list }),
   }
 }

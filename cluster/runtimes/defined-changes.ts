@@ -34,7 +34,7 @@ function memberChanges(given: Members<unknown>, cluster: DefinedCluster): Member
   const inside = ({ id }: DefinedNode): DefinedNode => nodeNamed(id, views.inside)
   const members: Members<unknown> = {
     list: (client, node) => given.list(client, node),
-    add: (client, other) => given.add(client, inside(other)),
+    ...(given.add && { add: (client, other) => given.add?.(client, inside(other)) }),
     remove: (client, id, other) => given.remove(client, id, inside(other)),
     ...(given.promote && { promote: (client, id, other) => given.promote?.(client, id, inside(other)) }),
   }

@@ -35,4 +35,7 @@ export interface DefinedNode {
   readonly joins?: boolean
   /** The nodes that were members in the newest list. Before a joining node starts, they include it. Default: `all`. */
   readonly members?: readonly DefinedNode[]
+  /** The results of the definition's `steps` so far, by name. */
+  // biome-ignore lint/suspicious/noExplicitAny: only the definition knows what its steps return
+  readonly steps?: Readonly<Record<string, any>>
 }

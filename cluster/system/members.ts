@@ -40,8 +40,8 @@ export interface Via {
 export interface MemberRequests {
   /** Must be linearizable, because nodes are wiped if they are missing in it. `undefined` if the request failed. */
   list(via: Via, done: (members: readonly Member[] | undefined, error?: string) => void): void
-  /** Adds a wiped node, which does not run yet. */
-  add(via: Via, node: NodeId, done: (reply: ChangeReply) => void): void
+  /** Adds a wiped node, which does not run yet. Absent if running nodes join by themselves, also after their removal. */
+  add?(via: Via, node: NodeId, done: (reply: ChangeReply) => void): void
   remove(via: Via, member: Member, done: (reply: ChangeReply) => void): void
   /** Makes a learner a voter. Repeated until the list shows that. Absent if the system does it by itself. */
   promote?(via: Via, member: Member, done: (reply: ChangeReply) => void): void
@@ -54,7 +54,8 @@ export interface MemberRequests {
  * - `leaving`: its removal was requested, and may have happened. It may exit.
  * - `removed`: its removal is proven. It still has its data, and may run or exit.
  * - `wiped`: it does not run, and has no data.
- * - `joining`: its addition was requested, and may have happened. It is started once a list shows it.
+ * - `joining`: its addition was requested, and may have happened. It is started once a list shows it. A node that joins by
+ *   itself runs already.
  * - `learner`: it runs and is listed, but does not vote yet.
  */
 export type MemberState = 'member' | 'leaving' | 'removed' | 'wiped' | 'joining' | 'learner'
@@ -62,7 +63,9 @@ export type MemberState = 'member' | 'leaving' | 'removed' | 'wiped' | 'joining'
 export interface MembersControl extends MemberRequests {
   /** Kills the node and deletes its data, then calls `done`. `crash.restart` does not start it before `join`. */
   wipe(node: NodeId, done: () => void): void
-  /** Lets a wiped node join these members, which include it. `crash.restart` then starts it. */
+  /** Like `wipe`, but the node keeps its data. Exists if `add` does not. */
+  retire?(node: NodeId, done: () => void): void
+  /** Lets a wiped or retired node join these members. `crash.restart` then starts it. */
   join(node: NodeId, members: readonly Member[]): void
   /** The nodes whose files are damaged until they are wiped. Absent if all damage is repaired. */
   damagedNodes?(): readonly NodeId[]
@@ -76,7 +79,7 @@ export function isMember(state: MemberState = 'member'): boolean {
   return state === 'member' || state === 'leaving' || state === 'learner'
 }
 
-/** Whether the node has neither data nor a process. */
+/** Whether the node has no data of the cluster, and takes no requests. */
 export function isEmpty(state: MemberState = 'member'): boolean {
   return state === 'wiped' || state === 'joining'
 }

@@ -95,7 +95,14 @@ export type SystemEvent = { readonly timeUs: number } & (
   /** The node's wall clock was set back to true time and jumped by `jumpedUs`. */
   | { readonly type: 'clock-reset'; readonly node: NodeId; readonly jumpedUs: number }
   /** The tester's knowledge of a node's membership has changed. `why`: the request or the list that changed it. */
-  | { readonly type: 'member'; readonly node: NodeId; readonly state: MemberState; readonly why: string }
+  | {
+      readonly type: 'member'
+      readonly node: NodeId
+      readonly state: MemberState
+      readonly why: string
+      /** The system adds nodes without a request, so a removed one may be a member again at any time. */
+      readonly joinsByItself?: true
+    }
   | ({ readonly type: 'member-list' } & OddList)
   /** The node has confirmed that the member which it was asked to hand over to now leads. */
   | { readonly type: 'leadership-transferred'; readonly node: NodeId; readonly to: NodeId }

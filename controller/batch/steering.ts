@@ -21,6 +21,13 @@ const mostTurns = 2
 /** A scenario is put first while it has taken effect less often than this share of the average. */
 const fairShare = 0.75
 
+/**
+ * From version 4 of the seeds on, a campaign on real processes begins with these scenarios. They show the most common
+ * failures of production systems: stale reads at a deposed leader, and writes that a failover or a power cut loses. A system
+ * with slow failovers has time for only a few scenarios in each run.
+ */
+const telling = ['sleeper', 'handover', 'blackout']
+
 export class Steering {
   /** How often a run was given each offer. That includes runs without a result yet. */
   readonly #turns = new Map<string, number>()
@@ -49,13 +56,23 @@ export class Steering {
     const plan = planOf(asked)
     // The share of the runs that change the cluster stays as it is.
     const offers = generalRepertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
-    const missing = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
+    const isEager = !asked.isSimulated && (parseSeed(asked.seed)?.version ?? 0) >= 4
+    const opening = isEager ? this.#untried(offers, seen) : []
+    const lacking = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
+    const missing = [...new Set([...opening, ...lacking])]
     const named = missing.filter((offer) => offer.isRequired && mayBeMissed(offer, asked, plan))
     const others = plan.scenarios && !hasOwnScenarios(asked) ? missing.filter(({ isRequired }) => !isRequired) : []
     const first = [...named, ...others].slice(0, Math.max(mostAtStart, named.length))
     // A slow system may not get to the later ones.
     for (const [at, offer] of first.entries()) this.#give(offer, 1 / (at + 1))
     return [...(asked.startsWith ?? []), ...first.map(({ name }) => name)]
+  }
+
+  /** The telling scenarios that have not taken effect, and have not had their turns. */
+  #untried(offers: readonly Offer[], seen: Tally): Offer[] {
+    return telling
+      .flatMap((name) => offers.filter((offer) => offer.kind === 'scenario' && offer.name === name))
+      .filter((offer) => !offer.leftOut && countOf(offer, seen).effects === 0 && this.#turnsOf(offer) < 1)
   }
 
   /** Those with the fewest turns come first. */

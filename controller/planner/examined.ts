@@ -27,8 +27,18 @@ export function examined(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
   const hasOpenPace = subject.mode === 'sim' && kind.isBlackBox && times.every((each) => each === undefined)
   const random = seededRandom(plan.seed).fork('examinations')
   return {
-    ...withExaminations(plan, { faults, random }),
+    ...withExaminations(isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan, {
+      faults,
+      random,
+    }),
     ...(hasOpenRecovery && { hasOpenRecovery }),
     ...(hasOpenPace && { hasOpenPace }),
   }
+}
+
+/** The examination after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */
+function withoutCalm(plan: Plan): Plan {
+  if (plan.scenarios === undefined) return plan
+  const { calmMs: _calmMs, ...scenarios } = plan.scenarios
+  return { ...plan, scenarios }
 }

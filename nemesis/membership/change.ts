@@ -143,6 +143,10 @@ export class Change {
     const is = (...states: MemberState[]): boolean => roster.in(...states).includes(node)
     for (; is('removed'); yield stepMs) roster.wipe(node)
     const isOutside = (): boolean => is('wiped', 'joining')
+    if (roster.joinsByItself && isOutside()) {
+      this.#errors.set(`added ${node}`, 'it has not joined yet')
+      for (; isOutside(); yield stepMs) roster.letJoin(node)
+    }
     while (isOutside() && !this.#confirmed.has(`added ${node}`)) {
       if (!this.#mayGrow()) return
       yield* this.#send(`added ${node}`, (to, done) => roster.add(to, node, done), isOutside)

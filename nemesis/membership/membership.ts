@@ -73,6 +73,8 @@ export class Membership {
   /** What keeps the recovery from being complete. */
   unsettled(): readonly string[] {
     if (this.#awaitsList) return ['no node has listed the members']
+    // Such a system has accepted no request, so it may take its time.
+    if (this.#roster.joinsByItself && !this.#options.control.promote) return []
     const advice = this.#options.control.promote ? '' : ', and the definition has no `members.promote`'
     return this.#roster.in('learner').map((node) => `${node}: still a learner${advice}`)
   }

@@ -29,11 +29,14 @@ const repeatUs = 1_000_000
 export class OddLists {
   readonly #clock: Clock
   readonly #report: (list: OddList) => void
+  readonly #joinsByItself: boolean
   readonly #known: Known[] = []
   /** The additions of each node that are open, or whose outcome is unknown. They may take effect at any time. */
   readonly #additions = new Map<NodeId, number>()
 
-  constructor(clock: Clock, report: (list: OddList) => void) {
+  /** With `joinsByItself`, a removed member may return at any time. */
+  constructor(clock: Clock, report: (list: OddList) => void, joinsByItself = false) {
+    this.#joinsByItself = joinsByItself
     this.#clock = clock
     this.#report = report
   }
@@ -93,7 +96,7 @@ export class OddLists {
       known.reportedUs = undefined
       known.last = list
     } else if (isListed) {
-      if (!this.#additions.get(known.member.node)) this.#emit(known, 'returned', list)
+      if (!this.#joinsByItself && !this.#additions.get(known.member.node)) this.#emit(known, 'returned', list)
     } else if (known.removals === 0) this.#emit(known, 'missing', list)
     // Without either of these, the list may be older than the addition of the member.
     else if (known.isRemovalConfirmed || known.listers.has(list.node))

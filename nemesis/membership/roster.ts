@@ -2,6 +2,9 @@
  * What the tester knows about the members of a cluster, and what follows from it for their processes. A request with an
  * unknown outcome may still commit, so only a list of members decides that a node is wiped or started. Uses callbacks,
  * never promises.
+ *
+ * In some systems a running node joins by itself, also right after its removal. Such a node is killed first, and wiped only
+ * if a later list still lacks it. Otherwise it could lose entries that it has acknowledged as a member.
  */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/system/members.ts'
@@ -31,6 +34,8 @@ interface Seat {
   /** A list has shown that the removed member is gone, and its data may be deleted. */
   isGone: boolean
   isBeingWiped: boolean
+  /** A node that joins by itself was killed for its wipe. */
+  isRetired: boolean
 }
 
 const pollUs = 100_000
@@ -55,6 +60,7 @@ export class Roster {
   readonly #seats: ReadonlyMap<NodeId, Seat>
   readonly #oddLists: OddLists
   readonly #deferrals = new Set<symbol>()
+  #lastListed: readonly Member[] = []
   #isListing = false
   #waiting: (() => void)[] = []
   #isStopped = false
@@ -62,7 +68,7 @@ export class Roster {
 
   constructor(options: RosterOptions) {
     this.#options = options
-    this.#oddLists = new OddLists(options.clock, (list) => options.control.report(list))
+    this.#oddLists = new OddLists(options.clock, (list) => options.control.report(list), this.joinsByItself)
     const founder = {
       state: 'member',
       id: undefined,
@@ -70,9 +76,15 @@ export class Roster {
       version: 0,
       isGone: false,
       isBeingWiped: false,
+      isRetired: false,
     } as const
     this.#seats = new Map(options.nodes.map((node) => [node, { ...founder }]))
     this.#listAfter(0)
+  }
+
+  /** Whether nodes join without a request, as soon as they run. */
+  get joinsByItself(): boolean {
+    return this.#options.control.add === undefined
   }
 
   /** Whether the last list contradicts an earlier one. */
@@ -129,7 +141,7 @@ export class Roster {
     const seat = this.#seat(node)
     this.#request(node, 'joining', `${receiver} was asked to add it`)
     const onReply = this.#oddLists.additionRequested(node)
-    this.#options.control.add(via(receiver), node, (reply) => {
+    this.#options.control.add?.(via(receiver), node, (reply) => {
       if (this.#isStopped) return
       onReply(reply)
       if (seat.state === 'joining' && reply.type === 'fail' && --seat.doubts === 0)
@@ -139,13 +151,31 @@ export class Roster {
     })
   }
 
+  /** Starts a wiped node that joins by itself. Does nothing until a list has shown that its predecessor is gone. */
+  letJoin(node: NodeId): void {
+    const seat = this.#seat(node)
+    if (seat.state !== 'wiped' || !seat.isGone) return
+    seat.isGone = false
+    this.#mark(node, 'joining', 'it was started, and joins by itself')
+    this.#start(node, this.#lastListed)
+  }
+
   /** Wipes a removed node. Does nothing until a list has shown that it is gone. */
   wipe(node: NodeId): void {
     const seat = this.#seat(node)
     if (!seat.isGone || seat.isBeingWiped) return
     seat.isBeingWiped = true
-    this.#options.control.wipe(node, () => {
-      Object.assign(seat, { id: undefined, isGone: false, isBeingWiped: false, version: seat.version + 1 })
+    const { control } = this.#options
+    const end = (changes: Partial<Seat>): void =>
+      void Object.assign(seat, { isGone: false, isBeingWiped: false, version: seat.version + 1, ...changes })
+    if (control.retire && !seat.isRetired) {
+      return control.retire(node, () => {
+        end({ isRetired: true })
+        this.refresh()
+      })
+    }
+    control.wipe(node, () => {
+      end({ id: undefined, isRetired: false })
       if (this.#isStopped) return
       this.#mark(node, 'wiped', 'its data was deleted')
       this.refresh()
@@ -179,6 +209,7 @@ export class Roster {
       }
       this.#oddLists.observe({ node: receiver, members })
       this.hasListed = true
+      this.#lastListed = members
       this.hasLearners ||= members.some(({ isLearner }) => isLearner)
       // A follower may serve the list, and refuse promotions. Several refusals count once, so that no node is skipped.
       let hasRefused = false
@@ -191,16 +222,20 @@ export class Roster {
         if (version === versions[at] && !isBeingWiped) this.#learn(node, { members, receiver, onPromotion })
       }
       for (const done of this.#waiting.splice(0, waiting)) done()
-      const isBusy = this.#waiting.length > 0 || this.in('learner').length > 0
+      const isBusy =
+        this.#waiting.length > 0 ||
+        this.in('learner').length > 0 ||
+        (this.joinsByItself && this.in('joining').length > 0)
       this.#listAfter(isBusy ? pollUs : slowPollUs)
     })
   }
 
   /** Draws the conclusions for one node from a list. */
   #learn(node: NodeId, { members, onPromotion, receiver }: Listing): void {
-    const { control, start } = this.#options
+    const { control } = this.#options
     const seat = this.#seat(node)
     const listed = members.filter((member) => member.node === node)
+    if (this.joinsByItself && this.#learnOfJoiner(node, listed, receiver)) return
     const isRunning = seat.state !== 'wiped' && seat.state !== 'joining'
     if (isRunning) seat.id ??= listed[0]?.id
     const own = listed.find(({ id }) => id === seat.id)
@@ -209,8 +244,7 @@ export class Roster {
       if (any === undefined) return
       seat.id = any.id
       this.#mark(node, any.isLearner ? 'learner' : 'member', `${receiver} listed it`)
-      control.join(node, members)
-      start(node)
+      this.#start(node, members)
     } else if (own === undefined) {
       // A member that vanishes without a request is the system's mistake, and must not cost the node its data.
       if (seat.state === 'leaving') this.#mark(node, 'removed', `${receiver} no longer listed it`)
@@ -223,6 +257,30 @@ export class Roster {
     } else if (own.isLearner) {
       if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, onPromotion)
     } else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
+  }
+
+  /** Handles what the system has done without a request. Returns false if the list shows nothing of that kind. */
+  #learnOfJoiner(node: NodeId, listed: readonly Member[], receiver: NodeId): boolean {
+    const seat = this.#seat(node)
+    const member = listed.find(({ id }) => id === seat.id) ?? listed[0]
+    if (seat.state === 'wiped') {
+      seat.isGone = member === undefined
+      // The system has added the node again after its death. That entry has no data, and may keep its successor out.
+      if (member) this.#options.control.remove(via(receiver), member, this.#oddLists.removalRequested(member))
+      return true
+    }
+    const hasNewId = seat.id !== undefined && seat.id !== member?.id
+    if (member === undefined || !(seat.state === 'removed' || hasNewId)) return false
+    const why = `${receiver} listed it ${hasNewId ? 'with a new id' : 'again'}`
+    Object.assign(seat, { id: member.id, isGone: false, isRetired: false })
+    this.#mark(node, member.isLearner ? 'learner' : 'member', why)
+    this.#start(node, this.#lastListed)
+    return true
+  }
+
+  #start(node: NodeId, members: readonly Member[]): void {
+    this.#options.control.join(node, members)
+    this.#options.start(node)
   }
 
   #mark(node: NodeId, state: MemberState, why: string): void {

@@ -18,7 +18,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { knownSecrets, maskedBytes } from '../../cluster/base/secrets.ts'
+import { knownSecrets, maskedBytes, watchSecrets } from '../../cluster/base/secrets.ts'
 import { reasonOf } from './disk.ts'
 
 const chunkBytes = 4 << 20
@@ -50,8 +50,8 @@ export function cleanDirectory(path: string): string[] {
  */
 export function cleanAfterDeath(dir: string): () => void {
   const cleaner = fileURLToPath(new URL('./cleaner.ts', import.meta.url))
-  // The nodes die with the tester, and are gone after the pause.
-  const script = 'read dismissed || { sleep 0.5; exec "$@"; }'
+  // Each line has all secrets so far, and an empty one dismisses it. The nodes die with the tester, and are gone after the pause.
+  const script = 'while read -r line; do [ "$line" ] || exit; FAULTLINE_SECRETS=$line; done; sleep 0.5; exec "$@"'
   const child = spawn('/bin/sh', ['-c', script, 'faultline-cleaner', process.execPath, cleaner, dir], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
@@ -59,7 +59,11 @@ export function cleanAfterDeath(dir: string): () => void {
   })
   for (const source of [child, child.stdin]) source.on('error', () => undefined) // The tester usually cleans the run itself.
   child.unref()
-  return () => void child.stdin.end('\n')
+  const unwatch = watchSecrets(() => child.stdin.write(`${JSON.stringify(knownSecrets())}\n`))
+  return () => {
+    unwatch()
+    child.stdin.end('\n')
+  }
 }
 
 /** Without known secrets, only logs and small files are searched for passwords in URLs. */

@@ -243,7 +243,7 @@ async function replaceFollower(system: System, leader: NodeId): Promise<NodeId> 
   const first = await listed()
   await until((done) => members.remove(via, first, done))
   await new Promise<void>((done) => members.wipe(node, done))
-  await until((done) => members.add(via, node, done))
+  await until((done) => members.add?.(via, node, done))
   const learner = await listed()
   expect(learner.isLearner).toBe(true)
   members.join(node, await list())

@@ -5,7 +5,7 @@
 import { typeOfEntry } from '../../messages/raft/facts.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../messages/raft/roles.ts'
-import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
+import { datedUs, type Gap, type WireListener, type WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
 import type { MembersControl } from '../../system/members.ts'
 import type { BrokenInvariant, NodeId, QuotedLine, Reading } from '../../system/system.ts'
@@ -90,10 +90,13 @@ export class MessageAudit implements WireListener {
     return this.#cluster.members.watch(control)
   }
 
-  gap({ detail, from, to, timeUs }: Gap): void {
+  gap({ detail, from, isOtherProtocol, to, timeUs }: Gap): void {
+    const { assumptions } = this.#cluster
+    const doubt = { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs }
     this.#gapDetail ??= detail
     this.#understanding.missed()
-    this.#cluster.assumptions.end('capture', { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs })
+    if (!isOtherProtocol) assumptions.end('capture', doubt)
+    else if (timeUs < (assumptions.otherProtocol?.fromUs ?? Infinity)) assumptions.otherProtocol = doubt
   }
 
   sent(wire: WireMessage): void {
@@ -148,7 +151,7 @@ export class MessageAudit implements WireListener {
     const { assumptions, hints, members } = this.#cluster
     const quote = (message: RaftMessage, indexes: readonly number[] = []): QuotedLine => ({
       ...quoteEntries(message, indexes),
-      timeUs: message.wire.sentUs - startUs,
+      timeUs: datedUs(message.wire) - startUs,
     })
     this.#review()
     const kinds = this.reader.summary()
@@ -159,7 +162,7 @@ export class MessageAudit implements WireListener {
         name: rules[suspicion.rule].invariant,
         ...factsOf(suspicion),
         node: suspicion.node,
-        timeUs: suspicion.timeUs - startUs,
+        timeUs: brokenUs(suspicion) - startUs,
         lines: suspicion.quoted.map((message) => quote(message, suspicion.indexes)),
         guessed: this.#guessedFor(suspicion, kinds),
       }))
@@ -277,6 +280,12 @@ export class MessageAudit implements WireListener {
     if (wire.sentUs > firstFaultUs && members.heldBy(wire.from, term).isCertain)
       assumptions.end('members', { why: 'the members changed', fromUs: wire.sentUs })
   }
+}
+
+/** A message that a partition has delayed may reveal a violation long after it happened. */
+function brokenUs({ quoted, timeUs }: Suspicion): number {
+  const wires = quoted.map(({ wire }) => wire)
+  return wires.some(({ delayedSinceUs }) => delayedSinceUs !== undefined) ? Math.max(...wires.map(datedUs)) : timeUs
 }
 
 /** Besides `one-group` and `terms`, which all hints need. */

@@ -25,7 +25,7 @@ export function checkedMethod(field: string, fields: OperationFields, methods: M
   checkMessage(`${field}.body`, method.request, fields.body)
   for (const [name, given] of Object.entries(fields)) {
     const place = `${field}.${name}`
-    if (['value', 'term'].includes(name)) checkPath(place, String(given), [method])
+    if (['value', 'term', 'version'].includes(name)) checkPath(place, String(given), [method])
     if (['node', 'id', 'isLearner'].includes(name) && /^[\w.]+$/.test(fields.value ?? ''))
       checkPath(place, `${fields.value}.${stepsOf(String(given), {}).join('.') || 0}`, [method])
     if (['ok', 'absent', 'mismatch', 'when', 'surelyFailed'].includes(name)) checkConditions(place, given, [method])

@@ -31,6 +31,10 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
     throw new DefinitionError("ca and servername are for TLS, but clients use http://; add url: 'https://{address}'")
   }
   const headers = headersOf(fields.headers ?? {})
+  const steps = 'steps' in fields ? Object.keys(fields.steps ?? {}) : []
+  /** A header with the result of a step is left out until that step is done. */
+  const isDue = (node: DefinedNode) => (template: string) =>
+    steps.every((name) => name in (node.steps ?? {}) || !new RegExp(`\\{steps\\.${name}[.|}]`).test(template))
   return {
     origin: (node) => `${schemeOf(node.id)}://${node.address}`,
     options: (node) => ({
@@ -38,21 +42,27 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
       ...(servername === undefined ? {} : { servername: fill(servername, node) }),
       headers: {
         ...(user === undefined ? {} : { authorization: basicAuthentication(user, node) }),
-        ...headers(node),
+        ...headers(node, isDue(node)),
       },
     }),
   }
 }
 
 /** Returns a function that fills in the placeholders of the headers. */
-export function headersOf(given: NonNullable<ClientFields['headers']>): (context: object) => Record<string, string> {
+export function headersOf(
+  given: NonNullable<ClientFields['headers']>,
+): (context: object, isWanted?: (template: string) => boolean) => Record<string, string> {
   const headers = Object.entries(given)
   for (const [name, value] of headers) {
     // A token that is written out is masked too, if a node quotes it.
     if (isSecretName(name) && !String(value).includes('{')) addSecret(String(value).replace(/^\w+ /, ''), 'PASSWORD')
   }
-  return (context) =>
-    Object.fromEntries(headers.map(([name, value]) => [name.toLowerCase(), fill(String(value), context)]))
+  return (context, isWanted = () => true) =>
+    Object.fromEntries(
+      headers
+        .filter(([, value]) => isWanted(String(value)))
+        .map(([name, value]) => [name.toLowerCase(), fill(String(value), context)]),
+    )
 }
 
 function basicAuthentication(user: string, node: DefinedNode): string {

@@ -45,7 +45,7 @@ test('commands list, add, remove and promote members', async () => {
     { id: 'a', node: 'n1' },
     { id: 'c', node: 'n3', isLearner: true },
   ])
-  expect(await definition.members?.add(client, n3)).toBe('n1 adds n3=127.0.0.1:1003 in generation 2')
+  expect(await definition.members?.add?.(client, n3)).toBe('n1 adds n3=127.0.0.1:1003 in generation 2')
   expect(await definition.members?.remove(client, 'c', n3)).toBe('n1 removes c of n3')
   expect(await definition.members?.promote?.(client, 'c', n3)).toBe('n1 promotes c of n3')
   expect(membersIn([{ id: 'b', node: 'http://localhost:1002' }], nodes)).toEqual([{ id: 'b', node: 'n2' }])

@@ -11,12 +11,17 @@ import type { Client } from './client.ts'
 import { holdsFor, type Meaning, meaningOf, statusesIn } from './meaning.ts'
 import type { ClientFields, OperationFields, Sender } from './schema.ts'
 import { type Arguments, type Call, type Exchange, transportOf } from './transports.ts'
+import { usesVersion, type Versioned, versionedCas, versionedResult } from './versioned-cas.ts'
 
 /** `args` are encoded in a URL, and the placeholders of `nodes` are not. */
 type Send = (client: Client, args: Arguments, nodes?: object) => Promise<unknown>
 
 /** The fields of a definition that apply to several requests. */
-type Shared = Partial<Pick<ClientFields, 'surelyFailed' | 'follow'>> & { readonly methods: Methods }
+type Shared = Partial<Pick<ClientFields, 'surelyFailed' | 'follow'>> & {
+  readonly methods: Methods
+  /** Returns the placeholders of a node. Default: its own properties. */
+  readonly placeholdersOf?: (node: DefinedNode) => object
+}
 
 /** 303 is missing, because it says that the request was executed. */
 const redirects = [301, 302, 307, 308]
@@ -26,17 +31,27 @@ export function operationsOf(
   shared: Shared,
 ): AnyOperations<Client> {
   const sends = new Map(Object.entries(operations).map(([name, each]) => [name, operationOf(name, each, shared)]))
+  const { cas, read } = operations
+  const write = sends.get('cas')
+  if (cas && write && usesVersion(cas)) sends.set('cas', versionedCas(versionedReadOf(read, cas, shared), write))
+  else if (read?.version !== undefined)
+    throw new DefinitionError('operations.read has version; expected an operation cas that sends {version}')
   return operationsFor([...sends.keys()], (client: Client, request) =>
     sends.get(request.f)?.(client, argumentsOf(request)),
   )
 }
 
-/** `field` is the path to `fields` in the definition. */
-export function senderOf(field: string, fields: OperationFields, { follow, methods, surelyFailed }: Shared): Send {
+/** `field` is the path to `fields` in the definition. `resultOf` may add to the value of a success. */
+export function senderOf(
+  field: string,
+  fields: OperationFields,
+  { follow, methods, placeholdersOf, surelyFailed }: Shared,
+  resultOf: (value: unknown, exchange: Exchange, context: object) => unknown = (value) => value,
+): Send {
   const transport = transportOf(field, fields, methods)
   const meaningFor = meaningOf(field, fields, surelyFailed)
   const hints = conditionsOf('follow', typeof follow === 'object' ? follow : undefined)
-  const callsOf = callerOf(fields)
+  const callsOf = callerOf(fields, placeholdersOf)
 
   /** A request goes on only after a certain failure, so it takes effect at most once. No node gets it twice. */
   const sendTo = async (node: DefinedNode, callAt: CallAt, asked: readonly string[]): Promise<unknown> => {
@@ -44,7 +59,7 @@ export function senderOf(field: string, fields: OperationFields, { follow, metho
     const exchange = await transport.send(call)
     const isRedirect = follow && exchange.location !== undefined && redirects.some((is) => is === exchange.status)
     const meaning: Meaning = isRedirect ? { type: 'failed' } : meaningFor(exchange, call.context)
-    if (meaning.type === 'result') return meaning.value
+    if (meaning.type === 'result') return resultOf(meaning.value, exchange, call.context)
     const isNamed = (other: DefinedNode): boolean =>
       isRedirect ? isAt(other, exchange) : hints.some((hint) => hint.holds(exchange, callAt(other).context))
     const mayFollow = meaning.type === 'failed' && !presentOperation()?.delivery.isDirect
@@ -105,6 +120,8 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   const field = `operations.${name}`
   const misplaced = (['mismatch', 'fromAbsent'] as const).find((each) => each in fields && name !== 'cas')
   if (misplaced !== undefined) throw new DefinitionError(`${field} has ${misplaced}, which only cas can have`)
+  if (fields.version !== undefined && name !== 'read')
+    throw new DefinitionError(`${field} has version, which only read can have`)
   // The test for retries watches only that port.
   if (fields.port !== undefined)
     throw new DefinitionError(`${field} has port; operations go to the first port for clients, so list theirs first`)
@@ -112,10 +129,24 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
     throw new DefinitionError(`${field} has mismatch; expected ok too, which says when the value was replaced`)
   if (fields.stream) return streamOf(field, fields, shared)
   const send = senderOf(field, fields, shared)
+  const { fromAbsent, mismatch, ok, surelyFailed, value } = fields
+  const meanings = { mismatch, ok, surelyFailed, value }
+  const create = typeof fromAbsent === 'object' ? senderOf(field, { ...meanings, ...fromAbsent }, shared) : send
   return async (client, args) => {
-    if (fields.fromAbsent === false && args.from === null) throw new SurelyFailed('not sent, as fromAbsent is false')
-    return send(client, args)
+    if (fromAbsent === false && args.from === null) throw new SurelyFailed('not sent, as fromAbsent is false')
+    return args.from === null ? create(client, args) : send(client, args)
   }
+}
+
+function versionedReadOf(read: OperationFields | undefined, cas: OperationFields, shared: Shared) {
+  const path = read?.version
+  if (read === undefined || path === undefined)
+    throw new DefinitionError('operations.cas sends {version}; expected operations.read.version, which finds it')
+  // Only concurrent clients cause a conflict, so no trial would notice that it is read as a success.
+  if ((cas.ok ?? cas.value) === undefined)
+    throw new DefinitionError('operations.cas sends {version}; expected ok or value, which says when it has written')
+  const send = senderOf('operations.read', read, shared, (...given) => versionedResult(path, ...given))
+  return (client: Client, args: Arguments) => send(client, args) as Promise<Versioned>
 }
 
 function streamOf(field: string, fields: OperationFields, { methods, surelyFailed }: Shared): Send {
@@ -145,7 +176,10 @@ async function* batchesIn(
 type CallAt = (node: DefinedNode) => Call
 
 /** A request draws its ids once, and keeps them at each node that it goes to. */
-function callerOf(fields: Sender): (client: Client, args: Arguments, nodes?: object) => CallAt {
+function callerOf(
+  fields: Sender,
+  placeholdersOf = (node: DefinedNode): object => node,
+): (client: Client, args: Arguments, nodes?: object) => CallAt {
   const hasSerial = /(?<!\$)\{serial[|}]/.test(JSON.stringify(fields))
   const hasClientId = /(?<!\$)\{clientId[|}]/.test(JSON.stringify(fields))
   return (client, args, nodes) => {
@@ -153,7 +187,7 @@ function callerOf(fields: Sender): (client: Client, args: Arguments, nodes?: obj
     const operation = hasSerial && hasClientId && 'key' in args ? presentOperation() : undefined
     const ids = operation?.delivery.ids ?? client.nextIds(hasSerial)
     if (operation) operation.ids = ids
-    return (node) => ({ client, node, args, context: contextOf(node, nodes, ids, args) })
+    return (node) => ({ client, node, args, context: contextOf(placeholdersOf(node), nodes, ids, args) })
   }
 }
 

@@ -126,11 +126,25 @@ const operation = combined(
     ),
     mismatch: conditional('For cas: the condition that the key did not hold {from}, as in { error: mismatch }.'),
     fromAbsent: described(
-      'For cas: whether the system can expect an absent key, for which {from} is null. Default: true.',
-      v.optional(v.boolean()),
+      'For cas: false if the system cannot expect an absent key, for which {from} is null. Or the request for that case.',
+      v.optional(v.union([v.boolean(), sender], 'true, false, or a request')),
+    ),
+    version: text(
+      'For read: the path to the version of the key, or $headers.NAME. A cas with {version} reads it before its request.',
     ),
     stream: described(
       'Whether each line or gRPC message of the response is one batch of a stream. Lines without value are skipped. Default: false.',
+      v.optional(v.boolean()),
+    ),
+  },
+  senderForms,
+)
+
+const step = combined(
+  {
+    ...senderFields,
+    once: described(
+      'Whether only one node performs it, when the cluster is new. Default: each node does, after each of its starts.',
       v.optional(v.boolean()),
     ),
   },
@@ -162,7 +176,10 @@ const members = object({
     'A linearizable read that must succeed on that node first, if its list could be stale otherwise.',
     v.optional(sender),
   ),
-  add: described('Asks a node to add the node {other.id}, which has the address {other.shown.NAME}.', sender),
+  add: described(
+    'Asks a node to add the node {other.id}, which has the address {other.shown.NAME}. Default: a node joins by itself.',
+    v.optional(sender),
+  ),
   remove: described('Asks a node to remove the member with the id {member}, whose node is {other.id}.', sender),
   promote: described(
     'Asks a node to make the learner with the id {member} a voter. Needs list.isLearner.',
@@ -332,6 +349,10 @@ export const systemFile = object({
   ready: described(
     'The readiness check. By default, a node is ready when all its ports accept connections.',
     v.optional(ready),
+  ),
+  steps: described(
+    'The requests or commands that ready nodes need before they serve, in this order. {steps.NAME.PATH} is a part of a response.',
+    v.optional(record(step)),
   ),
   startsInOrder: described(
     'Whether each node starts only when the one before it is ready. Default: false.',

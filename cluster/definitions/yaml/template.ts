@@ -24,6 +24,7 @@ import type {
   MaelstromDefinition,
   Members,
   ReadyCheck,
+  StartStep,
   SystemDefinition,
 } from '../definition.ts'
 import { maelstromSchema, systemSchema } from '../schema.ts'
@@ -85,6 +86,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...((fields.messages || fields.proto) && {
       messages: loadFormats({ proto: fields.proto, ...fields.messages }, directory),
     }),
+    ...(fields.steps && { steps: stepsOf(fields, methodsOf(fields, directory)) }),
     ...(members && { members: membersOf(members, fields, methodsOf(fields, directory)) }),
     ...(fields.moveLeader && { moveLeader: moveLeaderOf(fields.moveLeader, fields, methodsOf(fields, directory)) }),
     ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => patternOf(`logEvents.${name}`, text)) }),
@@ -210,11 +212,24 @@ function isAmong(names: readonly string[]): (node: DefinedNode) => boolean {
   }
 }
 
+function stepsOf({ follow, lists, steps = {} }: SystemFields, methods: Methods): Record<string, StartStep<Client>> {
+  const placeholdersOf = (node: DefinedNode): object => withLists(node, lists ?? {})
+  const defined = mapValues(steps, ({ once = false, ...request }, name): StartStep<Client> => {
+    // JavaScript puts such a name before all others.
+    if (!/^[a-zA-Z][\w-]*$/.test(name))
+      throw new DefinitionError(`steps has the name '${name}'; expected a word that begins with a letter`)
+    const send = senderOf(`steps.${name}`, request, { methods, placeholdersOf, ...(once && follow && { follow }) })
+    return { once, run: (client) => send(client, {}) }
+  })
+  noteCommands(defined, Object.values(steps))
+  return defined
+}
+
 function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields, methods: Methods): Members<Client> {
   const list = questionOf<unknown>('members.list', fields.list, methods)
   const beforeList = fields.beforeList && questionOf<unknown>('members.beforeList', fields.beforeList, methods)
   const change = (name: string, request: Sender) => senderOf(`members.${name}`, request, { methods, surelyFailed })
-  const [add, remove] = [change('add', fields.add), change('remove', fields.remove)]
+  const [add, remove] = [fields.add && change('add', fields.add), change('remove', fields.remove)]
   const { node = '', id = node, isLearner } = fields.list
   const promote = fields.promote && change('promote', fields.promote)
   if (promote && isLearner === undefined)
@@ -231,7 +246,7 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields,
       // The tester checks the form of each list that it gets.
       return (Array.isArray(entries) ? entries.map(memberOf) : entries) as ListedMember[]
     },
-    add: (client, other) => add(client, {}, { other: withLists(other, lists ?? {}) }),
+    ...(add && { add: (client, other) => add(client, {}, { other: withLists(other, lists ?? {}) }) }),
     remove: (client, member, other) => remove(client, { member }, { other: withLists(other, lists ?? {}) }),
     ...(promote && {
       promote: (client, member, other) => promote(client, { member }, { other: withLists(other, lists ?? {}) }),

@@ -8,7 +8,7 @@ import type { Method, Methods } from '../../base/proto-files.ts'
 import { masked } from '../../base/secrets.ts'
 import { GrpcError } from '../../clients/grpc/connection.ts'
 import { decodeMessage, encodeMessage } from '../../clients/grpc/messages.ts'
-import { exchangeHttp, httpLines, isSuccess, parsedLines, quotedBody } from '../../clients/http.ts'
+import { exchangeHttp, type HttpResponse, httpLines, isSuccess, parsedLines, quotedBody } from '../../clients/http.ts'
 import { exchangeLine } from '../../clients/line.ts'
 import { noteResponse } from '../../clients/raw-responses.ts'
 import type { Json, Received } from '../../system/operation.ts'
@@ -35,6 +35,8 @@ export interface Call {
 export interface Exchange extends Answer {
   /** The target of an HTTP redirect. */
   readonly location?: string | undefined
+  /** Those of an HTTP response, with names in lower case. */
+  readonly headers?: HttpResponse['headers']
   /** The response as an error message. */
   describe(): string
 }
@@ -65,8 +67,10 @@ function httpTransport(field: string, fields: Sender): Transport {
     )
   }
   const headers = headersOf(fields.headers ?? {})
-  const pathOf = ({ args, context, node }: Call): string =>
-    url.includes('{') ? fill(url, contextOf(node, context, urlEncoded(args) as Arguments)) : url
+  const pathOf = ({ args, context }: Call): string =>
+    url.includes('{')
+      ? fill(url, contextOf(Object.getPrototypeOf(context), context, urlEncoded(args) as Arguments))
+      : url
   const bodyOf = ({ context }: Call): unknown => (body === undefined ? undefined : fillJson(body, context))
   const connectionOf = ({ client, node }: Call) => client.httpAt(node, addressOf(field, fields, node))
   const stream: Transport['stream'] = (call) => httpLines(connectionOf(call), method, pathOf(call), bodyOf(call))
@@ -83,9 +87,10 @@ function httpTransport(field: string, fields: Sender): Transport {
       return {
         status,
         location,
+        headers: response.headers,
         body: status === 204 ? undefined : response.body,
         isSuccess: isSuccess(status),
-        isNotFound: status === 404 && method === 'GET' && !changes.includes(field),
+        isNotFound: status === 404 && method === 'GET' && !changes.includes(field) && !field.startsWith('steps.'),
         describe: () => `status ${status}: ${quotedBody(response.text)}`,
       }
     },

@@ -1,13 +1,13 @@
 /** Recognizes the transport of a stream by its first bytes, and finds the messages in it. */
 import type { Decoded } from '../formats.ts'
 import { etcdReaderOf } from './go/etcd.ts'
-import { hashicorpRaft } from './go/hashicorp.ts'
+import { hashicorpRaft, hashicorpRaftOnSharedPort } from './go/hashicorp.ts'
 import { netRpc, netRpcOverHttp } from './go/net-rpc.ts'
 import { readRequests, readResponses } from './http.ts'
 import { preface, readHttp2 } from './http2.ts'
 import { type LengthPrefix, lengthPrefixes, readJson, readLengthPrefixed } from './json.ts'
 import type { BodyHead, Direction, Exchange, Frame, RpcFormat, StreamReader } from './reading/frame.ts'
-import { checkSize, Input, type Reading, Undecodable } from './reading/input.ts'
+import { checkSize, Input, OtherProtocol, type Reading, Undecodable } from './reading/input.ts'
 import type { DecoderMemory, Holder } from './reading/memory.ts'
 import { readWebSocket } from './websocket.ts'
 
@@ -108,6 +108,7 @@ export class Framing implements Holder {
   #fail(error: Undecodable): void {
     this.#reader = undefined
     this.transport = undefined
+    if (error instanceof OtherProtocol) this.#rpc = undefined
     this.#input = new Input()
     this.#options.onFailure?.(error)
   }
@@ -138,7 +139,11 @@ export class Framing implements Holder {
 
   *#readPlainTcp(direction: Direction): Reading {
     const formats = direction.isFromOpener ? rpcFormats : []
-    const formatOf = (start: string) => jsonFormatOf(start) ?? formats.find((each) => each.start.test(start))
+    const formatOf = (start: string) => {
+      // A shared port has one byte before the handshake.
+      if (tlsStarts.includes(start.slice(1))) throw encrypted()
+      return jsonFormatOf(start) ?? formats.find((each) => each.start.test(start))
+    }
     const format = yield* recognize(direction.input, formatOf)
     if (format === 'json') {
       this.transport = 'json'
@@ -157,7 +162,7 @@ export class Framing implements Holder {
 /** Stops a reader whose stream was given up while it ran. */
 class GivenUp extends Error {}
 
-const rpcFormats = [hashicorpRaft, netRpc, netRpcOverHttp]
+const rpcFormats = [hashicorpRaft, hashicorpRaftOnSharedPort, netRpc, netRpcOverHttp]
 
 /** No format needs more bytes to be recognized. */
 const startLength = 13
@@ -169,7 +174,7 @@ function* recognize<Format>(input: Input, formatOf: (start: string) => Format | 
     const format = formatOf(input.peek(length).toString('latin1'))
     if (format !== undefined) return format
   }
-  throw new Undecodable('their format is unknown')
+  throw new OtherProtocol('their format is unknown')
 }
 
 const requestStarts = ['GET', 'POST', 'PUT', 'DELETE', 'PATCH', 'HEAD', 'OPTIONS'].flatMap((method) => [
@@ -177,16 +182,21 @@ const requestStarts = ['GET', 'POST', 'PUT', 'DELETE', 'PATCH', 'HEAD', 'OPTIONS
   `${method} http`,
 ])
 
+const tlsStarts = ['\x16\x03\x01', '\x16\x03\x03']
+
+function encrypted(): Undecodable {
+  return new Undecodable('they are encrypted with TLS', 'encrypted')
+}
+
 function httpVersionOf(start: string, isFromOpener: boolean): 'http' | 'http2' | 'none' | undefined {
   // A server of HTTP/2 begins with a frame of settings, of 6 bytes each, on stream 0.
   const settings = `\0\0${start.charCodeAt(2) % 6 === 0 ? start[2] : '\0'}\x04\0\0\0\0\0`
   const http2 = isFromOpener ? preface.slice(0, 10) : settings
   const http = isFromOpener ? requestStarts : ['HTTP/1.']
-  const tls = ['\x16\x03\x01', '\x16\x03\x03']
-  if (tls.includes(start)) throw new Undecodable('they are encrypted with TLS', 'encrypted')
+  if (tlsStarts.includes(start)) throw encrypted()
   if (start === http2) return 'http2'
   if (http.includes(start)) return 'http'
-  return [...http, http2, ...tls].some((each) => each.startsWith(start)) ? undefined : 'none'
+  return [...http, http2, ...tlsStarts].some((each) => each.startsWith(start)) ? undefined : 'none'
 }
 
 /** A length may begin with the byte of a brace, so JSON needs four bytes without a zero, or a whole value. */

@@ -6,11 +6,11 @@ import { callDecode, type Decoders, messagesIn, type Side, uncompressed } from '
 import { Framing } from './framing.ts'
 import { protobufDecoder } from './protobuf.ts'
 import type { Exchange, Frame } from './reading/frame.ts'
-import { messageBytesAtMost, Undecodable } from './reading/input.ts'
+import { messageBytesAtMost, OtherProtocol, Undecodable } from './reading/input.ts'
 import { DecoderMemory } from './reading/memory.ts'
 import { type Ids, idsIn, OpenRequests } from './replies.ts'
 
-/** The listener gets at most one gap of each kind for each link. */
+/** The listener gets at most one gap of each kind for each link, and one for other protocols. */
 export function decodingTap(
   listener: WireListener,
   { decode, proto, streams = [] }: MessageFormats = {},
@@ -60,6 +60,7 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
   return {
     sent: (sender, bytes, timeUs) => (sender === from ? forward : backward).sent(bytes, timeUs),
     delivered: (sender, count, timeUs) => (sender === from ? forward : backward).delivered(count, timeUs),
+    delayed: (sender, sinceUs) => (sender === from ? forward : backward).delayed(sinceUs),
     ended: (sender, timeUs) => (sender === from ? forward : backward).end(timeUs),
     close(timeUs) {
       forward.end(timeUs)
@@ -91,6 +92,7 @@ class Stream {
   readonly #framing: Framing
   readonly #inFlight: InFlight[] = []
   #deliveredBytes = 0
+  #delayedSinceUs: number | undefined
   #first: WireMessage | undefined
   /** The memory of the messages in flight, of the first one, and of the last frame, to which a reader may still refer. */
   #held = { inFlight: 0, first: 0, last: 0 }
@@ -125,6 +127,11 @@ class Stream {
   sent(bytes: Uint8Array, timeUs: number): void {
     this.#connection.run.nowUs = timeUs
     this.#framing.push(bytes)
+    this.#delayedSinceUs = undefined
+  }
+
+  delayed(sinceUs: number): void {
+    this.#delayedSinceUs = sinceUs
   }
 
   delivered(count: number, timeUs: number): void {
@@ -184,6 +191,7 @@ class Stream {
     const request = byTransport ?? byId?.request
     const path = type ?? (isFromOpener ? exchange?.path : undefined)
     const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: run.nowUs, openedUs, body }
+    if (this.#delayedSinceUs !== undefined) message.delayedSinceUs = this.#delayedSinceUs
     if (path !== undefined) message.path = path
     if (library !== undefined) message.library = library
     if (status !== undefined) message.status = status
@@ -211,13 +219,15 @@ class Stream {
     }
   }
 
-  #gap({ why, message: detail }: Undecodable): void {
+  #gap(error: Undecodable): void {
+    const { why, message: detail } = error
+    const isOtherProtocol = error instanceof OtherProtocol
     const { gaps, listener, nowUs } = this.#connection.run
     const { from, to } = this.#link
-    const key = `${from} ${to} ${why}`
+    const key = `${from} ${to} ${why} ${isOtherProtocol}`
     if (gaps.has(key)) return
     gaps.add(key)
-    listener.gap({ from, to, why, detail, timeUs: nowUs })
+    listener.gap({ from, to, why, detail, timeUs: nowUs, ...(isOtherProtocol && { isOtherProtocol }) })
   }
 }
 

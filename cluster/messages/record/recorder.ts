@@ -7,7 +7,7 @@ import type { NodeMessage } from '../../system/system.ts'
 import { MessageMap } from '../message-map.ts'
 import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
-import type { Gap, WireListener, WireMessage } from '../wire.ts'
+import { datedUs, type Gap, type WireListener, type WireMessage } from '../wire.ts'
 import { bodyMasker, cut, shortJson } from './bodies.ts'
 import { type MomentKind, Moments } from './moments.ts'
 import { Summaries, type Summary, textOfOther } from './summaries.ts'
@@ -43,7 +43,7 @@ interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
 }
 
 export class MessageRecorder implements WireListener {
-  readonly gaps: Gap[] = []
+  readonly #gaps: Gap[] = []
   readonly #summaries: Summaries
   readonly #limits: RecorderLimits
   readonly #moments = new Moments()
@@ -52,6 +52,7 @@ export class MessageRecorder implements WireListener {
   readonly #quoted = new Set<Entry>()
   #entries: Entry[] = []
   #bytes = 0
+  #hasLibrary = false
   #last: Entry | undefined
   #term = Number.NEGATIVE_INFINITY
 
@@ -61,7 +62,8 @@ export class MessageRecorder implements WireListener {
   }
 
   sent(message: WireMessage): void {
-    const { id, from, to, sentUs, path, status, request } = message
+    const { id, from, to, path, status, request } = message
+    const sentUs = datedUs(message)
     const summary = this.#summaries.of(message)
     const { json, isAbridged } = shortJson(message.body)
     const entry: Entry = {
@@ -84,6 +86,7 @@ export class MessageRecorder implements WireListener {
     }
     this.#entryOf.set(message, entry)
     this.#last = entry
+    this.#hasLibrary ||= message.library !== undefined
     // A refused heartbeat matters as much as its refusal.
     const refused = summary.rank === 'rare' && request && this.#entryOf.get(request)
     if (refused) refused.isHeartbeat = false
@@ -110,7 +113,12 @@ export class MessageRecorder implements WireListener {
   }
 
   gap(gap: Gap): void {
-    if (this.gaps.length < gapsAtMost) this.gaps.push(gap)
+    if (this.#gaps.length < gapsAtMost) this.#gaps.push(gap)
+  }
+
+  /** Beside a known library of Raft, other protocols hide none of its messages. */
+  get gaps(): readonly Gap[] {
+    return this.#gaps.filter(({ isOtherProtocol }) => !(isOtherProtocol && this.#hasLibrary))
   }
 
   /** The moment may be in the past or in the future. */

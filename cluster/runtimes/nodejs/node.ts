@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cancel, Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
+import { textOf } from '../../clients/client-connection.ts'
 import { eventsInLine } from '../../clients/node-monitor.ts'
+import { performStepsAgain } from '../../clients/steps.ts'
 import { checksOf, commandsOf } from '../../definitions/check-definition.ts'
 import type { CommandLine, DefinedNode, ReadyCheck, SystemDefinition } from '../../definitions/definition.ts'
 import { prepareDirectory } from '../../definitions/nodes.ts'
@@ -58,6 +60,8 @@ interface Life {
   isReady: boolean
   isPaused: boolean
   hasDiskFailed: boolean
+  /** Exists once the steps of the definition have begun. */
+  endSteps?(): void
   /** Exists from the signal that asks the node to shut down. `exit` is that of its first process to follow it. */
   stopping?: Stop & { readonly cancel: Cancel; exit?: Exit; isRestartWanted: boolean }
 }
@@ -224,10 +228,27 @@ export class SimulatedNode implements Machine {
       for (const check of checksOf(definition, name))
         while (goesOn() && !(await this.#passes(check))) await sleep(readyPollMs)
     }
+    if (definition.steps && goesOn() && !(await this.#performSteps(life))) return
     if (!goesOn()) return
     life.isReady = true
     this.#isJoining = false
     emit({ type: 'node-ready', node: this.id })
+  }
+
+  /** Returns whether they are done. */
+  async #performSteps(life: Life): Promise<boolean> {
+    const { emit, tester, view } = this.#options
+    const ended = new AbortController()
+    life.endSteps = () => tester.post(() => ended.abort())
+    const onError = (what: string): void => {
+      this.problem = what
+    }
+    try {
+      return await performStepsAgain({ definition: this.#definition, signal: ended.signal, onError }, view)
+    } catch (error) {
+      emit({ type: 'harness', what: `the system definition is wrong: ${textOf(error)}`, isInDefinition: true })
+      return false
+    }
   }
 
   /** Returns the definition for the next start. Must be called as the tester. */
@@ -318,6 +339,7 @@ export class SimulatedNode implements Machine {
     const life = this.#life
     this.#cancelRestart()
     life?.stopping?.cancel()
+    life?.endSteps?.()
     this.#life = undefined
     for (const each of life?.processes ?? []) each.kill()
     if (life) this.#options.router?.detach(this.id)

@@ -61,13 +61,15 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
 }
 
 export function isolationOf(
-  definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start'>,
+  definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start' | 'steps'>,
   workingDirectory = process.cwd(),
 ): NonNullable<SimulatedRuntime['isolation']> {
   return {
     flags: guestFlags,
     check(cluster) {
       checkPrograms(definition, cluster, { workingDirectory })
+      if (definition.steps && fieldsWithCommands.has(definition.steps))
+        throw new SimulationRefused('one of its steps is a command, and only requests are simulated')
       const obstacle = obstacleToNodeSimulation()
       if (obstacle) throw new SimulationRefused(obstacle.why)
     },

@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { seededRandom } from '../../base/random.ts'
+import { masked } from '../../base/secrets.ts'
 import { ClientConnection } from '../../clients/client-connection.ts'
 import { nodeAccess } from '../../clients/node-access.ts'
 import { NodeMonitor } from '../../clients/node-monitor.ts'
@@ -355,9 +356,10 @@ class NodeSystem implements System {
   }
 
   logTexts(startUs: number): Record<string, string> {
-    return Object.fromEntries(
-      [...this.#logs].flatMap(([name, log]) => (log.count > 0 ? [[name, log.text(startUs)]] : [])),
-    )
+    // Only this process knows the secrets that the steps have returned.
+    const textOf = (log: Log): string =>
+      this.#programs.definition.steps ? masked(log.text(startUs)) : log.text(startUs)
+    return Object.fromEntries([...this.#logs].flatMap(([name, log]) => (log.count > 0 ? [[name, textOf(log)]] : [])))
   }
 
   /** Listeners run as the tester, also if a node has caused the event. */

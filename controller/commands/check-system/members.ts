@@ -12,6 +12,9 @@ const retryMs = 200
 /** Longer than the leases of most leaders. */
 const isolationMs = 2_000
 
+/** Some systems look for new nodes only once a minute. */
+const selfJoinMs = 75_000
+
 class StepFailed extends Error {}
 
 /** Each step may take `limitMs`: etcd refuses changes in its first seconds. */
@@ -104,8 +107,10 @@ class Trial {
     await new Promise<void>((resolve) => control.wipe(node, resolve))
     control.mark(node, 'wiped', 'check-system')
     control.mark(node, 'joining', 'check-system')
-    const members = await this.#change('add', node, (via, done) => control.add(via, node, done))
-    this.isLearner = members.some((member) => member.node === node && member.isLearner)
+    const others = this.#system.nodes.filter((each) => each !== node)
+    let members = control.add
+      ? await this.#change('add', node, (via, done) => control.add?.(via, node, done))
+      : await this.#repeat('members.list failed', others, (via) => this.#list(via))
     control.join(node, members)
     const seen = this.#events.length
     const isReady = () => this.#events.slice(seen).find((event) => event.type === 'node-ready' && event.node === node)
@@ -116,6 +121,15 @@ class Trial {
         throw new StepFailed(`${error.message}. Check that \`start\` makes it join. Its log ends with:\n${log}`)
       },
     )
+    if (!control.add) {
+      const failure = `the definition has no members.add, and ${node} did not join by itself`
+      const listWithNode = async (via: Via) => {
+        const listed = await this.#list(via)
+        return listed?.some((member) => member.node === node) ? listed : undefined
+      }
+      members = await this.#repeat(failure, others, listWithNode, Math.max(this.#limitMs, selfJoinMs))
+    }
+    this.isLearner = members.some((member) => member.node === node && member.isLearner)
     control.mark(node, this.isLearner ? 'learner' : 'member', 'check-system')
   }
 
@@ -181,9 +195,10 @@ class Trial {
     failure: string,
     nodes: readonly NodeId[],
     attempt: (via: Via) => Promise<Result | undefined>,
+    limitMs = this.#limitMs,
   ): Promise<Result> {
     this.#responses.clear()
-    const endMs = performance.now() + this.#limitMs
+    const endMs = performance.now() + limitMs
     do {
       for (const node of nodes) {
         const result = await attempt({ node, timeoutMs: requestMs })
@@ -194,6 +209,6 @@ class Trial {
       await sleep(retryMs)
     } while (performance.now() < endMs)
     const responses = Array.from(this.#responses, ([request, response]) => `\n  ${request}: ${response}`)
-    throw new StepFailed(`${failure} within ${this.#limitMs / 1000} s${responses.join('')}`)
+    throw new StepFailed(`${failure} within ${limitMs / 1000} s${responses.join('')}`)
   }
 }

@@ -157,7 +157,7 @@ export class Testbed {
   /** A line for an outage after a restart. It is empty unless `prepare` may be the cause. */
   prepareHint(): string {
     if (!this.#hasPrepare || this.restartedNodes().length === 0) return ''
-    return '\n  `prepare` runs only once, and not after a restart. A node must keep its effect on disk, or get it from `start`'
+    return '\n  `prepare` runs only once, and not after a restart. Use `steps` for what a node needs after each start'
   }
 
   #isDefault(fault: string): boolean {

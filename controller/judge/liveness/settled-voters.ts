@@ -15,7 +15,8 @@ export interface SettledVoters extends Period {
  * then has a node with that write, and the node with the longest log knows that the change is committed.
  *
  * Each other node must be wiped, because a removed node that still runs may disturb elections. A new member must have been
- * promoted or have led, because a list need not mark learners.
+ * promoted or have led, because a list need not mark learners. If nodes join by themselves, all must be members, because the
+ * system may add even a wiped one again.
  */
 export function settledVotersOf(
   events: readonly SystemEvent[],
@@ -25,14 +26,15 @@ export function settledVotersOf(
   const states = new Map<NodeId, MemberState>()
   const mayBeLearners = new Set<NodeId>()
   const stages: { readonly changedUs: number; readonly voters: readonly NodeId[] | undefined }[] = []
+  let settledStates = ['member', 'wiped']
   for (const event of events) {
     if (event.type === 'member') {
+      if (event.joinsByItself) settledStates = ['member']
       if (event.state === 'joining') mayBeLearners.add(event.node)
       if (event.state === 'learner' || event.state === 'wiped') mayBeLearners.delete(event.node)
       states.set(event.node, event.state)
     } else if (!isElection(event) || !mayBeLearners.delete(event.node)) continue
-    const isSettled =
-      mayBeLearners.size === 0 && [...states.values()].every((each) => ['member', 'wiped'].includes(each))
+    const isSettled = mayBeLearners.size === 0 && [...states.values()].every((each) => settledStates.includes(each))
     const voters = founders.filter((node) => states.get(node) !== 'wiped')
     stages.push({ changedUs: event.timeUs, voters: isSettled ? voters : undefined })
   }

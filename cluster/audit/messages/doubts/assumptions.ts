@@ -169,6 +169,9 @@ export class Assumptions {
   /** The first doubt of each cause that leaves rules on, but hides some of their violations. */
   readonly weakened = new Map<string, { readonly rules: readonly MessageRule[]; readonly doubt: Doubt }>()
 
+  /** The first traffic in another protocol. It may hide messages of Raft, unless these are known to use a library's format. */
+  otherProtocol: Doubt | undefined
+
   weaken(cause: string, rules: readonly MessageRule[], doubt: Doubt): void {
     if (!this.weakened.has(cause)) this.weakened.set(cause, { rules, doubt })
   }
@@ -185,6 +188,7 @@ export class Assumptions {
     const doubts = assumptions.flatMap(
       (each) => this.#ended.get(each) ?? this.#ambiguous(each) ?? this.#unconfirmed(each) ?? [],
     )
+    if (this.otherProtocol && !this.habits.isLibrary && assumptions.includes('capture')) doubts.push(this.otherProtocol)
     const begin = ({ fromUs = Number.MIN_SAFE_INTEGER }: Doubt): number => fromUs
     return doubts.filter((doubt) => begin(doubt) <= timeUs).toSorted((a, b) => begin(a) - begin(b))[0]
   }

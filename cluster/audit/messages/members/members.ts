@@ -9,6 +9,7 @@
 import type { RaftMessage } from '../../../messages/raft/reader.ts'
 import type { MemberState, MembersControl } from '../../../system/members.ts'
 import type { NodeId } from '../../../system/system.ts'
+import type { SystemEvent } from '../../../system/system-event.ts'
 import { type Standing, Voters } from './voters.ts'
 
 /**
@@ -16,6 +17,8 @@ import { type Standing, Voters } from './voters.ts'
  * a pause or a disk fault. It must also have replicated this many appends meanwhile, as the whole machine may stall.
  */
 const applying = { us: 2_000_000, appends: 20 }
+
+type MemberEvent = Extract<SystemEvent, { type: 'member' }>
 
 /** What the events of a node say about its processes. */
 interface Processes {
@@ -28,7 +31,7 @@ interface Processes {
 /** A node that a change has named. */
 interface Seat {
   state: MemberState
-  /** Its addition was requested at some time. */
+  /** Its addition was requested at some time, or the system may add it without a request. */
   hasJoined: boolean
   /** Since its last wipe: it was promoted, or has taken part in an election. */
   hasShownVote: boolean
@@ -104,7 +107,7 @@ export class Members {
     }
   }
 
-  observe({ node, state, timeUs }: { node: NodeId; state: MemberState; timeUs: number }): void {
+  observe({ joinsByItself, node, state, timeUs }: Omit<MemberEvent, 'type' | 'why'>): void {
     const seat = this.#seats.get(node) ?? {
       state: 'member',
       hasJoined: false,
@@ -114,7 +117,7 @@ export class Members {
     const before = seat.state
     this.#seats.set(node, seat)
     seat.state = state
-    seat.hasJoined ||= before === 'wiped' && state !== 'wiped'
+    seat.hasJoined ||= (before === 'wiped' && state !== 'wiped') || (joinsByItself === true && state === 'removed')
     seat.hasShownVote = state !== 'wiped' && (seat.hasShownVote || (before === 'learner' && state === 'member'))
     seat.hasReappeared = state !== 'wiped' && (seat.hasReappeared || before === 'removed')
     this.uncertain ??= { fromUs: timeUs, toUs: timeUs }

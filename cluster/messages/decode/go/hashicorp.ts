@@ -1,16 +1,27 @@
 /**
  * Reads the TCP transport of hashicorp/raft (`net_transport.go` and `commands.go`). A request is the byte of its type and
  * a map in MessagePack. A response is an error string and a map. Requests may be pipelined, and responses keep their order.
+ *
+ * A program that shares the port with other protocols, such as Consul, begins each connection with one byte that selects Raft.
  */
 import { isObject } from '../../../base/schema.ts'
 import { addExchange, type Direction, type Exchange, type RpcFormat } from '../reading/frame.ts'
-import { Budget, type Reading, Undecodable } from '../reading/input.ts'
+import { Budget, OtherProtocol, type Reading, Undecodable } from '../reading/input.ts'
 import { readMessagePack } from './message-pack.ts'
 
 export const hashicorpRaft: RpcFormat = {
   // A type, a short map, and the name of its first field.
   start: /^[^ -\xff][\x81-\x8f][\xa2-\xb2][A-Z]/,
   readRequests,
+  readResponses,
+}
+
+export const hashicorpRaftOnSharedPort: RpcFormat = {
+  start: /^.[^ -\xff][\x81-\x8f][\xa2-\xb2][A-Z]/s,
+  *readRequests(direction) {
+    yield* direction.input.discard(1)
+    yield* readRequests(direction)
+  },
   readResponses,
 }
 
@@ -29,9 +40,12 @@ function* readRequests(direction: Direction): Reading {
   const { boundary, emit, input } = direction
   for (let number = 0; ; number++) {
     const budget = new Budget(input)
-    const [path, names] = requestTypes[yield* input.uint(1)] ?? invalid()
+    const type = yield* input.uint(1)
     const fields = yield* readMessagePack(input, budget)
-    if (!isObject(fields) || !['ProtocolVersion', ...names].every((name) => name in fields)) return invalid()
+    // All requests of the library have this field. Gossip and Go's net/rpc in MessagePack begin like them.
+    if (!isObject(fields) || !('ProtocolVersion' in fields)) return invalid(number === 0 ? OtherProtocol : Undecodable)
+    const [path, names] = requestTypes[type] ?? invalid()
+    if (!names.every((name) => name in fields)) return invalid()
     // The library sorts its fields by name. A quote has room only for the first ones.
     const body = { ...Object.fromEntries(names.map((name) => [name, null])), ...fields }
     if (Array.isArray(body.Entries)) body.Entries = body.Entries.map(namedEntry)
@@ -68,6 +82,6 @@ function sizeOf(size: unknown): number {
   return typeof size === 'number' && Number.isInteger(size) && size >= 0 ? size : invalid()
 }
 
-function invalid(): never {
-  throw new Undecodable('they use MessagePack, but not as hashicorp/raft does')
+function invalid(Kind = Undecodable): never {
+  throw new Kind('they use MessagePack, but not as hashicorp/raft does')
 }
