@@ -56,13 +56,15 @@ export class Steering {
     const plan = planOf(asked)
     // The share of the runs that change the cluster stays as it is.
     const offers = generalRepertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
-    const isEager = !asked.isSimulated && (parseSeed(asked.seed)?.version ?? 0) >= 4
-    const opening = isEager ? this.#untried(offers, seen) : []
-    const lacking = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
-    const missing = [...new Set([...opening, ...lacking])]
+    const missing = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
     const named = missing.filter((offer) => offer.isRequired && mayBeMissed(offer, asked, plan))
-    const others = plan.scenarios && !hasOwnScenarios(asked) ? missing.filter(({ isRequired }) => !isRequired) : []
-    const first = [...named, ...others].slice(0, Math.max(mostAtStart, named.length))
+    const opensWithTelling = !asked.isSimulated && (parseSeed(asked.seed)?.version ?? 0) >= 4
+    const others = new Set([
+      ...(opensWithTelling ? this.#untried(offers, seen) : []),
+      ...(hasOwnScenarios(asked) ? [] : missing),
+    ])
+    const optional = plan.scenarios ? [...others].filter(({ isRequired }) => !isRequired) : []
+    const first = [...named, ...optional].slice(0, Math.max(mostAtStart, named.length))
     // A slow system may not get to the later ones.
     for (const [at, offer] of first.entries()) this.#give(offer, 1 / (at + 1))
     return [...(asked.startsWith ?? []), ...first.map(({ name }) => name)]

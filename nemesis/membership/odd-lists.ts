@@ -77,7 +77,7 @@ export class OddLists {
     const last = { ...list, timeUs: this.#clock.monotonicUs() }
     const added = list.members.filter((member) => this.#find(member) === undefined)
     for (const known of this.#known) {
-      const isListed = list.members.some((member) => isSame(member, known.member))
+      const isListed = list.members.some((member) => this.#isSame(member, known.member))
       // Some systems give a member its final id only when it has started.
       if (!isListed && added.some(({ node }) => node === known.member.node)) known.expected = 'unchecked'
       if (isListed) known.listers.add(list.node)
@@ -111,10 +111,11 @@ export class OddLists {
   }
 
   #find(member: Member): Known | undefined {
-    return this.#known.find((known) => isSame(known.member, member))
+    return this.#known.find((known) => this.#isSame(known.member, member))
   }
-}
 
-function isSame(a: Member, b: Member): boolean {
-  return a.id === b.id && a.node === b.node
+  /** A system whose nodes join by themselves may exchange the ids of a node's generations until it has settled on one. */
+  #isSame(a: Member, b: Member): boolean {
+    return a.node === b.node && (a.id === b.id || this.#joinsByItself)
+  }
 }
