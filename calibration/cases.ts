@@ -221,6 +221,15 @@ const transfersAndWipes = [
   ...twins(wipes, 'bug=heartbeat-misses-wipe').map(simulated),
 ]
 
+/** Steps after each start, and compare-and-set by version. */
+const sealed = '--system calibration/systems/sealed-store.yaml'
+const contended = '--time 4 --faults none --with keys=1 --with rate=50'
+const stepsAndVersions = [
+  ...twins(`${sealed} ${brief} --faults kill:all --with rate=20`, 'bug=unseal-skips-tail').map(simulated),
+  ...twins(`${sealed} ${contended}`, 'bug=compares-early').map(simulated),
+  correct(`--system calibration/systems/etcd-learners.yaml ${paced} --faults partition,kill,pause --with keys=1`),
+]
+
 /** Elections and member lists. The bugs of these nodes show only in what they report. */
 const coordinator = '--system calibration/systems/coordinator.ts --with rate=10'
 const failovers = `${coordinator} --faults kill:leader --time 6 --fault-length 2 --calm 1`
@@ -325,6 +334,7 @@ export const cases: readonly Case[] = [
   ...combinations,
   ...membership,
   ...transfersAndWipes,
+  ...stepsAndVersions,
   ...rules,
   ...audits,
   ...localhost,

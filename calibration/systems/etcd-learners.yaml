@@ -1,4 +1,4 @@
-# etcd, whose new members join as learners and have to be promoted.
+# etcd, whose new members join as learners and have to be promoted. Its compare-and-set compares revisions.
 ports: { client: clients, peer: peers }
 lists: { peers: '{id}=http://{shown.peer}' }
 start: >
@@ -7,8 +7,15 @@ start: >
   --listen-peer-urls http://{listen.peer} --initial-advertise-peer-urls http://{shown.peer}
 ready: { http: client, path: /health }
 operations:
-  read: { request: POST /v3/kv/range, body: { key: '{key|base64}' }, value: kvs.0.value|unbase64|unjson }
+  read: { request: POST /v3/kv/range, body: { key: '{key|base64}' }, value: kvs.0.value|unbase64|unjson, version: kvs.0.mod_revision }
   write: { request: POST /v3/kv/put, body: { key: '{key|base64}', value: '{value|json|base64}' } }
+  cas:
+    request: POST /v3/kv/txn
+    body:
+      compare: [{ key: '{key|base64}', target: MOD, mod_revision: '{version}' }]
+      success: [{ request_put: { key: '{key|base64}', value: '{to|json|base64}' } }]
+    ok: { succeeded: true }
+    mismatch: { succeeded: null }
 members:
   beforeList: { request: POST /v3/kv/range, body: { key: AA== } }
   list: { request: POST /v3/cluster/member/list, body: {}, value: members, id: ID, node: peerURLs.0, isLearner: isLearner }

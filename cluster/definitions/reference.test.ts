@@ -27,7 +27,7 @@ const formats = [
 test.each(formats)('the reference lists exactly the fields of a system in $format', ({ format, system }) => {
   // Each field of the type "request" has the same fields, which the page lists once, for operations.
   const isRepeated = (path: string): boolean =>
-    !/^(operations|ready)\./.test(path) && fieldsOf(sender).some((name) => path.endsWith(`.${name}`))
+    !/^(operations\.NAME|ready)\.\w+$/.test(path) && fieldsOf(sender).some((name) => path.endsWith(`.${name}`))
   const fields = new Set(fieldsOf(system).filter((path) => !isRepeated(path)))
   expect(listed(format, between('Fields', 'Running clusters'))).toEqual([...fields].sort())
 })

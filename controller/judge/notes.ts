@@ -43,8 +43,20 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ...expectedCrashNotes(events),
     ...removedExitNotes(result),
     ...joinNotes(events),
+    ...nonVoterNotes(result),
     ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
   ]
+}
+
+/** The recovery does not wait for a node that joins by itself, as its system has promised no time for that. */
+function nonVoterNotes({ events }: SessionResult): string[] {
+  const last = new Map(events.flatMap((event) => (event.type === 'member' ? [[event.node, event]] : [])))
+  return [...last.values()]
+    .filter(({ joinsByItself, state }) => joinsByItself && (state === 'joining' || state === 'learner'))
+    .map(
+      ({ node, state, timeUs }) =>
+        `${node} was ${state === 'joining' ? 'joining' : 'a learner'} from ${moment(timeUs)} until the end of the run`,
+    )
 }
 
 /** A definition that takes a refusal for a success makes a correct system look illegal, and needs no fault for that. */

@@ -31,7 +31,7 @@ interface Seat {
   doubts: number
   /** Counts confirmed removals and wipes. A list that was already on its way may not show them. */
   version: number
-  /** A list has shown that the removed member is gone, and its data may be deleted. */
+  /** A list has shown that the removed member is gone. Its data may be deleted, and after that its successor may join by itself. */
   isGone: boolean
   isBeingWiped: boolean
   /** A node that joins by itself was killed for its wipe. */
@@ -163,7 +163,7 @@ export class Roster {
   /** Wipes a removed node. Does nothing until a list has shown that it is gone. */
   wipe(node: NodeId): void {
     const seat = this.#seat(node)
-    if (!seat.isGone || seat.isBeingWiped) return
+    if (seat.state !== 'removed' || !seat.isGone || seat.isBeingWiped) return
     seat.isBeingWiped = true
     const { control } = this.#options
     const end = (changes: Partial<Seat>): void =>

@@ -3,7 +3,7 @@ import { configuration, configurationAt, isVoter, membersOf } from './configurat
 import { leaderHint, role } from './election.ts'
 import { followers, hasCaughtUp, propose } from './leader.ts'
 import type { Configuration, MemberRequest, Respond, TransferRequest } from './messages.ts'
-import { nameOf, ownName, peers } from './settings.ts'
+import { joinsByItself, nameOf, ownName, peers } from './settings.ts'
 import { applied, unknownOutcome } from './state-machine.ts'
 import { lastIndex, term, termAt } from './storage.ts'
 import { beginTransfer, type TransferOutcome, transfer } from './transfer.ts'
@@ -36,7 +36,11 @@ export const removeMember = handlerOf((id) => {
   const { voters, learners, removed } = configuration
   if (!membersOf(configuration).includes(id)) return `${id} is not a member`
   if (isVoter(id) && voters.length === 1) return `${id} is the last voter`
-  return { voters: without(voters, id), learners: without(learners, id), removed: [...removed, id] }
+  return {
+    voters: without(voters, id),
+    learners: without(learners, id),
+    removed: joinsByItself ? removed : [...removed, id],
+  }
 })
 
 export async function onTransfer({ to }: TransferRequest, respond: Respond): Promise<void> {

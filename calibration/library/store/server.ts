@@ -19,9 +19,10 @@ import {
 } from './election.ts'
 import { onAppend, onSnapshot } from './follower.ts'
 import { call, closeConnections, isClosed, serve } from './http.ts'
+import { askToJoin } from './joining.ts'
 import { leadership, propose, readIndex, tick } from './leader.ts'
 import type { Respond, Write } from './messages.ts'
-import { hasBug, me, relaysWrites, tickMs } from './settings.ts'
+import { hasBug, joinsByItself, me, relaysWrites, tickMs } from './settings.ts'
 import { applied, data, restore, unknownOutcome, whenApplied } from './state-machine.ts'
 import { closeStorage, deleteState, lastIndex, recover, snapshot, term } from './storage.ts'
 import { outcomeOf, transfer } from './transfer.ts'
@@ -31,6 +32,7 @@ const relayAttempts = 12
 const relayEveryMs = 250
 
 const ticker = setInterval(tick, tickMs)
+const joiner = joinsByItself ? askToJoin() : undefined
 recover()
 const recoveredIndex = lastIndex()
 restore(snapshot)
@@ -67,6 +69,7 @@ async function shutDown(): Promise<void> {
   if (role === 'leader') await (transfer === undefined ? handOver() : outcomeOf(transfer))
   follow(term)
   clearInterval(ticker)
+  clearInterval(joiner)
   closeConnections()
   await closeStorage()
   if (hasBug('shutdown-in-replay-deletes-state') && applied < recoveredIndex) deleteState()

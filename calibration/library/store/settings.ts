@@ -24,6 +24,7 @@ if (bug !== 'none' && !Object.hasOwn(allBugs, bug)) throw new Error(`${bug} is n
 export const hasBug = (name: BugName): boolean => bug === name
 export const usesLease = argument('reads') === 'lease' || bug.startsWith('lease-')
 export const relaysWrites = argument('relay') === 'true' || bug.startsWith('relay-')
+export const joinsByItself = process.argv.includes('joins=itself')
 export const snapshotEvery = Number(argument('snapshotEvery'))
 export const chunksPerSnapshot = Number(argument('chunks'))
 

@@ -472,3 +472,15 @@ test('a node may ask for unmarked pre-votes and grant one, without a hint', () =
   }
   expect(s.audit.result().readings).toEqual([])
 })
+
+test('a violation that a delayed message reveals is dated by the message that was sent last', () => {
+  const s = new Script().begin()
+  const sinceUs = ++s.nowUs
+  const append = (term: number, more = {}) =>
+    s.send('n1', 'n2', { term: 1, prevIndex: 12, prevTerm: 1, entries: [{ term }] }, more)
+  const wrong = append(2)
+  s.nowUs += 3e6
+  append(1, { delayedSinceUs: sinceUs })
+  const [broken] = s.audit.result().broken
+  expect([broken?.rule, broken?.timeUs]).toEqual(['leader-contradicts-itself', wrong.sentUs])
+})

@@ -89,3 +89,20 @@ test('a deposed leader of hashicorp/raft may send the commit index of its succes
   s.append('n1', 'n3', { term: 1, prev: '12/1', entries: [2], commit: 13 })
   expect(found(s)).toEqual(['leader-contradicts-itself'])
 })
+
+test.each([
+  ['hashicorp', true, true],
+  ['hashicorp', undefined, false],
+  ['gob', true, false],
+] as const)(
+  '%s, with a gap that is another protocol (%s): the rules stay on (%s)',
+  (encoding, isOtherProtocol, isOn) => {
+    const s = new EncodedScript(encoding)
+    s.audit.gap({ from: 'n1', to: 'n2', timeUs: 0, why: 'not-captured', ...(isOtherProtocol && { isOtherProtocol }) })
+    const reasons = s
+      .begin()
+      .audit.result()
+      .switchedOff.map(({ why }) => why)
+    expect(reasons.includes('messages between n1 and n2 are missing')).toBe(!isOn)
+  },
+)

@@ -15,6 +15,7 @@ import {
   gob,
   hashicorpRequest,
   hashicorpResponse,
+  messagePack,
   proto,
   sized,
   streamResponse,
@@ -229,3 +230,26 @@ test.each(['open-sesame', '\x01open-sesame', '\x01\x02open-sesame', '{"a":"open\
     for (const writes of streams) expect(JSON.stringify(bodyMasker()(decoded(writes).messages))).toContain('{env.DOOR')
   },
 )
+
+test('hashicorp/raft is read behind a byte that selects it', () => {
+  const writes: Write[] = [
+    ['n1', bytes([2], hashicorpRequest(1, last), hashicorpRequest(0, append))],
+    ['n2', bytes(hashicorpResponse({ Granted: true }), hashicorpResponse({ Success: true }))],
+  ]
+  expect(decodedInAnyPieces(writes)).toMatchObject({
+    gaps: [],
+    messages: [{ path: 'RequestVote' }, { path: 'AppendEntries' }, { request: 0 }, { request: 1 }],
+  })
+})
+
+test.each<[string, Uint8Array, object]>([
+  ['a multiplexer', bytes([4, 0, 1, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0]), { isOtherProtocol: true }],
+  ['net/rpc', bytes([0], messagePack({ Seq: 1, ServiceMethod: 'KVS.Get' })), { isOtherProtocol: true }],
+  ['gossip', bytes([9], messagePack({ Algo: 0, Buf: 'packed' })), { isOtherProtocol: true }],
+  ['TLS', bytes([3, 0x16, 3, 1, 2, 0]), { why: 'encrypted' }],
+  ['an unknown request of the library', bytes([1], hashicorpRequest(7, last)), { why: 'undecodable' }],
+])('on a shared port, only other protocols are marked as such: %s', (_title, sent, expected) => {
+  const [gap] = decoded([['n1', sent]]).gaps
+  expect(gap).toMatchObject(expected)
+  expect(gap?.isOtherProtocol).toBe('isOtherProtocol' in expected || undefined)
+})

@@ -1,0 +1,60 @@
+import { createServer } from 'node:http'
+import { expect, test } from 'vitest'
+import { clientOf, listening } from './client.fixture.ts'
+import { templateDefinition } from './template.ts'
+
+const operations = `
+operations:
+  read: { request: 'GET /{key}', value: value, version: index }
+  cas: { request: 'PUT /{key}?cas={version}&to={to}', ok: { $status: 200 }, mismatch: { $status: 409 } }
+`
+
+type Response = readonly [status: number, body?: unknown] | 'silence'
+
+/** Returns the reply in brief, and the requests after the read. */
+async function cas(fields: string, from: number | null, read: Response, write: Response = [200]) {
+  const writes: string[] = []
+  const server = createServer((request, response) => {
+    if (request.method !== 'GET') writes.push(`${request.method} ${request.url}`)
+    const planned = request.method === 'GET' ? read : write
+    if (planned !== 'silence') response.writeHead(planned[0], { ETag: '"a/b"' }).end(JSON.stringify(planned[1]))
+  })
+  const { call } = clientOf(fields, [await listening(server)])
+  const timeoutMs = read === 'silence' ? 50 : write === 'silence' ? 1000 : 30_000
+  const reply = await call({ f: 'cas', key: 'k', value: [from, 6] }, timeoutMs)
+  return [reply.type === 'ok' ? reply.output.swapped : reply.type, ...writes]
+}
+
+const five: Response = [200, { value: 5, index: 17 }]
+
+test.each<[string, number | null, Response, Response, unknown[]]>([
+  ['an unchanged version is a success', 5, five, [200], [true, 'PUT /k?cas=17&to=6']],
+  ['another value is a mismatch', 4, five, [200], [false]],
+  ['an absent key has the version 0', null, [404], [200], [true, 'PUT /k?cas=0&to=6']],
+  ['a changed version proves no mismatch', 5, five, [409], ['fail', 'PUT /k?cas=17&to=6']],
+  ['an error of the write is indeterminate', 5, five, [500], ['info', 'PUT /k?cas=17&to=6']],
+  ['a timeout of the write is indeterminate', 5, five, 'silence', ['info', 'PUT /k?cas=17&to=6']],
+  ['an error of the read has no effect', 5, [500], [200], ['fail']],
+  ['a timeout of the read has no effect', 5, 'silence', [200], ['fail']],
+  ['a read without a version sends no write', 5, [200, { value: 5 }], [200], ['fail']],
+])('%s', async (_title, from, read, write, expected) => {
+  expect(await cas(operations, from, read, write)).toEqual(expected)
+})
+
+test('the version may be a header, and an absent key may need another request', async () => {
+  const fields = operations
+    .replace('version: index', 'version: $headers.ETag')
+    .replace('ok:', "fromAbsent: { request: 'POST /{key}' }, ok:")
+  expect(await cas(fields, 5, five)).toEqual([true, 'PUT /k?cas=%22a%2Fb%22&to=6'])
+  expect(await cas(fields, null, [404], [409])).toEqual(['fail', 'POST /k'])
+})
+
+test.each([
+  [', version: index', '', 'expected operations.read.version'],
+  ['{version}', '1', 'expected an operation cas that sends {version}'],
+  [/, ok: .*}/, ' }', 'expected ok or value'],
+  ['ok:', 'version: index, ok:', 'which only read can have'],
+])('a mistake is named: %s', (right, wrong, expected) => {
+  const text = `ports: { api: both }\nstart: store\n${operations.replace(right, wrong)}`
+  expect(() => templateDefinition(text)).toThrow(expected)
+})
