@@ -122,7 +122,9 @@ describe('a campaign on real processes', () => {
       runs: 2,
     })
     expect(read('summary.md')).toContain('| situations | leader changes 7 |')
-    expect(read('summary.md')).toMatch(/\| never: crash points hit \| .*`simulate --faults crash-point`/)
+    expect(read('summary.md')).toMatch(
+      /\| never: deaths at crash points or disk steps \| .*`simulate --faults crash-point`/,
+    )
   })
 
   test('lists runs under the name of their finding, and knows their own signatures when it continues', () => {

@@ -99,3 +99,14 @@ test.each([
   })
   expect(headlineOf({ outcome: 'valid', cause: '', warnings }).cause).toContain(text)
 })
+
+test.each([
+  ['removed', 1, false],
+  ['removed', 3, false],
+  ['removed', 6, true],
+  ['member', 1, true],
+] as const)('the loss of n1 is an outage of a majority only if n3 votes: %s at %i s', (state, atS, isOutage) => {
+  const events = [{ type: 'member', node: 'n3', state, why: '', timeUs: atS * 1e6 } as const]
+  const { outages } = failoverOf({ changes: stalled.flat(), evidence: [fault('n1', 2, 5)], events, nodes: 3 })
+  expect(outages.length > 0).toBe(isOutage)
+})

@@ -72,3 +72,16 @@ test('a run with hiccup ends with a restart, also if a flag names the scenario',
   const { durationMs, faults } = planOf({ system, isSimulated: true, scenarios: ['hiccup'], seed: 'v3-plain-1' })
   expect(faults).toMatchObject([{ fault: 'kill', target: { pick: 'all' }, begin: { atMs: durationMs - 1 } }])
 })
+
+test('from version 4 on, each campaign on real processes begins with the telling scenarios', () => {
+  for (const seed of seeds.map((each) => each.replace('v3', 'v4'))) {
+    const steering = new Steering()
+    const firstOf = (more = {}) => steering.steered({ system, seed, ...more }, emptyTally).startsWith
+    if (planOf({ system, seed }).scenarios === undefined) continue
+    expect([firstOf({ isSimulated: true }), firstOf(), firstOf()]).toEqual([
+      undefined,
+      ['sleeper', 'handover', 'blackout'],
+      ['handover', 'blackout'],
+    ])
+  }
+})

@@ -56,3 +56,17 @@ test('a history keeps keys and values that look like secrets, and its errors are
     { key: secret, error: 'refused {env.CLEAN}' },
   ])
 })
+
+test('a secret that became known during the run is masked if the tester dies', { tags: ['slow'] }, async () => {
+  const log = join(root, 'died/logs/n1.log')
+  mkdirSync(join(root, 'died/logs'), { recursive: true })
+  writeFileSync(log, 'late \\ token')
+  const script = `
+    const { cleanAfterDeath } = await import('${new URL('./clean.ts', import.meta.url)}')
+    const { addSecret } = await import('${new URL('../../cluster/base/secrets.ts', import.meta.url)}')
+    cleanAfterDeath('${join(root, 'died')}')
+    addSecret(${JSON.stringify('late \\ token')}, '{steps.init}')
+    setTimeout(() => process.exit(), 100)`
+  execFileSync(process.execPath, ['--input-type=module', '-e', script])
+  await expect.poll(() => readFileSync(log, 'utf8'), { timeout: 20_000 }).toBe('*'.repeat(12))
+})

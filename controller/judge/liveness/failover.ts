@@ -96,12 +96,22 @@ function outagesIn({ changes, events, evidence, nodes }: FailoverRun): Outage[] 
     }
     const overlapping = faults.filter((other) => other.fromUs < untilUs && other.untilUs > fromUs)
     const absent = [...new Set(overlapping.flatMap((each) => each.nodes))]
-    if (resumedUs !== undefined || absent.length * 2 >= nodes || untilUs - fromUs < shortestFaultUs) continue
+    const outside = nonVotersDuring(fault, events)
+    const hasQuorum = absent.filter((node) => !outside.has(node)).length * 2 < nodes - outside.size
+    if (resumedUs !== undefined || !hasQuorum || untilUs - fromUs < shortestFaultUs) continue
     const leader = electionsIn(events).findLast(({ timeUs }) => timeUs <= fromUs)?.node
     const faultsOfOutage = [{ fault: fault.name, text: fault.nodes.join(', ') }]
     outages.push({ fromUs, untilUs, absent, faults: faultsOfOutage, ...(leader && { leader }) })
   }
   return writes.length === 0 ? [] : outages
+}
+
+/** The nodes that were not surely voters at some moment of this period. */
+function nonVotersDuring({ fromUs, untilUs }: Period, events: readonly SystemEvent[]): Set<NodeId> {
+  const changes = events.filter((event) => event.type === 'member').filter(({ timeUs }) => timeUs < untilUs)
+  const atStart = new Map(changes.filter(({ timeUs }) => timeUs <= fromUs).map((change) => [change.node, change]))
+  const relevant = [...atStart.values(), ...changes.filter(({ timeUs }) => timeUs > fromUs)]
+  return new Set(relevant.flatMap(({ node, state }) => (state === 'member' ? [] : node)))
 }
 
 export function electionsIn(events: readonly SystemEvent[]): { readonly node: NodeId; readonly timeUs: number }[] {
