@@ -142,6 +142,8 @@ export interface Simulation {
   logs?(startUs: number): Record<string, string>
   /** A file that several nodes have written by mistake. */
   sharedFile?(): SharedFile | undefined
+  /** The real files that the programs have opened, such as their modules. */
+  openedFiles?(): readonly string[]
   /** Frees what the simulation holds outside this process. The system is not stopped first. */
   close?(): Promise<void>
 }

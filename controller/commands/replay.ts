@@ -17,6 +17,7 @@ import { formerSignatureOf } from '../../results/findings/signatures.ts'
 import type { Sought } from '../../results/findings/wanted.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
+import { visible } from '../../results/report/html.ts'
 import { commandOn, quoted } from '../../results/report/shell.ts'
 import {
   exitCodeOf,
@@ -34,6 +35,7 @@ import { exitCodeOfRuns } from '../campaign/results.ts'
 import { soughtIn } from '../findings/example.ts'
 import { focusedTries } from '../findings/focus.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
+import { relocated } from '../plan/relocate.ts'
 import { repeatPlan } from '../plan/repeat.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../simulate/store-simulated.ts'
@@ -44,7 +46,7 @@ import { reproducerOfRun } from '../verify/reproducer.ts'
 import { Series } from '../verify/series.ts'
 import { setFlags } from '../verify/text.ts'
 import { finite, jobCount, setOption, whole } from './options.ts'
-import { differences, differing } from './replay-differences.ts'
+import { differences, differenceText } from './replay-differences.ts'
 import { type InspectOptions, inspectionOf } from './replay-inspect.ts'
 import { OtherFindings } from './store-findings.ts'
 
@@ -90,7 +92,7 @@ export function replayCommand(): Command {
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
       const { dir, finding } = resolveRunOrFinding(options.root, given)
-      const run = readWithoutHistory(dir)
+      const run = relocated(readWithoutHistory(dir))
       requireObjects(run.plan, {}, join(run.dir, files.plan))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
       const replayed = {
@@ -112,11 +114,11 @@ interface Replayed {
 
 function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
   const { run, changes } = replayed
-  if (options.inspect !== undefined) return replaySimulated(readRun(run.dir), options)
+  if (options.inspect !== undefined) return replaySimulated(relocated(readRun(run.dir)), options)
   if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
   return Object.keys(changes).length > 0
     ? simulateChanged(replayed, options)
-    : replaySimulated(readRun(run.dir), options)
+    : replaySimulated(relocated(readRun(run.dir)), options)
 }
 
 /** Throws a `UsageError` if an option was given that has no effect on this kind of run. */
@@ -144,15 +146,13 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<
   const inspect = options.inspect === undefined ? undefined : await inspectionOf(run, options)
   const again = await simulatedAgain(run, inspect)
   const { faultline, fingerprint, git, node } = run.environment
-  const bytes = fingerprint && differing('the fingerprint of the sent bytes', fingerprint, again.digest)
-  const different = [...differences(run, again), ...(bytes ? [bytes] : [])]
+  const different = differences(run, again)
   if (again.logs) {
     writeLogs(join(run.dir, 'replay'), again.logs)
     console.log(`the logs of this replay are in ${join(run.dir, 'replay')}`)
   }
-  for (const { what, recorded, now } of different)
-    console.log(`${pc.red('not the same')}: ${what} differs\n  recorded: ${recorded}\n  now:      ${now}`)
   if (different.length > 0) {
+    console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
     if (fingerprint) {
       const why =
@@ -175,6 +175,8 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<
   console.log(
     `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${judged}`,
   )
+  if (fingerprint && fingerprint !== again.digest)
+    console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
   console.log(`${outcome}: ${explanationOf(again.outcome)}`)
   return outcomes[outcome].exitCode
 }

@@ -23,11 +23,13 @@ import { findingMs } from '../campaign/work/budget.ts'
 import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
 import { progressText, type Search } from '../findings/shrink.ts'
 import { requireObjects } from '../plan/parts.ts'
+import { relocated } from '../plan/relocate.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import { runnablePlan } from '../verify/options.ts'
+import { noteShrunk } from '../verify/reproducer.ts'
 import { duration, jobsOption } from './options.ts'
 import { OtherFindings, storeExample } from './store-findings.ts'
 
@@ -64,7 +66,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const startMs = performance.now()
   const { root, jobs = 'auto' } = options
   const { dir, finding: named } = resolveRunOrFinding(root, given)
-  const run = readWithoutHistory(dir)
+  const run = relocated(readWithoutHistory(dir))
   const { plan, outcome, environment } = run
   const { mode } = environment
   requireObjects(plan, {}, join(run.dir, files.plan))
@@ -100,6 +102,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
   const campaign = `shrink ${run.name}`
   const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign })
+  noteShrunk(run.dir, sought.finding, example)
   await others.store(campaign)
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)

@@ -13,6 +13,7 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import { asWord } from '../batch/planned-runs.ts'
 import { keepingOthers } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
+import { relocated } from '../plan/relocate.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
 import type { Verification } from '../verify/verify.ts'
 
@@ -81,7 +82,8 @@ export function storeAnswer(
 ): void {
   if (answer === 'undecided' || reproducer.isFromFile || Object.keys(changes).length > 0) return
   const { signature } = reproducer.finding
-  if (!isDeepStrictEqual(findingNamed(readFindings(root), signature)?.example.plan, reproducer.plan)) return
+  const plan = findingNamed(readFindings(root), signature)?.example.plan
+  if (plan === undefined || !isDeepStrictEqual(relocated({ plan }).plan, reproducer.plan)) return
   const by = { campaign: `verify ${new Date().toISOString()}`, isFromCommand: true, runs: 0 }
   record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature })
 }

@@ -13,7 +13,8 @@ import { showProgress, wrapped } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import type { Assignments } from '../verify/options.ts'
 import { reproducerNamed } from '../verify/reproducer-file.ts'
-import { passesText, storedText, tryText, verificationText } from '../verify/text.ts'
+import { Series } from '../verify/series.ts'
+import { openingText, passesText, storedText, tryText, verificationText } from '../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../verify/verify.ts'
 import { addYes, duration, jobsOption, setOption, timeLeft } from './options.ts'
 import { OtherFindings, storeAnswer, storeExample } from './store-findings.ts'
@@ -57,8 +58,9 @@ export function verifyCommand(): Command {
 async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
   const { root, yes, jobs = 'auto' as const } = options
   const reproducer = reproducerNamed(root, given)
-  const { finding, mode, title } = reproducer
-  console.log(visible(`${finding.signature}: ${title}`))
+  const { finding, mode } = reproducer
+  const set = storedOptions(options.set)
+  console.log(visible(openingText(new Series(reproducer, root, set))))
   let state = 'the first try is running'
   let tries = 0
   // A real try prints a line, so a log needs no others.
@@ -78,9 +80,12 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const campaign = `verify ${basename(given)}`
   const verification = await verify(reproducer, {
     trials,
-    set: storedOptions(options.set),
+    set,
     forMs: timeLeft(options.for),
-    onStored: (tried) => print(visible(storedText(tried))),
+    onStored(tried) {
+      state = 'the next try is running'
+      print(visible(storedText(tried)))
+    },
     search: others && {
       onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
       onProgress(now) {

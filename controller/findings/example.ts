@@ -15,6 +15,7 @@ import { linkLatest, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { nowOf } from '../batch/try-plans.ts'
 import { repeatPlan } from '../plan/repeat.ts'
+import type { OldCode } from '../simulate/kept-code.ts'
 import { runSimulated, type SimulateOptions } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { type Search, type Shrunk, shrink } from './shrink.ts'
@@ -22,11 +23,16 @@ import { type Search, type Shrunk, shrink } from './shrink.ts'
 /** The time to write the report of a real reproducer again. */
 const reportMs = 3_000
 
+/** A failed plan is simulated once before the search. Storing the result simulates that twice, once in a new process. */
+export const runsBesideSearch = 3
+
 /** A plan and the command that runs it. */
 export interface FailedPlan {
   readonly plan: Plan
   /** Absent if the command needs the file of a plan, which may be removed. The example has its own plan. */
   readonly repeat: string | undefined
+  /** The code with which it fails. Default: today's. */
+  readonly oldCode?: OldCode | undefined
 }
 
 /**
@@ -46,24 +52,25 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
  * still stores its best plan.
  */
 export async function simulatedExample(
-  { plan, repeat }: FailedPlan,
+  { plan: given, repeat, oldCode }: FailedPlan,
   sought: Sought,
   { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
+  const plan = oldCode?.planOf(given) ?? given
   const first = await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal })
   if (!hasFailure(plan, first.outcome, sought)) return undefined
-  // Storing a run simulates it twice more, once in a new process.
-  const forMs = search.forMs - 3 * (nowOf(trials) - startMs)
+  const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
   const shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
   const smallest = shrunk.hit?.plan ?? plan
   const run = search.forMs > 0 ? await runSimulated(smallest, shrunk.hit ? {} : { signal }) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const outcome = withFacts(run.outcome, shrunk)
-  const { dir } = await storeSimulated(smallest, { ...run, outcome }, { root: trials.root, ...own })
-  return exampleOf({ mode: 'sim', plan: smallest, outcome, dir, ...own }, sought, shrunk)
+  const stored = oldCode?.withOwnName(smallest) ?? smallest
+  const { dir } = await storeSimulated(stored, { ...run, outcome }, { root: trials.root, oldCode, ...own })
+  return exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
 }
 
 /**

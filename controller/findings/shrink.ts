@@ -30,6 +30,8 @@ export interface Search {
   readonly forMs: number
   /** Called after each try, and when a phase begins. */
   readonly onProgress?: (progress: Progress) => void
+  /** Ends the search once the rate is known. Default: false. */
+  readonly skipsExperiments?: boolean
 }
 
 export interface Progress {
@@ -72,7 +74,8 @@ const rateTries = { sim: 20, real: 5 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
 
-export async function shrink(run: FailedRun, sought: Sought, { trials, forMs, onProgress }: Search): Promise<Shrunk> {
+export async function shrink(run: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
+  const { trials, forMs, onProgress, skipsExperiments } = search
   const { mode } = trials
   let phase: Progress['phase'] = 'locate'
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
@@ -117,7 +120,7 @@ export async function shrink(run: FailedRun, sought: Sought, { trials, forMs, on
     const rate = { hits: tally.hits, tries: tally.tries }
 
     enter('experiments')
-    const experiments = await experimentsOn(loop, rate, attempts)
+    const experiments = skipsExperiments ? [] : await experimentsOn(loop, rate, attempts)
     const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
     return { ...found, rate, ...speed, experiments }
   } finally {

@@ -43,6 +43,7 @@ async function perform(request: Request): Promise<Response> {
 
 async function simulate({ plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved }: Job): Promise<Response> {
   const observed: Observed[] = []
+  const before = process.cpuUsage()
   const { responses, ...run } = await simulateHere(plan, {
     failFast,
     ignoresStalls,
@@ -54,7 +55,8 @@ async function simulate({ plan, failFast, ignoresStalls, inspect, isDiscarded, i
       onSystem: (event) => observed.push({ event }),
     }),
   })
-  return { run, observed, isLast: residentBytes() > maxBytes }
+  const { user, system } = process.cpuUsage(before)
+  return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed, isLast: residentBytes() > maxBytes }
 }
 
 /** Linux reports the current size in `/proc`, which a sandbox may hide. The peak size then stands in for it. */

@@ -38,6 +38,10 @@ export interface SimulatedRun extends SessionResult {
   readonly messages?: readonly NodeMessage[]
   /** What each node has printed, if the nodes are the user's programs. */
   readonly logs?: Readonly<Record<string, string>>
+  /** The real files that those programs have opened. */
+  readonly openedFiles?: readonly string[]
+  /** The processor time of a simulation that had its own process. */
+  readonly cpuSeconds?: number
 }
 
 export interface SimulateOptions extends Observers {
@@ -161,7 +165,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       digest: hash?.digest('hex').slice(0, 16) ?? '',
       ...(branches && { branchFingerprint: branches.fingerprint() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
-      ...(!isDiscarded && logs && { logs }),
+      ...(!isDiscarded && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
     }
   } finally {
     ignoreUncaught()

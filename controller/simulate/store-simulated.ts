@@ -1,38 +1,49 @@
 /** Writes the directory of a simulated run. */
 
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { masked } from '../../cluster/base/secrets.ts'
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { failureTimes, type StoredMessage } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
-import type { Environment } from '../../results/store/run.ts'
+import { type Environment, keptCodeFile } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { partsOf } from '../plan/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../run/directory.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { revisionOf } from '../run/revision.ts'
+import { type OldCode, packedCode } from './kept-code.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
+
+interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
+  /** The run had this code instead of today's. */
+  readonly oldCode?: OldCode | undefined
+}
 
 export async function storeSimulated(
   plan: Plan,
   run: SimulatedRun,
-  options: DirectoryOptions & Pick<Environment, 'repeatsPlanFile'>,
+  options: StoreOptions,
 ): Promise<{ dir: string; text: string }> {
-  const { repeat, repeatsPlanFile = repeat === undefined } = options
+  const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
-  const revision = revisionOf(plan.system.name, system, options.root)
+  const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
+  const code = oldCode ? readFileSync(join(oldCode.run.dir, keptCodeFile)) : codeOf(plan, run)
   const environment = {
     ...describeEnvironment('sim', repeat),
     ...(revision && { revision }),
     repeatsPlanFile,
     ...(run.frozen && { hasFailedFast: true }),
     ...(run.logs && { fingerprint: run.digest }),
+    ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
+    ...(code && { keepsCode: true }),
   }
   const stored = createDirectory(plan, environment, options)
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
+  if (code) writeAtomically(stored.dir, keptCodeFile, code)
   const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)
   history.close()
@@ -45,6 +56,11 @@ export async function storeSimulated(
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, text: writeReport(stored.dir) }
+}
+
+function codeOf({ system }: Plan, { openedFiles, outcome }: SimulatedRun): Buffer | undefined {
+  const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
+  return isKept ? packedCode(system.name, openedFiles) : undefined
 }
 
 export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {

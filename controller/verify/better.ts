@@ -1,5 +1,5 @@
 /** Looks for a reproducer that needs fewer passes: first that of the finding, and then by a search with today's code. */
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import { findingNamed } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
@@ -16,7 +16,7 @@ import { focusedPlans } from '../findings/focus.ts'
 import type { Search } from '../findings/shrink.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { runnablePlan } from './options.ts'
-import { type Reproducer, reproducerOfFinding, reproducerOfRun } from './reproducer.ts'
+import { type Reproducer, reproducerOfFinding, reproducerOfRun, runOf } from './reproducer.ts'
 
 export interface Better {
   /** Absent if no reproducer with a measured rate was found. */
@@ -36,10 +36,10 @@ export interface BetterSearch extends Search {
 const mostPlans = 20
 
 export async function betterThan(reproducer: Reproducer, search: BetterSearch): Promise<Better> {
-  const { finding, mode, planFile } = reproducer
+  const { finding, mode } = reproducer
   const { trials } = search
   const endMs = nowOf(trials) + search.forMs
-  const run = planFile === undefined ? undefined : readWithoutHistory(dirname(planFile))
+  const run = runOf(reproducer)
   const sought = run?.outcome && soughtIn(run.plan, run.outcome, trials.root, finding)
   if (run === undefined || sought === undefined) return {}
   const stored = ofFinding(reproducer, run, trials.root)

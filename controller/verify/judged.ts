@@ -1,7 +1,12 @@
-/** Decides whether one try of a reproducer failed, passed, or says nothing about its bug. */
+/**
+ * Decides whether one try of a reproducer failed, passed, or says nothing about its bug. A proof asks whether the bug is
+ * gone in all its forms. If another failure stands in its way, `verify` asks only whether the cause in its name is gone.
+ */
 import { causeOf } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
-import { failuresIn } from '../../results/findings/grouping.ts'
+import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
+import { isVague } from '../../results/findings/relation.ts'
+import { failureNamed } from '../../results/findings/signatures.ts'
 import { shows, type Wanted } from '../../results/findings/wanted.ts'
 import { headlineOf } from '../../results/report/headline.ts'
 import { outcomes } from '../../results/store/outcome.ts'
@@ -20,20 +25,78 @@ export interface Judgement {
   readonly isNewFailure?: boolean
 }
 
+/**
+ * - `fails`: the try has failed.
+ * - `blocks`: the failure may be this bug, so the passes of this call prove nothing.
+ * - `allows`: the try is a pass, unless the failure may have hidden this bug.
+ */
+type Effect = 'fails' | 'blocks' | 'allows'
+
+/** What a failure in a try does to each of the two proofs. `kindOf` picks the first row that fits. */
+const effects = {
+  'has the same cause': { bug: 'fails', cause: 'fails' },
+  'is a form of this bug that the rate has counted': { bug: 'fails', cause: 'blocks' },
+  'is a form that this bug can have': { bug: 'fails', cause: 'allows' },
+  'is older, but the rate has counted it': { bug: 'blocks', cause: 'blocks' },
+  'is older': { bug: 'allows', cause: 'allows' },
+  // An assertion may catch this bug, and a cluster that hangs breaks no rule.
+  'is a new crash or stall': { bug: 'blocks', cause: 'blocks' },
+  'is new, and the rate has counted it': { bug: 'blocks', cause: 'blocks' },
+  'is new': { bug: 'blocks', cause: 'allows' },
+} as const satisfies Record<string, Record<'bug' | 'cause', Effect>>
+
+function kindOf(failure: RunFailure, reproducer: Reproducer): keyof typeof effects {
+  if (isOwn(failure, reproducer.finding)) return 'has the same cause'
+  const isCounted = isInRate(failure, reproducer)
+  if (shows(failure, reproducer.finding))
+    return isCounted ? 'is a form of this bug that the rate has counted' : 'is a form that this bug can have'
+  if (olderOf(failure, reproducer)) return isCounted ? 'is older, but the rate has counted it' : 'is older'
+  if (isCrashOrStall(failure)) return 'is a new crash or stall'
+  return isCounted ? 'is new, and the rate has counted it' : 'is new'
+}
+
 export function judged(reproducer: Reproducer, finished: FinishedRun): Judgement {
-  const { finding, isFromFile, older = [] } = reproducer
+  const { finding, isFromFile, isByCauseAlone } = reproducer
   const all = failuresIn(finished.run)
-  const failures = all.filter((failure) => !shows(failure, finding))
-  const olderOf = (failure: RunFailure): Wanted | undefined => older.find((other) => shows(failure, other))
-  const others = [...new Set(failures.map((failure) => (olderOf(failure) ?? failure).signature))]
-  if (failures.length < all.length || (isFromFile && isOfSystem(finished.outcome))) return { result: 'failed', others }
-  const newer = failures.find((failure) => olderOf(failure) === undefined)
-  if (newer) return { result: 'neither', reason: `${newer.signature}, which is new`, others, isNewFailure: true }
-  const twin = failures.find((failure) => isInRate(failure, reproducer))
-  if (twin) return { result: 'neither', reason: `${twin.signature}, which may be this bug`, others, isNewFailure: true }
-  const hiding = failures.find((failure) => mayHide(failure, reproducer, finished))
-  const reason = hiding ? `${olderOf(hiding)?.signature}, which may hide this bug` : whyUntested(reproducer, finished)
+  const that = (effect: Effect): RunFailure[] =>
+    all.filter((failure) => effects[kindOf(failure, reproducer)][isByCauseAlone ? 'cause' : 'bug'] === effect)
+  const nameOf = (failure: RunFailure): string => (olderOf(failure, reproducer) ?? failure).signature
+  const failing = that('fails')
+  const others = [...new Set(all.filter((failure) => !failing.includes(failure)).map(nameOf))]
+  if (failing.length > 0 || (isFromFile && isOfSystem(finished.outcome))) return { result: 'failed', others }
+  const newer = that('blocks').find((failure) => !olderOf(failure, reproducer) && !shows(failure, finding))
+  const blocking = newer ?? that('blocks')[0]
+  if (blocking) {
+    const reason = `${blocking.signature}, which ${newer ? 'is new' : 'may be this bug'}`
+    return { result: 'neither', reason, others, isNewFailure: true }
+  }
+  const hiding = all.find((failure) => mayHide(failure, reproducer, finished))
+  const reason = hiding ? `${nameOf(hiding)}, which may hide this bug` : whyUntested(reproducer, finished)
   return reason === undefined ? { result: 'passed', others } : { result: 'neither', reason, others }
+}
+
+/** Whether a failure that remains after the cause is gone is known to be another bug. Only then is the answer "fixed". */
+export function isAnotherBug(failure: RunFailure, { finding, older = [] }: Reproducer): boolean {
+  // Each broken rule is evidence of its own cause.
+  if (failure.layer === 'rule' && isRule(finding)) return true
+  // Chance decides which of two wrong reads, or of two missing writes, one bug shows.
+  if (failure.layer === finding.layer && isVague(failureNamed(failure))) return false
+  return older.some((other) => isOwn(failure, other))
+}
+
+export function isRule(finding: Wanted): boolean {
+  const { layer, outcome } = failureNamed(finding)
+  return layer === 'rule' || outcome === 'invariant'
+}
+
+/** The bug from before the fix that this failure shows. */
+export function olderOf(failure: RunFailure, { older = [] }: Reproducer): Wanted | undefined {
+  return older.find((other) => shows(failure, other))
+}
+
+/** A failure of the setup or the checker has no layer, and counts too. */
+export function isCrashOrStall({ layer }: RunFailure): boolean {
+  return layer === undefined || layer === 'crash' || layer === 'recovery'
 }
 
 function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {

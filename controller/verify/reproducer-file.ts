@@ -6,13 +6,13 @@ import { yaml } from '../../cluster/base/lazy-packages.ts'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { parseYaml } from '../../cluster/base/yaml-text.ts'
-import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isPlan, planProblem } from '../../nemesis/plan-schema.ts'
 import { stepsOf } from '../../results/report/steps.ts'
 import { reasonOf } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import { systemNamed } from '../plan/parts.ts'
+import { withPaths } from '../plan/relocate.ts'
 import { subjectOf } from '../plan/subject.ts'
 import { type Reproducer, reproducerGiven } from './reproducer.ts'
 
@@ -126,12 +126,6 @@ function withoutDefaults({ plan: { leftOut: _leftOut, endsAtViolation: _ends, ..
     options[option] === (preset.options?.[option] ?? systemNamed(name).options[option]?.default)
   const own = Object.entries(storedOptions(options)).filter(([option]) => !isDefault(option))
   return { ...plan, system: { ...plan.system, options: Object.fromEntries(own) } }
-}
-
-function withPaths(plan: Plan, change: (path: string) => string): Plan {
-  const changed = <Part extends { name: string }>(part: Part): Part =>
-    isDefinitionFile(part.name) ? { ...part, name: change(part.name) } : part
-  return { ...plan, system: changed(plan.system), workload: changed(plan.workload) }
 }
 
 function pathFrom(dir: string, file: string): string {

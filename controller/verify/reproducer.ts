@@ -1,23 +1,27 @@
 /** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
 import { causeOf, findingNamed } from '../../results/findings/causes.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
-import type { Finding, Rate, Sighting } from '../../results/findings/finding.ts'
+import type { Example, Finding, Rate, Sighting } from '../../results/findings/finding.ts'
+import { hasRecurred } from '../../results/findings/reproducers.ts'
 import { findingGiven, resolveRunOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import type { Wanted } from '../../results/findings/wanted.ts'
 import { headlineOf } from '../../results/report/headline.ts'
+import { StoreError } from '../../results/store/disk.ts'
 import type { BranchFacts } from '../../results/store/experiments.ts'
+import type { Fields } from '../../results/store/fields.ts'
 import { files, type RunWithoutHistory } from '../../results/store/run.ts'
-import { readWithoutHistory } from '../../results/store/store.ts'
+import { readWithoutHistory, writeAtomically } from '../../results/store/store.ts'
 import { soughtIn } from '../findings/example.ts'
 import { aimsAtRule } from '../findings/focus.ts'
 import { requireObjects } from '../plan/parts.ts'
+import { relocated } from '../plan/relocate.ts'
 
 export interface Reproducer {
   readonly finding: Wanted
@@ -50,20 +54,58 @@ export interface Reproducer {
   readonly weakenedRules?: readonly string[]
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
+  /** Its tries ask only whether the cause in the finding's name is gone. */
+  readonly isByCauseAlone?: boolean
+  /** The simulated seconds in one second of processor time, if its run has measured them. */
+  readonly speed?: number | undefined
 }
 
 /** Throws a `UsageError` unless a finding with a plan or a failed run has this name. */
 export function reproducerGiven(root: string, given: string): Reproducer {
   const finding = findingGiven(root, given)
   const reproducer = finding && reproducerOfFinding(root, finding)
-  return reproducer ?? reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir))
+  if (reproducer) return reproducer
+  const own = reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir))
+  return shrunkFrom(own, root) ?? own
+}
+
+/** The file in a run that names the reproducers which were made from it, by their cause. */
+const shrunkFile = 'shrunk.json'
+
+/** Notes in a run that a search has made this reproducer from it. A run that is read-only stays as it is. */
+export function noteShrunk(dir: string, { signature }: Wanted, example: Example): void {
+  if (example.run === undefined || example.run === basename(dir) || !hasRecurred(example)) return
+  try {
+    writeAtomically(dir, shrunkFile, `${JSON.stringify({ ...shrunkRuns(dir), [causeOf(signature)]: example.run })}\n`)
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error
+  }
+}
+
+/** The reproducer that a search has made from this one, if it is still stored. */
+export function shrunkFrom({ finding, planFile }: Reproducer, root: string): Reproducer | undefined {
+  const name = planFile && shrunkRuns(dirname(planFile))[causeOf(finding.signature)]
+  if (!planFile || typeof name !== 'string') return undefined
+  const dir = [root, dirname(dirname(planFile))]
+    .map((parent) => join(parent, basename(name)))
+    .find((each) => existsSync(join(each, files.plan)))
+  return dir === undefined ? undefined : { ...reproducerOfRun(root, readWithoutHistory(dir), finding), finding }
+}
+
+function shrunkRuns(dir: string): Fields {
+  try {
+    return { ...JSON.parse(readFileSync(join(dir, shrunkFile), 'utf8')) }
+  } catch {
+    return {}
+  }
 }
 
 /** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
 export function reproducerOfFinding(root: string, stored: Finding): Reproducer | undefined {
   const finding = { ...stored, signature: stored.originalSignature ?? stored.signature }
-  const { branch, mode, plan, rate, run: name, title = finding.signature } = finding.example
-  if (plan === undefined) return undefined
+  const { branch, mode, plan: kept, rate, run: name, title = finding.signature } = finding.example
+  if (kept === undefined) return undefined
+  const { plan } = relocated({ plan: kept })
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
   return {
@@ -71,7 +113,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     title,
     mode,
     plan,
-    ...(run && { planFile: join(run.dir, files.plan) }),
+    ...(run && { planFile: join(run.dir, files.plan), speed: run.environment.speed }),
     ...measuredAs(mode, rate),
     ...(branch && { branch }),
     ...(run && sought && { aimsAtRule: aimsAtRule(run, sought) }),
@@ -83,7 +125,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
 
 /** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
 export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wanted): Reproducer {
-  const { plan, outcome, environment, dir, name } = run
+  const { plan, outcome, environment, dir, name } = relocated(run)
   const planFile = join(dir, files.plan)
   requireObjects(plan, {}, planFile)
   const sought = outcome && soughtIn(plan, outcome, root, named)
@@ -94,8 +136,8 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wa
       type: 'npx faultline runs --outcome illegal,stuck',
     })
   }
-  const { mode } = environment
-  const own = { finding: sought.finding, title: headlineOf(outcome).title, mode, plan, planFile }
+  const { mode, speed } = environment
+  const own = { finding: sought.finding, title: headlineOf(outcome).title, mode, plan, planFile, speed }
   const finding = findingNamed(readFindings(root), sought.finding.signature)
   const known = finding && reproducerOfFinding(root, finding)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
@@ -133,6 +175,11 @@ function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, ro
   return [...stored, ...seen.filter((signature) => !wasFixed(signature)).map(wantedNamed)]
 }
 
+/** Returns `undefined` if the reproducer has only a plan. */
+export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
+  return planFile === undefined ? undefined : relocated(readWithoutHistory(dirname(planFile)))
+}
+
 export function wantedNamed(signature: string): Wanted {
   return { signature, sightings: [], isByCause: true }
 }
@@ -161,16 +208,23 @@ export function needsOf({
 
 /** The name under which the tries are stored. It stays the same if the definition of the system is moved. */
 export function idOf(
-  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint'>,
+  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint' | 'isByCauseAlone'>,
 ): string {
-  const { finding, mode, plan, keepsSeed, keptFingerprint } = reproducer
+  const { finding, mode, plan, keepsSeed, keptFingerprint, isByCauseAlone } = reproducer
   const {
     seed,
     endsAtViolation: _ends,
     world: { seed: _worldSeed, branches: _branches, ...world } = {},
     ...settings
   } = plan
-  const same = { ...settings, keptFingerprint, world, system: { ...plan.system, name: '' }, ...(keepsSeed && { seed }) }
+  const same = {
+    ...settings,
+    keptFingerprint,
+    isByCauseAlone,
+    world,
+    system: { ...plan.system, name: '' },
+    ...(keepsSeed && { seed }),
+  }
   const text = JSON.stringify([causeOf(finding.signature), mode, same], withSortedFields)
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }

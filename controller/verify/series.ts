@@ -84,7 +84,7 @@ export class Series {
   }
 
   /** The plans of its next tries, without end. */
-  *plans(nextSeed = (): string => `try ${randomUUID().slice(0, 13)}`): Generator<Plan> {
+  *plans(nextSeed = randomSeed): Generator<Plan> {
     const { keepsSeed, keptFingerprint } = this.reproducer
     const own = this.plan()
     const branch = keptFingerprint === undefined ? undefined : own.world?.branches?.at(-1)
@@ -166,6 +166,10 @@ export class Series {
 
 const none: Rate = { hits: 0, tries: 0 }
 
-function lastSeedOf({ seed, world }: Plan): string {
+export function randomSeed(): string {
+  return `try ${randomUUID().slice(0, 13)}`
+}
+
+export function lastSeedOf({ seed, world }: Plan): string {
   return world?.branches?.at(-1)?.seed ?? seed
 }

@@ -7,10 +7,33 @@ import { shows } from '../../results/findings/wanted.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { quoted } from '../../results/report/shell.ts'
+import { runsBesideSearch } from '../findings/example.ts'
+import { passesNeeded } from '../findings/chance.ts'
 import { systemNamed } from '../plan/parts.ts'
+import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
+import { isRule } from './judged.ts'
 import type { Reproducer } from './reproducer.ts'
-import type { Standing, Try } from './series.ts'
+import { fewestPasses, type Series, type Standing, type Try } from './series.ts'
 import type { Verification } from './verify.ts'
+
+/** The first line of a call: the finding, and how long its proof may take. */
+export function openingText(series: Series): string {
+  const { finding, title, branch } = series.reproducer
+  const { passes, needed: unbranched } = series.standing()
+  const needed = Math.min(unbranched, branch ? Math.max(fewestPasses.sim, passesNeeded(branch.rate)) : unbranched)
+  const left = Math.max(1, needed - passes)
+  const estimate =
+    needed === unbranched && canUseOldCode(series)
+      ? `A proof takes about ${roughly(1.5 * oldCodeSearch.ms + proofMs(series.reproducer, runsBesideSearch))}, because the failure is first shrunk with the old code`
+      : `A proof needs ${plural(left, passes > 0 ? 'more pass' : 'pass', passes > 0 ? 'more passes' : 'passes')}, about ${roughly(proofMs(series.reproducer, left))}`
+  return `${finding.signature}: ${title}. ${estimate}.`
+}
+
+function roughly(ms: number): string {
+  const seconds = ms / 1000
+  if (seconds < 100) return `${Math.max(5, Math.round(seconds / 5) * 5)} s`
+  return seconds < 6000 ? `${Math.round(seconds / 60)} min` : `${count(Math.round(seconds / 3600))} h`
+}
 
 /** `passed   12.3 s  3 of 5 passes`. */
 export function tryText({ finished, purpose, result, reason }: Try, { passes, needed }: Standing): string {
@@ -62,7 +85,10 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ['now', now.length === 0 ? '' : `failed ${now.join(', and ')}`],
     ...useless.map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
     ...[...Map.groupBy(beside, String)].map(
-      ([name, same]): Row => ['older bug', `${name}, in ${count(same.length)} of the passes`],
+      ([name, same]): Row => [
+        verification.isCauseGone ? 'other bug' : 'older bug',
+        `${name}, in ${count(same.length)} of the passes`,
+      ],
     ),
     ...(failure && reproducer.isFromFile ? [] : standingRows(verification)),
     ['failure', failure ? explanationOf(failure.outcome) : ''],
@@ -93,7 +119,7 @@ function branchText({ hasDiverged, used }: Verification): string {
   return used.keptFingerprint === undefined ? '' : `the run is unchanged until ${at}, and the tries vary what follows`
 }
 
-function standingRows({ failure, newFailure, rate, tries, passes, needed }: Verification): Row[] {
+function standingRows({ failure, isCauseGone, newFailure, rate, tries, passes, needed }: Verification): Row[] {
   const later = rate.tries === 0 ? 'its rate was never measured' : `then in 0 of ${plural(rate.tries, 'try', 'tries')}`
   const failed = rate.hits > 0 ? `failed in ${rateText(rate)}` : `failed once; ${later}`
   const before = passes - countOf(tries, 'passed')
@@ -101,7 +127,7 @@ function standingRows({ failure, newFailure, rate, tries, passes, needed }: Veri
   const counted = `${count(passes)} in a row${earlier}; ${count(needed)} are needed`
   return [
     [failure ? 'so far' : 'before', failed],
-    ['passes', failure || newFailure ? `a fix needs ${count(needed)} in a row` : counted],
+    ['passes', failure || (newFailure && !isCauseGone) ? `a fix needs ${count(needed)} in a row` : counted],
   ]
 }
 
@@ -109,8 +135,17 @@ function countOf(tries: readonly Try[], result: Try['result']): number {
   return tries.filter((each) => each.result === result).length
 }
 
-function adviceFor({ plan, mode, isFromFile }: Reproducer, verification: Verification): string[] {
-  const { answer, changes, hasSearched, newFailure, rate, tries } = verification
+function adviceFor({ finding, plan, mode, isFromFile }: Reproducer, verification: Verification): string[] {
+  const { answer, changes, hasSearched, isCauseGone, newFailure, rate, tries } = verification
+  if (isCauseGone && newFailure) {
+    const gone = isRule(finding) ? 'This rule no longer breaks' : 'This failure no longer occurs'
+    return [
+      `${gone}, and here is another failure: ${explanationOf(newFailure.outcome)}`,
+      ...(answer === 'fixed'
+        ? []
+        : ['That may be a second bug, or a symptom of this one. Fix it, and then try again.']),
+    ]
+  }
   if (answer === 'fixed') return []
   if (answer === 'still failing') {
     const { bug, name, options } = plan.system

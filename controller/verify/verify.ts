@@ -3,20 +3,26 @@
  *
  * 1. A simulated run is repeated exactly. That also shows whether the rate of its branch still holds.
  * 2. If the fix is an option, the old options measure an unknown rate.
- * 3. New tries count passes. After a failure they measure the rate, so that a later fix needs few passes.
- * 4. If a few tries leave a need for many passes, the call looks for a better reproducer, and starts over with that.
+ * 3. If the proof would take long and the run has kept its code, that old code is shrunk and measured.
+ * 4. New tries count passes. After a failure they measure the rate, so that a later fix needs few passes.
+ * 5. If a few tries leave a need for many passes, the call looks for a better reproducer, and starts over with that.
+ * 6. If only other failures stand in the way, a second proof asks whether the cause in the finding's name is gone.
+ *
+ * Steps 3, 5 and 6 need the option `search`.
  */
 import type { Options } from '../../cluster/base/settings.ts'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { failuresIn } from '../../results/findings/grouping.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { keepingOnlyMisses, nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
-import { runSimulated } from '../simulate/simulate.ts'
-import { storeSimulated } from '../simulate/store-simulated.ts'
+import { nowOf, type Trials } from '../batch/try-plans.ts'
+import { runsBesideSearch } from '../findings/example.ts'
+import { byCauseAlone, shrunkWithOldCode } from './before-fix.ts'
 import { type Better, type BetterSearch, betterThan } from './better.ts'
-import { judged } from './judged.ts'
+import { canUseOldCode, oldCodeSearch } from './duration.ts'
+import { isAnotherBug } from './judged.ts'
 import type { Assignments } from './options.ts'
+import { isFailed, isNew, Proof, searching, withDirectory, withoutOldOptions } from './proof.ts'
 import type { Reproducer } from './reproducer.ts'
-import { Series, type Standing, type Try } from './series.ts'
+import type { Standing, Try } from './series.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
 
@@ -50,199 +56,76 @@ export interface Verification extends Standing {
   readonly hasDiverged: boolean
   /** The call has looked for a better reproducer. */
   readonly hasSearched: boolean
+  /** The cause in the finding's name is gone, although `newFailure` remains. */
+  readonly isCauseGone?: boolean
 }
 
 export const usualVerifyMs = 300_000
-
-/** With so many failures, a rate is known well enough: more would save fewer passes than they cost. */
-const enoughHits = 4
-/** A call that has seen a failure ends after so many tries, even if the rate is not known well. */
-const mostMeasuring = 100
-/** The share of the time in which the rate may be measured. */
-const measuringShare = 1 / 3
-/** A call ends after so many tries in a row that were neither failures nor passes. */
-const mostUseless = { real: 5, sim: 100 }
-/** A call that has seen a new failure ends after at most so many tries. */
-const mostWithNewFailure = 30
-/** A search begins if a proof still needs so many passes after so many tries. It gets this share of the remaining time. */
-const searching = { needed: 100, afterTries: { real: 5, sim: 10 }, share: 0.5 }
 
 /** Throws a `UsageError` if the reproducer cannot run with these options, and a `StoreError` if a try cannot be stored. */
 export async function verify(reproducer: Reproducer, options: VerifyOptions): Promise<Verification> {
   const { search, trials } = options
   const endMs = nowOf(trials) + options.forMs
-  let proof = new Proof(reproducer, options, endMs)
-  await proof.begin()
-  const wantsBetter = (): boolean => search !== undefined && proof.wantsBetter()
-  await proof.test(wantsBetter)
-  if (search === undefined || !wantsBetter()) return proof.result({ hasSearched: false })
+  const first = new Proof(reproducer, options, endMs)
+  await first.begin()
+  if (search === undefined) return first.test().then(() => first.result({ hasSearched: false }))
 
-  const hasOwnOptions = proof.series.original === undefined
-  const failed = proof.tries.find(isFailed)?.finished
-  const better: Better = await betterThan(reproducer, {
+  const limits = (share = searching.share): Omit<BetterSearch, 'hit'> => ({
     ...search,
     trials: { ...trials, mode: reproducer.mode },
-    forMs: searching.share * (endMs - nowOf(trials)),
-    hit: hasOwnOptions ? failed : undefined,
-  }).catch(withoutOldOptions)
+    forMs: share * (endMs - nowOf(trials)),
+  })
+  // With the old code, a later call can measure the rate, so a failure is the whole answer.
+  if (first.hasOwnFailure() && canUseOldCode(first.series)) return first.result({ hasSearched: false })
+  let proof = (await withOldCode(first, limits(oldCodeSearch.share))) ?? first
+  await proof.test(() => proof.wantsBetter() || proof.otherFailure()?.isNewFailure === true)
+  const hasSearched = proof.wantsBetter()
+  if (hasSearched) {
+    proof = await withBetter(proof, limits())
+    await proof.test(() => proof.otherFailure()?.isNewFailure === true)
+  }
+  const ofCause = await proofOfCause(proof, limits())
+  if (ofCause === undefined) await proof.test()
+  return ofCause ?? proof.result({ hasSearched })
+}
+
+/** Returns `undefined` unless the old code gives a reproducer that needs fewer passes. */
+async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof | undefined> {
+  const { reproducer } = proof.series
+  const { needed } = proof.series.standing()
+  if (!canUseOldCode(proof.series)) return undefined
+  const forMs = Math.min(search.forMs, oldCodeSearch.ms + runsBesideSearch * proof.storedRunMs)
+  const measured = await shrunkWithOldCode(reproducer, { ...search, forMs })
+  const next = measured && proof.of(measured)
+  await next?.begin()
+  return next && (next.tries.length > 0 || next.series.standing().needed < needed) ? next : undefined
+}
+
+async function withBetter(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof> {
+  const hasOwnOptions = proof.series.original === undefined
+  const failed = proof.tries.find(isFailed)?.finished
+  const known = { ...search, hit: hasOwnOptions ? failed : undefined }
+  const better: Better = await betterThan(proof.given, known).catch(withoutOldOptions)
   const hit = failed ?? (hasOwnOptions ? better.hit : undefined)
   if (hit && !failed) proof.addChosen(hit)
-  if (better.reproducer) {
-    proof = new Proof(better.reproducer, options, endMs)
-    if (hit) proof.addChosen(hit)
-    else await proof.begin()
-  }
-  await proof.test()
-  return proof.result({ hasSearched: true })
+  if (better.reproducer === undefined) return proof
+  const next = proof.of({ reproducer: better.reproducer, seeds: [] })
+  if (hit) next.addChosen(hit)
+  else await next.begin()
+  return next
 }
 
-/** The tries of one reproducer in one call. */
-class Proof {
-  series: Series
-  readonly tries: Try[] = []
-  readonly #options: VerifyOptions
-  readonly #endMs: number
-  #hasDiverged = false
-
-  constructor(reproducer: Reproducer, options: VerifyOptions, endMs: number) {
-    this.series = new Series(reproducer, options.trials.root, options.set)
-    this.#options = options
-    this.#endMs = endMs
-  }
-
-  async begin(): Promise<void> {
-    const { mode, isFromFile } = this.series.reproducer
-    if (mode === 'sim') {
-      // A simulation repeats its failure for certain while the code behaves as before, however rare the failure is.
-      const onTry = (finished: FinishedRun): void => this.#addStored(finished)
-      await tryPlans([this.series.plan()], this.#trials(), { forMs: this.#leftMs(), isHit: () => false, onTry })
-    }
-    const { original } = this.series
-    if (original === undefined || isFromFile) return
-    // The reproducer's own options still have the bug, unless it now passes three times as often as expected.
-    const isOver = (): boolean => {
-      const { hits, tries } = original.earlierRate()
-      return this.#isMeasured() || original.tally().passes >= (3 * tries) / hits
-    }
-    await this.#repeat(original, 'measure', isOver).catch(withoutOldOptions)
-  }
-
-  test(isPaused = (): boolean => false): Promise<void> {
-    const { series, tries } = this
-    const { isFromFile } = series.reproducer
-    return this.#repeat(series, 'test', (running) => {
-      if (isPaused()) return true
-      if (tries.some(isFailed)) return isFromFile || this.#isMeasured() || tries.length >= mostMeasuring
-      const { passes, needed } = series.standing()
-      // A new failure rules out a proof, but a few more tries may still show the bug itself.
-      if (tries.some(isNew)) return tries.length >= Math.min(needed, mostWithNewFailure)
-      // The pass that completes the count must be the last try to end, because a failure may take longer than a pass.
-      return series.isProved || (running > 0 && passes + running >= needed)
-    })
-  }
-
-  wantsBetter(): boolean {
-    const { series, tries } = this
-    const { passes, needed } = series.standing()
-    const counted = tries.filter(({ result }) => result !== 'neither').length
-    const isBlocked = tries.some(isNew) && !tries.some(isFailed)
-    return !isBlocked && needed - passes >= searching.needed && counted >= searching.afterTries[series.reproducer.mode]
-  }
-
-  /** Adds a failure of another plan. It ends the count, but says nothing about the rate. */
-  addChosen(hit: FinishedRun): void {
-    this.tries.push(this.series.add(hit, 'test', { isChosen: true }))
-  }
-
-  async result({ hasSearched }: Pick<Verification, 'hasSearched'>): Promise<Verification> {
-    const { series, tries } = this
-    const { root } = this.#options.trials
-    const failure = await withDirectory(tries.find(isFailed)?.finished, root)
-    const newFailure = failure ? undefined : await withDirectory(tries.find(isNew)?.finished, root)
-    return {
-      answer: failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided',
-      ...series.standing(),
-      changes: series.changes,
-      tries,
-      ...(failure && { failure }),
-      ...(newFailure && { newFailure }),
-      used: series.reproducer,
-      hasDiverged: this.#hasDiverged,
-      hasSearched,
-    }
-  }
-
-  /** Goes on from the branch if the stored run has reached it as before, and no longer fails. */
-  #addStored(finished: FinishedRun): void {
-    const { onStored, set, trials } = this.#options
-    const { reproducer } = this.series
-    const tried = this.series.add(finished, 'test')
-    if (isFailed(tried) || isNew(tried)) this.tries.push(tried)
-    onStored?.(tried)
-    if (reproducer.branch === undefined) return
-    const { fingerprint, rate } = reproducer.branch
-    const branched = new Series({ ...reproducer, rate, keptFingerprint: fingerprint }, trials.root, set)
-    branched.add(finished, 'test') // A failure ends the count of the branch too.
-    this.#hasDiverged = finished.branchFingerprint !== fingerprint
-    const isShorter = branched.standing().needed < this.series.standing().needed
-    if (!this.#hasDiverged && !isFailed(tried) && isShorter) this.series = branched
-  }
-
-  async #repeat(series: Series, purpose: Try['purpose'], isOver: (running: number) => boolean): Promise<void> {
-    const { nextSeed, onTry } = this.#options
-    const isTest = purpose === 'test'
-    const tries = isTest ? this.tries : []
-    const isUseless = (): boolean =>
-      tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[series.reproducer.mode]
-    await tryPlans(series.plans(nextSeed), isTest ? this.#trials() : { ...this.#trials(), isKept: () => false }, {
-      forMs: this.#leftMs() * (isTest ? 1 : measuringShare),
-      isHit: (finished) => this.#isHit(finished),
-      keepsHit: () => isTest,
-      isOver: (_tried, running) => isOver(running) || isUseless(),
-      onTry(finished) {
-        const tried = series.add(finished, purpose, { mayProve: isTest })
-        tries.push(tried)
-        onTry?.(tried, series.standing())
-      },
-    })
-  }
-
-  #trials(): Trials {
-    const trials = { ...this.#options.trials, mode: this.series.reproducer.mode }
-    return keepingOnlyMisses(trials, (finished) => this.#isHit(finished))
-  }
-
-  #isHit(finished: FinishedRun): boolean {
-    return judged(this.series.reproducer, finished).result === 'failed'
-  }
-
-  #isMeasured(): boolean {
-    return this.series.standing().rate.hits >= enoughHits
-  }
-
-  #leftMs(): number {
-    return this.#endMs - nowOf(this.#options.trials)
-  }
-}
-
-function isFailed({ result }: Try): boolean {
-  return result === 'failed'
-}
-
-function isNew({ isNewFailure = false }: Try): boolean {
-  return isNewFailure
-}
-
-/** The old options may no longer run, for example if their program was removed. */
-function withoutOldOptions(error: unknown): Better {
-  if (error instanceof UsageError) return {}
-  throw error
-}
-
-/** A simulated try has no files until it is repeated. */
-async function withDirectory(finished: FinishedRun | undefined, root: string): Promise<FinishedRun | undefined> {
-  if (finished?.run.mode !== 'sim') return finished
-  const { plan, run } = finished
-  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
-  return { ...finished, run: { ...run, dir } }
+/** Returns `undefined` unless only other failures have stopped the proof, and the cause is gone or shows again. */
+async function proofOfCause(whole: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Verification | undefined> {
+  const other = whole.otherFailure()?.finished
+  if (other === undefined) return undefined
+  const proof = whole.of(await byCauseAlone(whole.series, other, search))
+  const { reproducer } = proof.series
+  await proof.test(() => proof.tries.some(isNew))
+  const result = await proof.result({ hasSearched: false })
+  if (result.answer !== 'fixed') return result.failure && result
+  const failures = [other, ...proof.tries.map(({ finished }) => finished)].flatMap(({ run }) => failuresIn(run))
+  const answer = failures.every((failure) => isAnotherBug(failure, reproducer)) ? 'fixed' : 'undecided'
+  const newFailure = await withDirectory(other, search.trials.root)
+  return { ...result, answer, isCauseGone: true, ...(newFailure && { newFailure }) }
 }

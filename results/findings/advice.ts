@@ -45,6 +45,7 @@ interface Standing extends Named, Pick<Example, 'isShrunk' | 'rate' | 'repeat'> 
   readonly status: FindingStatus
   /** The directory of the reproducer. */
   readonly dir?: string
+  readonly keepsCode?: boolean
 }
 
 /** The commands that lead to a proved fix, in order. There are none if the finding has no run to repeat. */
@@ -57,5 +58,9 @@ export function nextSteps(finding: Standing, root: string): NextStep[] {
   if (outcomes[outcome].exitCode !== 1) return [{ command: on('replay'), purpose: 'Repeat the failed run' }]
   if (status === 'not seen') return [{ command: on('verify'), purpose: 'Find out whether it is fixed' }]
   const verify = { command: on('verify'), purpose: 'After your fix, prove that it is gone' }
-  return isShrunk ? [verify] : [{ command: on('shrink'), purpose: 'Reduce it to a few faults' }, verify]
+  if (isShrunk) return [verify]
+  const purpose = finding.keepsCode
+    ? 'Reduce it to a few faults'
+    : 'Before you fix it, reduce it and measure how often it fails. The proof of a fix needs that'
+  return [{ command: on('shrink'), purpose }, verify]
 }

@@ -1,11 +1,13 @@
 /** Findings as rows of a table. The console, the summaries, the web interface and `faultline runs` show the same rows. */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
 import { outcomeTitles } from '../report/headline.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import { keptCodeFile } from '../store/run.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
@@ -30,6 +32,8 @@ export interface FindingRow extends Sighting, RevisionRange {
   /** The rate of tries that keep the start of the run. */
   readonly branchRate?: Rate
   readonly isShrunk?: boolean
+  /** Its run has the source files of the store. */
+  readonly keepsCode?: boolean
   readonly confirmation?: Confirmation
   /** The issue that explains it, and the workloads, bugs and causes of this campaign that it does not. */
   readonly issue?: string
@@ -63,6 +67,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(rate === undefined ? {} : { rate }),
     ...(example.branch && { branchRate: example.branch.rate }),
     ...(isShrunk !== undefined && { isShrunk }),
+    ...(run !== undefined && existsSync(join(root, run, keptCodeFile)) && { keepsCode: true }),
     ...(confirmation && { confirmation }),
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),

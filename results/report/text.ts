@@ -40,13 +40,23 @@ export function reportText(run: LoadedRun): string {
     [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,
-      ...(hasFailed(run) && !run.plan.inline ? [`shrink  npx faultline shrink ${quoted(run.dir)}`] : []),
+      ...(hasFailed(run) && !run.plan.inline ? shrinkLines(run) : []),
     ],
   ]
   return `${paragraphs
     .filter((lines) => lines.length > 0)
     .map((lines) => escapeWorkflowCommands(lines.map(visible).join('\n')))
     .join('\n\n')}\n`
+}
+
+function shrinkLines({ dir, environment, outcome }: LoadedRun): string[] {
+  const isNeeded = !environment.keepsCode && outcome?.reproducer === undefined
+  return [
+    `shrink  npx faultline shrink ${quoted(dir)}`,
+    ...(isNeeded
+      ? ['        Run it before you fix the bug. It measures how often the bug shows, which a proof needs.']
+      : []),
+  ]
 }
 
 /** Whether the system has failed, so that a smaller plan may show the same failure. */

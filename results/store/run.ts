@@ -62,6 +62,10 @@ export interface Environment {
   readonly hasFailedFast?: boolean
   /** A hash of all bytes that simulated programs sent, with their times. */
   readonly fingerprint?: string
+  /** The simulated seconds of those programs in one second of processor time. */
+  readonly speed?: number
+  /** The run has the source files of those programs, so they can be run again after an edit. */
+  readonly keepsCode?: boolean
 }
 
 /** The state of a git repository. */
@@ -120,6 +124,9 @@ export const files = {
   page: 'report.html',
   text: 'report.txt',
 } as const
+
+/** The source files of a failed simulation. No report links to them, because reports are shared. */
+export const keptCodeFile = 'code.json.gz'
 
 /** Name of the link to the newest run. */
 export const latest = 'latest'

@@ -19,6 +19,7 @@ import type { Rate } from '../../results/findings/finding.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
 import { editsTable } from './verify-edits.ts'
+import { lateTable } from './verify-late.ts'
 
 const system = 'raft-kv-blind'
 const bugs = [
@@ -66,14 +67,23 @@ interface Case {
 const program = new Command('npm run bench:verify --')
   .description('Verifies simulated reproducers of ten bugs, with the bug and after it was removed from the code.')
   .option('--cases <n>', 'cases for each bug and kind of reproducer', wholeNumber, 5)
-  .addOption(new Option('--only <part>', 'the ten bugs, or the edits of a Node.js store').choices(['bugs', 'edits']))
+  .addOption(
+    new Option('--only <part>', 'the ten bugs, the edits of a Node.js store, or fixes before any shrinking').choices([
+      'bugs',
+      'edits',
+      'late',
+    ]),
+  )
+  .argument('[bugs...]', 'the bugs of the part `late` (default: all)')
   .parse()
 const { cases: casesEach, only } = program.opts<{ cases: number; only?: string }>()
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
 try {
-  if (only !== 'edits') console.log(`${tableOf(await casesOfBugs())}\n`)
-  if (only !== 'bugs') console.log(await editsTable(root, casesEach))
+  const isChosen = (part: string): boolean => only === undefined || only === part
+  if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
+  if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
+  if (isChosen('late')) console.log(await lateTable(root, program.args))
 } finally {
   rmSync(root, { recursive: true })
 }

@@ -74,6 +74,7 @@ export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site)
     runUntil: (isOver) => loop.runUntil(isOver),
     logs: (startUs) => system.logTexts(startUs),
     sharedFile: () => system.files.shared.mistake(),
+    openedFiles: () => [...system.files.opened],
     async close() {
       detach?.()
       let isOver = false

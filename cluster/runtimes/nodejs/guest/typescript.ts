@@ -44,6 +44,7 @@ export function compileTypeScript(): void {
         const source = compiled.get(path) ?? outside(() => compiler.compile(path, format))
         compiled.set(path, source)
         if (Process.current) Process.current.hasLoadedCode = true
+        Process.current?.machine.files.opened.add(path)
         return { format, source, shortCircuit: true }
       },
     })

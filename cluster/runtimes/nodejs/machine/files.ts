@@ -83,6 +83,8 @@ export interface SavedName {
 /** All paths are absolute and normalized. The methods throw a `FileError`. */
 export class FileTree {
   readonly shared = new SharedFiles()
+  /** The real files that programs have opened. */
+  readonly opened = new Set<string>()
   readonly #real: RealFiles
   readonly #root = Object.assign(new Directory(), { realPath: '/' })
   #inodes = 0
@@ -183,7 +185,10 @@ export class FileTree {
     const kind = this.#real.kindOf(realPath)
     if (kind === undefined) return undefined
     const entry = Object.assign(kind === 'file' ? new File() : new Directory(), { realPath, links: 1 })
-    if (entry instanceof File) entry.write(this.#real.read(realPath), 0)
+    if (entry instanceof File) {
+      entry.write(this.#real.read(realPath), 0)
+      this.opened.add(realPath)
+    }
     entries.set(name, entry)
     return entry
   }

@@ -1,0 +1,29 @@
+/** Finds the definition and the workload of a stored plan after its project has moved, as for a run from CI. */
+import { existsSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { warn } from '../../cluster/base/warnings.ts'
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+
+const reported = new Set<string>()
+
+/** Replaces each absolute path that no longer exists by its longest end that exists in the current directory. */
+export function relocated<Stored extends { readonly plan: Plan }>(stored: Stored): Stored {
+  const plan = withPaths(stored.plan, (path) => {
+    if (!isAbsolute(path) || existsSync(path)) return path
+    const names = path.split('/').slice(1)
+    const found = names.map((_name, at) => `./${names.slice(at).join('/')}`).find((end) => existsSync(end))
+    if (found === undefined) return path
+    if (!reported.has(path)) warn(`${path} does not exist here, so ${found} is used instead`)
+    reported.add(path)
+    return found
+  })
+  return { ...stored, plan }
+}
+
+/** Changes the names of those parts of a plan that are files. */
+export function withPaths(plan: Plan, change: (path: string) => string): Plan {
+  const changed = <Part extends { name: string }>(part: Part): Part =>
+    isDefinitionFile(part.name) ? { ...part, name: change(part.name) } : part
+  return { ...plan, system: changed(plan.system), workload: changed(plan.workload) }
+}

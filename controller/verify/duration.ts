@@ -1,0 +1,25 @@
+/** Estimates how long a proof takes. */
+import { usualOverheadMs } from '../batch/try-plans.ts'
+import { isIsolated } from '../simulate/simulate.ts'
+import { type Reproducer, runOf } from './reproducer.ts'
+import type { Series } from './series.ts'
+
+/** The simulated seconds in one second, for a run that has not measured them. */
+const usualSpeed = { programs: 5, builtIn: 100 }
+
+/** The old code is searched if a proof needs more passes and more time than this. The search gets that time, within this share. */
+export const oldCodeSearch = { passes: 20, ms: 45_000, share: 0.85 }
+
+/** The time of so many passes, one after another. */
+export function proofMs({ mode, plan, speed }: Reproducer, passes: number): number {
+  const ms = passes * (plan.durationMs + usualOverheadMs)
+  return mode === 'real' ? ms : ms / (speed ?? usualSpeed[isIsolated(plan.system.name) ? 'programs' : 'builtIn'])
+}
+
+/** Whether a long proof has not begun, and its run has the old code. */
+export function canUseOldCode(series: Series): boolean {
+  const { reproducer } = series
+  const { passes, needed } = series.standing()
+  const isLong = needed > oldCodeSearch.passes && proofMs(reproducer, needed) > oldCodeSearch.ms
+  return isLong && passes === 0 && runOf(reproducer)?.environment.keepsCode === true
+}

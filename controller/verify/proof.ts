@@ -1,0 +1,209 @@
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { RunFailure } from '../../results/findings/failures.ts'
+import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
+import { keepingOnlyMisses, nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
+import type { Measured } from './before-fix.ts'
+import type { Better } from './better.ts'
+import { isCrashOrStall, judged, olderOf } from './judged.ts'
+import type { Reproducer } from './reproducer.ts'
+import { randomSeed, Series, type Try } from './series.ts'
+
+import type { Verification, VerifyOptions } from './verify.ts'
+
+/** With so many failures, a rate is known well enough: more would save fewer passes than they cost. */
+const enoughHits = 4
+/** A call that has seen a failure ends after so many tries, even if the rate is not known well. */
+const mostMeasuring = 100
+/** The share of the time in which the rate may be measured. */
+const measuringShare = 1 / 3
+/** A call ends after so many tries in a row that were neither failures nor passes. */
+const mostUseless = { real: 5, sim: 100 }
+/** A call that has seen a new failure ends after at most so many tries. */
+const mostWithNewFailure = 30
+/** A search begins if a proof still needs so many passes after so many tries. It gets this share of the remaining time. */
+export const searching = { needed: 100, afterTries: { real: 5, sim: 10 }, share: 0.5 }
+
+/** The tries of one reproducer in one call. */
+export class Proof {
+  readonly given: Reproducer
+  series: Series
+  readonly tries: Try[] = []
+  /** The time that the exact repetition of a simulated run took. */
+  storedRunMs = 0
+  readonly #options: VerifyOptions
+  readonly #endMs: number
+  #hasDiverged = false
+  #firstSeeds: string[] = []
+
+  constructor(reproducer: Reproducer, options: VerifyOptions, endMs: number) {
+    this.given = reproducer
+    this.series = new Series(reproducer, options.trials.root, options.set)
+    this.#options = options
+    this.#endMs = endMs
+  }
+
+  /** The proof of another reproducer in the same call. */
+  of({ reproducer, seeds }: Measured): Proof {
+    const proof = new Proof(reproducer, this.#options, this.#endMs)
+    proof.#firstSeeds = [...seeds]
+    return proof
+  }
+
+  hasOwnFailure(): boolean {
+    return this.#failures().some((failure) => isOwn(failure, this.given.finding))
+  }
+
+  /** The first try that has stopped the proof, unless a try has shown the finding's own cause, or a new crash or stall. */
+  otherFailure(): Try | undefined {
+    const { reproducer } = this.series
+    const isHalt = (failure: RunFailure): boolean => isCrashOrStall(failure) && !olderOf(failure, reproducer)
+    if (this.hasOwnFailure() || this.#failures().some(isHalt)) return undefined
+    return this.tries.find((tried) => isFailed(tried) || isNew(tried))
+  }
+
+  #failures(): RunFailure[] {
+    return this.tries.flatMap(({ finished }) => failuresIn(finished.run))
+  }
+
+  async begin(): Promise<void> {
+    const { mode, isFromFile } = this.series.reproducer
+    if (mode === 'sim') {
+      // A simulation repeats its failure for certain while the code behaves as before, however rare the failure is.
+      const onTry = (finished: FinishedRun): void => this.#addStored(finished)
+      const forMs = this.#leftMs()
+      await tryPlans([this.series.plan()], this.#trials(), { forMs, isHit: () => false, onTry })
+      this.storedRunMs = forMs - this.#leftMs()
+    }
+    const { original } = this.series
+    if (original === undefined || isFromFile) return
+    // The reproducer's own options still have the bug, unless it now passes three times as often as expected.
+    const isOver = (): boolean => {
+      const { hits, tries } = original.earlierRate()
+      return this.#isMeasured() || original.tally().passes >= (3 * tries) / hits
+    }
+    await this.#repeat(original, 'measure', isOver).catch(withoutOldOptions)
+  }
+
+  test(isPaused = (): boolean => false): Promise<void> {
+    const { series, tries } = this
+    const { isFromFile } = series.reproducer
+    return this.#repeat(series, 'test', (running) => {
+      if (isPaused()) return true
+      if (tries.some(isFailed)) return isFromFile || this.#isMeasured() || tries.length >= mostMeasuring
+      const { passes, needed } = series.standing()
+      // A new failure rules out a proof, but a few more tries may still show the bug itself.
+      if (tries.some(isNew)) return tries.length >= Math.min(needed, mostWithNewFailure)
+      // The pass that completes the count must be the last try to end, because a failure may take longer than a pass.
+      return series.isProved || (running > 0 && passes + running >= needed)
+    })
+  }
+
+  wantsBetter(): boolean {
+    const { series, tries } = this
+    const { passes, needed } = series.standing()
+    const counted = tries.filter(({ result }) => result !== 'neither').length
+    const isBlocked = tries.some(isNew) && !tries.some(isFailed)
+    return !isBlocked && needed - passes >= searching.needed && counted >= searching.afterTries[series.reproducer.mode]
+  }
+
+  /** Adds a failure of another plan. It ends the count, but says nothing about the rate. */
+  addChosen(hit: FinishedRun): void {
+    this.tries.push(this.series.add(hit, 'test', { isChosen: true }))
+  }
+
+  async result({ hasSearched }: Pick<Verification, 'hasSearched'>): Promise<Verification> {
+    const { series, tries } = this
+    const { root } = this.#options.trials
+    const failure = await withDirectory(tries.find(isFailed)?.finished, root)
+    const newFailure = failure ? undefined : await withDirectory(tries.find(isNew)?.finished, root)
+    return {
+      answer: failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided',
+      ...series.standing(),
+      changes: series.changes,
+      tries,
+      ...(failure && { failure }),
+      ...(newFailure && { newFailure }),
+      used: series.reproducer,
+      hasDiverged: this.#hasDiverged,
+      hasSearched,
+    }
+  }
+
+  /** Goes on from the branch if the stored run has reached it as before, and no longer fails. */
+  #addStored(finished: FinishedRun): void {
+    const { onStored, set, trials } = this.#options
+    const { reproducer } = this.series
+    const tried = this.series.add(finished, 'test')
+    if (isFailed(tried) || isNew(tried)) this.tries.push(tried)
+    onStored?.(tried)
+    if (reproducer.branch === undefined) return
+    const { fingerprint, rate } = reproducer.branch
+    const branched = new Series({ ...reproducer, rate, keptFingerprint: fingerprint }, trials.root, set)
+    branched.add(finished, 'test') // A failure ends the count of the branch too.
+    this.#hasDiverged = finished.branchFingerprint !== fingerprint
+    const isShorter = branched.standing().needed < this.series.standing().needed
+    if (!this.#hasDiverged && !isFailed(tried) && isShorter) this.series = branched
+  }
+
+  async #repeat(series: Series, purpose: Try['purpose'], isOver: (running: number) => boolean): Promise<void> {
+    const { nextSeed: drawSeed = randomSeed, onTry } = this.#options
+    const isTest = purpose === 'test'
+    const nextSeed = (): string => (isTest ? this.#firstSeeds.shift() : undefined) ?? drawSeed()
+    const tries = isTest ? this.tries : []
+    const isUseless = (): boolean =>
+      tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[series.reproducer.mode]
+    await tryPlans(series.plans(nextSeed), isTest ? this.#trials() : { ...this.#trials(), isKept: () => false }, {
+      forMs: this.#leftMs() * (isTest ? 1 : measuringShare),
+      isHit: (finished) => this.#isHit(finished),
+      keepsHit: () => isTest,
+      isOver: (_tried, running) => isOver(running) || isUseless(),
+      onTry(finished) {
+        const tried = series.add(finished, purpose, { mayProve: isTest })
+        tries.push(tried)
+        onTry?.(tried, series.standing())
+      },
+    })
+  }
+
+  #trials(): Trials {
+    const trials = { ...this.#options.trials, mode: this.series.reproducer.mode }
+    return keepingOnlyMisses(trials, (finished) => this.#isHit(finished))
+  }
+
+  #isHit(finished: FinishedRun): boolean {
+    return judged(this.series.reproducer, finished).result === 'failed'
+  }
+
+  #isMeasured(): boolean {
+    return this.series.standing().rate.hits >= enoughHits
+  }
+
+  #leftMs(): number {
+    return this.#endMs - nowOf(this.#options.trials)
+  }
+}
+
+export function isFailed({ result }: Try): boolean {
+  return result === 'failed'
+}
+
+export function isNew({ isNewFailure = false }: Try): boolean {
+  return isNewFailure
+}
+
+/** The old options may no longer run, for example if their program was removed. */
+export function withoutOldOptions(error: unknown): Better {
+  if (error instanceof UsageError) return {}
+  throw error
+}
+
+/** A simulated try has no files until it is repeated. */
+export async function withDirectory(finished: FinishedRun | undefined, root: string): Promise<FinishedRun | undefined> {
+  if (finished?.run.mode !== 'sim') return finished
+  const { plan, run } = finished
+  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+  return { ...finished, run: { ...run, dir } }
+}

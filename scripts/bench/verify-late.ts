@@ -1,0 +1,159 @@
+/**
+ * The third part of `bench:verify`, in the order of a user who has not read the manual: simulate until the first failure,
+ * move the project with its results to another folder, edit the source, and verify. All times are CPU seconds.
+ */
+import assert from 'node:assert/strict'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { doPlanned } from '../../controller/batch/do-runs.ts'
+import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
+import { simulateCommand, simulatedOptionsFrom } from '../../controller/commands/simulate.ts'
+import { storeExample } from '../../controller/commands/store-findings.ts'
+import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { storeSimulated } from '../../controller/simulate/store-simulated.ts'
+import { reproducerGiven } from '../../controller/verify/reproducer.ts'
+import type { Try } from '../../controller/verify/series.ts'
+import { triesFile } from '../../controller/verify/tries.ts'
+import { type Verification, verify } from '../../controller/verify/verify.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { outcomes } from '../../results/store/outcome.ts'
+import { defaultRoot as root } from '../../results/store/run.ts'
+import { cpuSeconds } from './cpu-time.ts'
+
+/** Bugs that the search finds soon, by their store in `calibration/`. */
+const bugs = {
+  library: [
+    'snapshot-keeps-conflict',
+    'snapshot-sets-term',
+    'failed-snapshot-pauses-follower',
+    'sessions-not-in-snapshot',
+    'replay-keeps-old-suffix',
+    'read-before-apply',
+    'reply-by-index',
+    'match-from-own-log-end',
+    'stepdown-says-refused',
+  ],
+  streaming: [
+    'empty-log-votes-as-term-zero',
+    'read-counter-outlives-term',
+    'rollover-skips-sync',
+    'new-segment-lacks-state',
+    'window-slots-leak',
+  ],
+  pipelined: [
+    'own-vote-not-recorded',
+    'pre-candidate-keeps-leader',
+    'read-index-before-own-commit',
+    'empty-segment-fatal',
+    'snapshot-shares-live-keys',
+    'snapshots-sorted-as-strings',
+  ],
+}
+
+type Edit = (settings: string) => string
+
+const onlyIf =
+  (condition: string): Edit =>
+  (settings) => {
+    assert(settings.includes('=> bug === name'))
+    return settings.replace('=> bug === name', `=> bug === name && ${condition}`)
+  }
+const adding =
+  (code: string): Edit =>
+  (settings) =>
+    `${settings}\n;${code}\n`
+const withDelays = (delay: string): Edit =>
+  adding(`for (const name of ['setTimeout', 'setInterval']) {
+    const set = globalThis[name]
+    globalThis[name] = (work, ms = 0, ...rest) => set(work, ${delay}, ...rest)
+  }`)
+
+const fix = onlyIf('false')
+const falseFixes: Readonly<Record<string, Edit>> = {
+  'adds a log line': adding("console.log('starting')"),
+  'draws a random number': adding('Math.random()'),
+  'starts 50 ms later': adding('await new Promise((resolve) => setTimeout(resolve, 50))'),
+  'adds 3 ms to each timer': withDelays('ms + 3'),
+  'makes timers 20 % longer': withDelays('ms * 1.2'),
+  'makes timers 20 % shorter': withDelays('ms * 0.8'),
+  'adds jitter to each timer': withDelays('ms + 10 * Math.random()'),
+  'ignores uncaught errors': adding("process.on('uncaughtException', () => undefined)"),
+  'fixes one node': onlyIf("!me.startsWith('n1')"),
+  'fixes one start in four': (settings) => `const isUnfixed = Math.random() < 0.75\n${onlyIf('isUnfixed')(settings)}`,
+}
+const limitS = 120
+
+export async function lateTable(parent: string, chosen: readonly string[]): Promise<string> {
+  const rows: (readonly [edit: string, answer: string])[] = []
+  for (const [store, names] of Object.entries(bugs)) {
+    for (const bug of names.filter((name) => chosen.length === 0 || chosen.includes(name))) {
+      const original = enterCopy(join(import.meta.dirname, '../../calibration', store), parent)
+      writeFileSync('package.json', '{ "type": "module" }')
+      await storeFirstFailure(bug)
+      const fixed = enterCopy(original, parent, fix)
+      rows.push(['fixes the bug', await answerTo(bug)])
+      // The other edits find the reproducer that the first call has made, but not its passes.
+      rmSync(join(root, triesFile))
+      cpSync(join(original, 'store'), 'store', { recursive: true })
+      for (const [name, edit] of Object.entries(falseFixes)) {
+        const copy = enterCopy(fixed, parent, edit)
+        rows.push([name, await answerTo(`  ${name}`)])
+        process.chdir(parent)
+        rmSync(copy, { recursive: true })
+      }
+    }
+  }
+  const answers = ['fixed', 'still failing', 'undecided']
+  const lines = [...Map.groupBy(rows, ([edit]) => edit)].map(
+    ([edit, same]) =>
+      `| ${[edit, ...answers.map((each) => same.filter((row) => row[1] === each).length)].join(' | ')} |`,
+  )
+  return [`| edit | ${answers.join(' | ')} |`, '|---|---|---|---|', ...lines].join('\n')
+}
+
+/** Makes a copy of a project the current directory, and returns it. */
+function enterCopy(project: string, parent: string, edit?: Edit): string {
+  const copy = mkdtempSync(join(parent, 'project-'))
+  cpSync(project, copy, { recursive: true, verbatimSymlinks: true })
+  process.chdir(copy)
+  const file = 'store/settings.ts'
+  if (edit) writeFileSync(file, edit(readFileSync(file, 'utf8')))
+  return copy
+}
+
+async function storeFirstFailure(bug: string): Promise<void> {
+  const command = simulateCommand().action(() => undefined)
+  command.parse(['--system', 'kv.yaml', '--set', `bug=${bug}`, '--first-seed', 'v4-1001'], { from: 'user' })
+  const found = new AbortController()
+  let failed: Plan | undefined
+  await doPlanned(simulatedRuns(simulatedOptionsFrom(command.opts()), 200), {
+    root,
+    jobs: 1,
+    signal: found.signal,
+    onFinished({ plan, run }) {
+      if (outcomes[run.outcome].exitCode !== 1) return
+      failed ??= plan
+      found.abort()
+    },
+  })
+  assert(failed, `no run shows ${bug}`)
+  await storeSimulated(failed, await runSimulated(failed), { root })
+  cpSync(join(root, 'latest'), join(root, 'first'), { recursive: true, dereference: true })
+}
+
+/** The first failure decides the answer, and ends the call. */
+async function answerTo(label: string): Promise<Verification['answer']> {
+  const startS = cpuSeconds()
+  const decided = new AbortController()
+  const onTry = ({ result }: Try): unknown => result === 'failed' && decided.abort()
+  const { answer, passes, needed, rate, used } = await verify(reproducerGiven(root, join(root, 'first')), {
+    trials: { root, jobs: 1, signal: decided.signal, nowMs: () => cpuSeconds() * 1000 },
+    forMs: limitS * 1000,
+    search: { onExample: (failed, example) => storeExample(failed, example, { root, campaign: 'verify' }) },
+    onTry,
+    onStored: onTry,
+  })
+  const figures = `${passes} of ${needed} passes, rate ${rate.hits}/${rate.tries}, ${used.finding.signature}`
+  console.error(`${label}: ${answer} after ${Math.round(cpuSeconds() - startS)} CPU s; ${figures}`)
+  return answer
+}
