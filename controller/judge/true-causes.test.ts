@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
 import { explain } from '../../results/report/why.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -49,6 +50,9 @@ test.each(cases)(
     const run = await runSimulated(planFor(bug, source))
     const { problems = [], why } = run.outcome
     expect(problems).not.toEqual([])
+    // Known issues and stored findings depend on these names.
+    expect(failuresOf('raft-kv', run.outcome).map(({ signature }) => signature)).toMatchSnapshot()
+    expect(problems.map(({ origin }) => origin?.kind).join(' ')).toMatchSnapshot()
     if (problems[0]?.type === 'anomaly') expect(why).toBeDefined()
     for (const problem of problems) expect(falseSentences(explain(problem).why ?? '', problem, run)).toEqual([])
   },
