@@ -3,7 +3,7 @@ import type { LoadedRun } from '../../results/store/run.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { inOtherWorld } from './replay.ts'
-import { differences } from './replay-differences.ts'
+import { differences, differenceText } from './replay-differences.ts'
 
 const run = await runSimulated(planOf({ seed: '3', faults: ['kill'], durationMs: 6000, workloadOptions: { rate: 5 } }))
 
@@ -40,6 +40,24 @@ describe('a run differs', () => {
   test('and both sides are shown', () => {
     const changed = { ...recorded(), outcome: { ...outcome!, outcome: 'stuck' as const } }
     expect(differences(changed, run)).toEqual([{ what: 'outcome', recorded: 'stuck', now: run.outcome.outcome }])
+  })
+
+  test('and one sentence tells the earliest difference', () => {
+    const text = (changed: Partial<ReturnType<typeof recorded>>) =>
+      differenceText(differences({ ...recorded(), ...changed }, run))
+    const at = events.findIndex(({ type }) => type === 'node-dead')
+    const paused = events.with(at, { type: 'node-paused', node: 'n9', timeUs: 1_500 })
+    expect(text({ events: paused, history: history.slice(0, -1) })).toMatch(
+      /^The runs first differ at 0\.002 s, where the stored run has "n9 paused", and this one has "n\d down \(.+\)"\.$/,
+    )
+    expect(text({ events: events.with(at, { ...events[at]!, timeUs: 1 }) })).toMatch(
+      /with timeUs 1, .* with timeUs \d+\.$/,
+    )
+  })
+
+  test('also in a stored value with the name of an ignored field', () => {
+    const withValue = (frame: number) => history.with(0, { ...history[0]!, value: { frame } })
+    expect(differences({ ...recorded(), history: withValue(1) }, { ...run, history: withValue(2) })).toHaveLength(1)
   })
 
   test('but not if only its sentences are worded differently', () => {

@@ -9,7 +9,7 @@ import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { count, moment, plural, share, shortened } from '../../results/report/figures.ts'
 import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
-import { overlap, type Period, type Timeline, timelineOf } from '../../results/store/timeline.ts'
+import { overlap, type Period, type Timeline, timelineOf } from '../../results/timeline/timeline.ts'
 import { damageOf } from '../../workloads/checking/op.ts'
 import { mainEndUs, type SessionResult } from '../session/result.ts'
 

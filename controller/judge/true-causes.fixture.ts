@@ -65,6 +65,14 @@ type Check = (parts: readonly string[], reader: Reader) => boolean
 
 const forms: readonly (readonly [string, Check])[] = [
   ['The cause is unknown', () => true],
+  [
+    'The members were changing when the writes stopped: (.+)',
+    ([list = ''], reader) =>
+      list.split(', ').every((change) => {
+        const [, node = '', words = '', time = ''] = /^(\S+) (.+) at (\S+) s$/.exec(change) ?? []
+        return isIncident(['it', words, time], { ...reader, story: { node, us: Infinity } })
+      }),
+  ],
   ['The run had no faults', (_, { run }) => run.evidence.length === 0],
   [
     'No fault had begun yet',
@@ -72,8 +80,11 @@ const forms: readonly (readonly [string, Check])[] = [
   ],
   [
     'The first Raft invariant broke at TIME: it',
-    ([time], { run, failedUs }) =>
-      isAt(time, run.outcome.invariant?.timeUs ?? Number.NaN) && usOf(time) <= failedUs + 500,
+    ([time], reader) => {
+      const { node = '', timeUs = Number.NaN } = reader.run.outcome.invariant ?? {}
+      reader.story = { node, us: timeUs + 500 }
+      return isAt(time, timeUs) && usOf(time) <= reader.failedUs + 500
+    },
   ],
   [
     'Term (\\d+) had two leaders, NODE from TIME and NODE from TIME',
@@ -262,6 +273,13 @@ const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp]
   [/held back$/, /^message-held/, /^messages-released/],
   [/^had .*(disk|file)/, /^disk-broken/, /^disk-healed/],
   [/^had its clock/, /^clock-set/, /^clock-/],
+  [/^was asked to leave/, /^member leaving/],
+  [/^was removed/, /^member removed/],
+  [/^lost all its data/, /^(member wiped|node-wiped)/],
+  [/^began to join/, /^member joining/],
+  [/^became a learner/, /^member learner/],
+  [/^became a voter/, /^member member/],
+  [/^transferred its leadership/, /^leadership-transferred/],
   [/^stepped down/, /^(follower|candidate|pre-candidate)/],
   [/^took a snapshot/, /^snapshot-taken/],
   [/^installed a snapshot/, /^snapshot-installed/],
@@ -271,8 +289,9 @@ const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp]
 
 function isIncident([subject = '', words = '', time, until, restart]: readonly string[], reader: Reader): boolean {
   // Only the story of a stuck run begins without a moment.
-  if (/\d/.test(subject) && reader.failedUs < Infinity) return false
-  if (/\d/.test(subject)) reader.story = { node: subject, us: Infinity }
+  const isNewStory = /\d/.test(subject) && subject !== reader.story?.node
+  if (isNewStory && reader.failedUs < Infinity) return false
+  if (isNewStory) reader.story = { node: subject, us: Infinity }
   const { run, story } = reader
   const end = until ?? restart
   if (story === undefined || usOf(end ?? time) > story.us) return false
@@ -294,6 +313,7 @@ function isIncident([subject = '', words = '', time, until, restart]: readonly s
 
 function nameOf(event: SystemEvent): string {
   if (event.type === 'trace') return event.event.type === 'role' ? event.event.role : event.event.type
+  if (event.type === 'member') return `member ${event.state}`
   return event.type === 'node-dead' ? `node-dead ${event.cause}` : event.type
 }
 

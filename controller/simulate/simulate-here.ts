@@ -162,7 +162,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,
-      digest: hash?.digest('hex').slice(0, 16) ?? '',
+      digest: hash?.copy().digest('hex').slice(0, 16) ?? '',
       ...(branches && { branchFingerprint: branches.fingerprint() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
       ...(!isDiscarded && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),

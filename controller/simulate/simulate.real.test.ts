@@ -236,31 +236,31 @@ describe('replay of a simulated run', () => {
       'an op that is missing',
       'history.jsonl',
       (text) => `${text.trimEnd().split('\n').slice(0, -1).join('\n')}\n`,
-      /^not the same: op \d+ differs\n {2}recorded: nothing\n {2}now: {6}\{/,
+      /^not the same: The runs first differ at \S+ s, where the stored run has nothing more, and this one has "c\d+ /,
     ],
     [
       'an event of the system that was changed',
       'events.jsonl',
       (text) => text.replace('"role":"leader"', '"role":"follower"'),
-      /^not the same: system event \d+ differs\n {2}recorded: .*"follower".*\n {2}now: {6}.*"leader"/,
+      /^not the same: .* has "n\d follower of term \d+", and this one has "n\d leader of term \d+"\.\n/,
     ],
     [
       'changed evidence of a fault',
       'evidence.json',
       (text) => text.replace('"beganUs": ', '"beganUs": 1'),
-      /^not the same: evidence of fault \d+ differs\n {2}recorded: .*"beganUs":1\d+.*\n {2}now: {6}.*"beganUs":\d+/,
+      /^not the same: .* with beganUs 1\d+, and this one has .* with beganUs \d+\.\n/,
     ],
     [
       'another outcome',
       'outcome.json',
       (text) => JSON.stringify({ ...JSON.parse(text), outcome: 'stuck' }),
-      /^not the same: outcome differs\n {2}recorded: stuck\n {2}now: {6}valid/,
+      /^not the same: The events are equal, but the stored run is stuck, and this one is valid\.\n/,
     ],
     [
       'another world seed in the plan',
       'plan.json',
       (text) => JSON.stringify({ ...JSON.parse(text), world: { seed: 'another' } }),
-      /^not the same: op \d+ differs\n {2}recorded: \{.*\n {2}now: {6}\{/,
+      /^not the same: The runs first differ at \S+ s, where the stored run has ".+, and this one has "/,
     ],
   ])('finds %s', async (_title, file, change, found) => {
     const { code, out } = await typed('replay', tampered(await stored, file, change))

@@ -42,5 +42,7 @@ members:
   list: { request: GET /v1/sys/storage/raft/configuration, value: data.config.servers, id: node_id, node: address, isLearner: voter|not }
   remove: { request: POST /v1/sys/storage/raft/remove-peer, body: { server_id: '{member}' } }
 protocol: raft
-audit: false # The nodes use TLS between them.
+# The nodes use TLS between them, so their messages can be neither read nor held.
+audit: false
+recordMessages: false
 defaults: { faultLengthMs: 8000, calmMs: 4000, recoveryMs: 24000, timeLimitS: 48, prefersLeader: true }

@@ -41,6 +41,12 @@ export class Patience {
     return Math.max(this.#options.plan.scenarios?.failoverMs ?? usualFailoverMs, this.#slowestMs)
   }
 
+  /** The failover that an idle period is a multiple of. Real time is precious, so one very slow failover does not count in full. */
+  get idleFailoverMs(): number {
+    const { isSimulated, plan } = this.#options
+    return Math.min(this.failoverMs, isSimulated ? Infinity : 3 * (plan.scenarios?.failoverMs ?? usualFailoverMs))
+  }
+
   get stallMs(): number {
     return stallMs(this.failoverMs)
   }

@@ -34,3 +34,11 @@ test.each([
   const steps = nextSteps({ signature: 'store/stuck', outcome: 'stuck', status: 'new', ...fields }, defaultRoot)
   expect(steps.map(({ command }) => command.split(' ')[2])).toEqual(commands)
 })
+
+test.each([
+  [false, /^Before you fix it/],
+  [true, /^Reduce it/],
+])('with keepsCode %s, the advice says whether shrinking must come before the fix', (keepsCode, purpose) => {
+  const finding = { signature: 'store/stuck', outcome: 'stuck', status: 'new', dir: 'run', keepsCode } as const
+  expect(nextSteps(finding, defaultRoot)[0]?.purpose).toMatch(purpose)
+})

@@ -129,7 +129,10 @@ export function seenText(row: FindingRow): string {
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
   const { passes = 0, needed = 0 } = row.retest ?? {}
   const retested = passes < needed ? `; retest: ${count(passes)} of the ${count(needed)} passes that are needed` : ''
-  const where = row.isFirstFromShrinking ? first : `in ${first}`
+  // The id of a simulated try ends with the name of this very finding.
+  const where = row.isFirstFromShrinking
+    ? first?.replace(/ another finding \(.*\)$/, ' a different finding')
+    : `in ${first}`
   return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}${retested}`
 }
 

@@ -1,34 +1,46 @@
-/** Collects what happened to one node, from the timeline, its own reports, its messages and its log. */
-import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
-import type { NodeId, QuotedLine } from '../../cluster/system/system.ts'
-import { isolationsOf } from '../store/isolations.ts'
+/**
+ * Collects what happened to each node, from the timeline, its own reports, its messages and its log. The facts about a
+ * response and the stories of the nodes both choose from this list.
+ */
+import type { NodeId } from '../../cluster/system/system.ts'
 import type { Incident } from '../store/origin.ts'
-import { electionsOf } from '../store/reigns.ts'
-import { ofNode, type Period, type Span } from '../store/timeline.ts'
-import { deathsIn } from './nodes.ts'
-import type { Records } from './responses.ts'
+import { isolationsOf } from '../timeline/isolations.ts'
+import { electionsOf } from '../timeline/reigns.ts'
+import { ofNode, type Period, type Span, type Timeline, timelineOf } from '../timeline/timeline.ts'
+import { deathsIn, withoutIdleCuts } from './nodes.ts'
+import type { Observed } from './observed.ts'
 
-export interface Sources extends Records {
-  readonly sightings: readonly Sighting[]
-  readonly logErrors: readonly QuotedLine[]
+/** The timeline of a run, and what it was made from. */
+export interface Records extends Timeline, Pick<Observed, 'events' | 'faults' | 'sightings' | 'logErrors'> {}
+
+export function recordsOf({ events: recorded, faults, sightings, logErrors }: Observed): Records {
+  const events = withoutIdleCuts(recorded, faults)
+  return { ...timelineOf(events, faults), events, faults, sightings, logErrors }
 }
 
 /** In order of time. Faults react to the other incidents, so they come last within one instant. */
-export function incidentsOf(node: NodeId, sources: Sources): Incident[] {
+export function incidentsOf(node: NodeId, records: Records): Incident[] {
+  const { sightings = [], logErrors = [] } = records
   return [
-    ...roleChanges(node, sources),
-    ...ofNode(sources.sightings, node),
-    ...reported(node, sources),
-    ...ofNode(sources.logErrors, node).map(({ timeUs, text }): Incident => ({ type: 'error', timeUs, error: text })),
-    ...machineFaults(node, sources),
-    ...networkFaults(node, sources),
+    ...roleChanges(node, records),
+    ...ofNode(sightings, node),
+    ...reported(node, records),
+    ...ofNode(logErrors, node).map(({ timeUs, text }): Incident => ({ type: 'error', timeUs, error: text })),
+    ...machineFaults(node, records),
+    ...networkFaults(node, records),
   ].sort((a, b) => a.timeUs - b.timeUs)
 }
 
-function machineFaults(node: NodeId, { clocks, dead, disks, nodes, paused }: Records): Incident[] {
+function machineFaults(node: NodeId, { clocks, dead, disks, down, nodes, paused }: Records): Incident[] {
+  const readyAfter = ({ fromUs }: Period): { readyUs?: number } => {
+    const toUs = ofNode(down, node).find((each) => each.fromUs === fromUs)?.toUs ?? Infinity
+    return toUs < Infinity ? { readyUs: toUs } : {}
+  }
   return [
     ...ofNode(dead, node).flatMap((span) =>
-      deathsIn({ dead: [span], nodes }, span).map((deaths): Incident => ({ type: 'died', deaths, ...timesOf(span) })),
+      deathsIn({ dead: [span], nodes }, span).map(
+        (deaths): Incident => ({ type: 'died', deaths, ...timesOf(span), ...readyAfter(span) }),
+      ),
     ),
     ...ofNode(paused, node).map((span): Incident => ({ type: 'paused', ...timesOf(span) })),
     ...ofNode(disks, node)
@@ -44,23 +56,25 @@ function hasHitDisk({ how, end }: Span<'disk-broken'>): boolean {
   return how === 'flip' || how === 'truncate' || end?.type !== 'disk-healed' || end.slowed + end.failed > 0
 }
 
-function networkFaults(node: NodeId, scene: Records): Incident[] {
-  const isolations = isolationsOf(scene, node).map(({ parts, ...period }): Incident => {
+function networkFaults(node: NodeId, records: Records): Incident[] {
+  const isolations = isolationsOf(records, node).map(({ parts, ...period }): Incident => {
     const isIsolated =
       parts.every((part) => part.isIsolated || part.toUs - part.fromUs < oneByOneUs) &&
       parts.some((part) => part.isIsolated)
     return { type: 'cut', isIsolated, ...timesOf(period) }
   })
-  const holds = scene.holds
+  const holds = records.holds
     .filter(({ link }) => link.to === node || link.from === node)
     .filter(({ fromUs }) => !isolations.some(({ timeUs }) => timeUs === fromUs))
     .map(({ link, message, ...span }): Incident => ({ type: 'held', link, message, ...timesOf(span) }))
-  const weather = scene.faults.flatMap(({ planned, resolved, effect, beganUs = 0, endedUs = Infinity }): Incident[] => {
-    const isHit = effect !== undefined && resolved?.links.some(({ from, to }) => from === node || to === node)
-    return planned.fault === 'weather' && isHit
-      ? [{ type: 'weather', ...timesOf({ fromUs: beganUs, toUs: endedUs }) }]
-      : []
-  })
+  const weather = records.faults.flatMap(
+    ({ planned, resolved, effect, beganUs = 0, endedUs = Infinity }): Incident[] => {
+      const isHit = effect !== undefined && resolved?.links.some(({ from, to }) => from === node || to === node)
+      return planned.fault === 'weather' && isHit
+        ? [{ type: 'weather', ...timesOf({ fromUs: beganUs, toUs: endedUs }) }]
+        : []
+    },
+  )
   return [...isolations, ...holds, ...weather]
 }
 
@@ -79,11 +93,17 @@ function roleChanges(node: NodeId, { dead, reigns }: Records): Incident[] {
 
 function reported(node: NodeId, { events }: Records): Incident[] {
   return events.flatMap((each): Incident[] => {
-    if (each.type !== 'trace' || each.node !== node) return []
+    if (!('node' in each) || each.node !== node) return []
+    const { timeUs } = each
+    if (each.type === 'node-wiped' || (each.type === 'member' && each.state === 'wiped'))
+      return [{ type: 'wiped', timeUs }]
+    if (each.type === 'member') return [{ type: 'member', timeUs, state: each.state }]
+    if (each.type === 'leadership-transferred') return [{ type: 'transferred', timeUs, to: each.to }]
+    if (each.type !== 'trace') return []
     const { type } = each.event
     const isTold =
       type === 'snapshot-taken' || type === 'snapshot-installed' || type === 'log-truncated' || type === 'wal-repaired'
-    return isTold ? [{ type, timeUs: each.timeUs }] : []
+    return isTold ? [{ type, timeUs }] : []
   })
 }
 

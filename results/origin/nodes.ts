@@ -3,10 +3,10 @@ import type { Matched } from 'porcupine-ts/formats'
 import type { NodeStatus } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { cutOff, lastChanges } from '../store/isolations.ts'
 import { shownOperation } from '../store/operations.ts'
 import { type Cut, type Deaths, type LastReport, togetherUs } from '../store/origin.ts'
-import { byBeginning, ofNode, type Period, type Timeline, timelineOf } from '../store/timeline.ts'
+import { cutOff, lastChanges } from '../timeline/isolations.ts'
+import { byBeginning, ofNode, type Period, type Timeline, timelineOf } from '../timeline/timeline.ts'
 
 /** Only events within this time before or after a response are related to it. */
 export const nearUs = 1_000_000

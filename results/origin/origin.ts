@@ -5,24 +5,24 @@ import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { upgradeOf } from '../report/versions.ts'
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
-import { lastChanges } from '../store/isolations.ts'
 import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
-import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
-import { type Timeline, timelineOf } from '../store/timeline.ts'
-import { lastReports, withoutIdleCuts } from './nodes.ts'
+import { lastChanges } from '../timeline/isolations.ts'
+import { lagOf, leadersAt, type Reign, reignsOf, twoLeaders } from '../timeline/reigns.ts'
+import { type Timeline, timelineOf } from '../timeline/timeline.ts'
+import { recordsOf } from './incidents.ts'
+import { lastReports, nearUs } from './nodes.ts'
 import type { Observed, Symptom } from './observed.ts'
 import {
   activeFault,
+  claims,
   follower,
-  lagOf,
   lossBetween,
   near,
   outdated,
   ownFault,
-  type Records,
   responsesOf,
   type Scene,
 } from './responses.ts'
@@ -33,13 +33,8 @@ import { fateOf, otherKeyOf, withoutFailed } from './values.ts'
 export function originOf(symptom: Symptom, observed: Observed): Origin {
   const facts = factsOf(symptom, observed).filter((fact) => fact !== undefined)
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
-  const { sightings = [], logErrors = [] } = observed
   const timeline = recordsOf(observed)
-  const stories = storiesOf(suspectsOf(symptom, { ...observed, facts, timeline }), {
-    ...timeline,
-    sightings,
-    logErrors,
-  })
+  const stories = storiesOf(suspectsOf(symptom, { ...observed, facts, timeline }), timeline)
   return { kind, facts, ...(stories.length > 0 && { stories }) }
 }
 
@@ -60,6 +55,7 @@ const missedChanges: readonly KnownKind[] = [
 const lostWrites: readonly KnownKind[] = ['lost acknowledged write', 'lost write', 'lost update', 'split-brain CAS']
 
 function factsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, observed: Observed): Facts {
+  if (anomaly?.class === 'no progress' && timeUs !== undefined) return [changesBefore(timeUs, observed)]
   if (anomaly !== undefined) return anomalyFacts(anomaly, observed)
   if (type === 'recovery') return recoveryFacts(observed)
   if (timeUs === undefined) return []
@@ -74,19 +70,39 @@ function factsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, observed: Observ
   ]
 }
 
-function recoveryFacts({ operations, events, statuses = [], recovery }: Observed): Facts {
+function recoveryFacts(observed: Observed): Facts {
+  const { operations, events, statuses = [], recovery } = observed
   const isServing = recovery?.servedMs !== undefined
   const endUs = Math.max(endOf(operations), events.at(-1)?.timeUs ?? 0)
   const succeeded = operations.filter(({ completion }) => completion?.type === 'ok')
   const nodes = lastReports({ operations, events, statuses }, endUs)
   const upgrade = upgradeOf(events)
   const leaderlessUs = Math.max(...reignsOf(events).map(({ toUs }) => toUs))
-  const isLeaderless = Number.isFinite(leaderlessUs) && !statuses.some(({ role }) => role === 'leader')
+  const leaders = statuses.filter(({ role }) => role === 'leader')
+  const rivals = [...Map.groupBy(leaders, ({ group }) => group).values()].find(({ length }) => length > 1)
+  const isLeaderless = Number.isFinite(leaderlessUs) && leaders.length === 0
   return [
     isServing ? undefined : { type: 'outage', ...(succeeded.length > 0 && { lastOkUs: endOf(succeeded) }), endUs },
+    isServing || succeeded.length === 0 ? undefined : changesBefore(lastWriteUs(observed), observed),
+    rivals && { type: 'claims', nodes: rivals.map(({ node }) => node).sort() },
     nodes.length > 0 ? { type: 'last-reports', nodes, ...(isLeaderless && { leaderlessUs }) } : undefined,
     upgrade && { type: 'versions', upgrade },
   ]
+}
+
+/** A node without a majority may still serve reads. */
+function lastWriteUs({ operations, reads = ['read'] }: Observed): number {
+  return endOf(operations.filter(({ completion }) => completion?.type === 'ok' && !reads.includes(completion.f)))
+}
+
+/** The last changes of members around the beginning of a stall. The tester may learn of a change only a little later. */
+function changesBefore(stallUs: number, { events }: Observed): Fact | undefined {
+  const changes = timelineOf(events)
+    .members.filter(
+      ({ state, timeUs }) => state !== 'wiped' && stallUs - changeNearUs <= timeUs && timeUs <= stallUs + nearUs,
+    )
+    .map(({ node, state, timeUs }) => ({ node, state, timeUs }))
+  return changes.length > 0 ? { type: 'changes-before-stall', changes: changes.slice(-4) } : undefined
 }
 
 /** The operations that show an anomaly, and the responses among them. */
@@ -172,11 +188,6 @@ function onlyStaleRead(had: Response, lacking: readonly Response[], scene: Scene
   return first?.type === 'outdated' && lacking.every(isStale) ? { ...first, isOnlyWitness: true } : undefined
 }
 
-function recordsOf({ events: recorded, faults }: Observed): Records {
-  const events = withoutIdleCuts(recorded, faults)
-  return { ...timelineOf(events, faults), events, faults }
-}
-
 function sceneUntil(responses: readonly Response[], observed: Observed): Scene {
   return { ...recordsOf(observed), lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
 }
@@ -186,7 +197,13 @@ function factsAround(best: Fact | undefined, responses: readonly Response[], sce
   const response = (best && blamedBy(best)) ?? responses.at(-1)
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
-  return [memberChange(response, scene), isExplainedLoss ? undefined : ownFault(response, scene)]
+  // An outdated leader is already said to act as one.
+  const isFollower = best?.type === 'follower'
+  return [
+    isFollower ? claims(response, scene) : undefined,
+    memberChange(response, scene),
+    isExplainedLoss ? undefined : ownFault(response, scene),
+  ]
 }
 
 function blamedBy(fact: Fact): Response | undefined {

@@ -1,19 +1,12 @@
 /** What is known about a node at the time of one response. */
 
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { cutOff, isolationAt } from '../store/isolations.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
-import { electionsOf, hasTerms, leadersAt, shareTerm } from '../store/reigns.ts'
-import { ofNode, type Timeline } from '../store/timeline.ts'
+import { cutOff, isolationAt } from '../timeline/isolations.ts'
+import { claimantsAt, electionsOf, lagOf, leadersAt, shareTerm } from '../timeline/reigns.ts'
+import { incidentsOf, type Records } from './incidents.ts'
 import { deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
-
-/** The timeline, and what it was made from. */
-export interface Records extends Timeline {
-  readonly events: readonly SystemEvent[]
-  readonly faults: readonly FaultEvidence[]
-}
 
 export interface Scene extends Records {
   /** When the failure was complete. Later events explain nothing. */
@@ -26,11 +19,6 @@ export function responsesOf(operations: readonly ShownOperation[], reads: readon
     const isRead = transaction?.isReadOnly ?? reads.includes(f)
     return { node, callUs, timeUs: returnUs, f, isRead, ...(transaction && { transaction: transaction.name }) }
   })
-}
-
-/** Third-party systems are asked every 200 ms who leads, so their changes of role are recorded up to this much later. */
-export function lagOf(events: readonly SystemEvent[]): number {
-  return hasTerms(events) ? 0 : 250_000
 }
 
 /** An election of the node that was recorded just after its response, and may have come before it. */
@@ -78,40 +66,37 @@ export function near(response: Response, scene: Scene): Fact | undefined {
 }
 
 function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
-  const { node, timeUs: readUs } = response
-  const { events, reigns } = scene
   const late = lateElection(response, scene)
   if (late !== undefined) return { type: 'elected', timeUs: late.timeUs }
-  const own = events.flatMap((event): NearEvent[] => {
-    // The first start of a node, before the clients begin, is no fault.
-    if (!('node' in event) || event.node !== node || event.timeUs <= 0) return []
-    if (event.type === 'node-ready') return [{ type: 'started', timeUs: event.timeUs }]
-    return event.type === 'node-resumed' ? [{ type: 'resumed', timeUs: event.timeUs }] : []
-  })
-  const elected = electionsOf(reigns).flatMap((each): NearEvent[] =>
-    each.node === node ? [{ type: 'elected', timeUs: each.timeUs }] : [],
-  )
-  return [...own, ...elected]
-    .filter(({ timeUs }) => timeUs <= readUs && readUs - timeUs <= nearUs)
+  return incidentsOf(response.node, scene)
+    .flatMap((each): NearEvent[] => {
+      if (each.type === 'died') return [{ type: 'started', timeUs: each.readyUs ?? Infinity }]
+      if (each.type === 'paused') return [{ type: 'resumed', timeUs: each.endedUs ?? Infinity }]
+      return each.type === 'elected' ? [{ type: 'elected', timeUs: each.timeUs }] : []
+    })
+    .filter(({ timeUs }) => timeUs <= response.timeUs && response.timeUs - timeUs <= nearUs)
     .toSorted((a, b) => b.timeUs - a.timeUs)[0]
 }
 
 function afterWrite({ node, timeUs: fromUs }: Response, scene: Scene): NearEvent | undefined {
-  const { events, lastUs } = scene
-  const toUs = Math.min(fromUs + nearUs, lastUs)
-  for (const event of events) {
-    const { timeUs } = event
-    if (timeUs < fromUs || timeUs > toUs) continue
-    const cut = event.type === 'link-cut' ? cutOff(scene, node, timeUs) : undefined
+  const { lastUs } = scene
+  for (const each of incidentsOf(node, scene)) {
+    const { type, timeUs } = each
+    if (timeUs < fromUs || timeUs > Math.min(fromUs + nearUs, lastUs)) continue
+    const cut = type === 'cut' ? cutOff(scene, node, timeUs) : undefined
     if (cut !== undefined) return { type: 'cut', timeUs, cut }
-    if (event.type === 'node-paused' && event.node === node) return { type: 'paused', timeUs }
-    if (event.type !== 'node-dead' || event.node !== node) continue
+    if (type === 'paused') return { type, timeUs }
+    if (type !== 'died') continue
     const together = deathsIn(scene, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
-    const own = { ...scene, dead: ofNode(scene.dead, node) }
-    const [deaths] = together?.areAll ? [together] : deathsIn(own, { fromUs, toUs })
-    return deaths && { type: 'died', timeUs, deaths }
+    return { type, timeUs, deaths: together?.areAll ? together : each.deaths }
   }
   return undefined
+}
+
+/** The node said that it led when it was asked, and so did another node. */
+export function claims(response: Response, { events }: Scene): Fact | undefined {
+  const nodes = claimantsAt(events, response)
+  return nodes.length > 1 ? { type: 'claims', nodes } : undefined
 }
 
 /** What happened between the last operation that had a value and the first one that lacked it. */

@@ -146,6 +146,71 @@ test('a stuck run without a leader says so, and quotes no refusal', () => {
   expect(why).not.toContain('409')
 })
 
+test.each<[string, EventWithoutTime]>([
+  ['lost all its data', { type: 'node-wiped', node }],
+  ['became a learner', { type: 'member', node, state: 'learner', why: '' }],
+  ['transferred its leadership to n2', { type: 'leadership-transferred', node, to: 'n2' }],
+])('a story tells that a node %s', (text, event) => {
+  const operations = [op(20, 'read', node)]
+  const { why } = explained(anomaly('stale read', operations), { operations, events: [at(19, event)] })
+  expect(why).toContain(`n1 served the read at 20.000 s. Before that, it ${text} at 19.000 s.`)
+})
+
+test('a late message of a deposed leader points to the partition that ended its reign, and to no logged error', () => {
+  const cut = (fromS: number, toS: number): SystemEvent[] => [
+    ...links.map((each) => at(fromS, { type: 'link-cut', link: each })),
+    ...links.map((each) => at(toS, { type: 'link-healed', link: each, held: 1, destroyed: 0 })),
+  ]
+  const why = ruleCause({
+    invariant: { name: 'leader-append-only', node, timeUs: 20e6, term: 3, sentence: '' },
+    events: [role(1, 'leader'), ...cut(4, 9), role(9.2, 'follower'), ...cut(19, 19.5)],
+    logErrors: [{ node, timeUs: 19.9e6, text: 'http: request failed' }],
+  })
+  expect(why).toBe(
+    'n1 broke the invariant at 20.000 s. Before that, it was isolated from 4.000 s to 9.000 s. It stepped down at 9.200 s. It was isolated from 19.000 s to 19.500 s.',
+  )
+})
+
+test('a node that its log calls a follower may still claim to lead', () => {
+  const operations = [op(9, 'read', node)]
+  const events = [
+    role(1, 'leader'),
+    at(3, { type: 'trace', node: 'n2', event: { type: 'role', role: 'leader', term: 4 } }),
+    report(4, { type: 'role', role: 'follower', term: 0, isLogged: true }),
+  ]
+  const whyWith = (more: SystemEvent[]) =>
+    explained(anomaly('stale read', operations), { operations, events: [...events, ...more] }).why
+  expect(whyWith([])).toBe('n1 was not the leader. n2 had been leader for 6 s. n1 and n2 both claimed to lead.')
+  expect(whyWith([role(4.1, 'follower')])).toBe('n1 was not the leader. n2 had been leader for 6 s.')
+})
+
+test.each([
+  [[undefined, undefined], true],
+  [['a', 'b'], false],
+])('two leaders of the groups %j at the end of a stuck run are rivals: %s', (groups, areRivals) => {
+  const statuses = groups.map((group, place) => ({
+    ...{ node: `n${place + 1}`, role: 'leader', term: 0, leader: undefined, commit: 5, applied: 5, counters: {} },
+    ...(group && { group }),
+  }))
+  const { why = '' } = explained({ type: 'recovery', timesUs: [] }, { statuses })
+  expect(why.includes('n1 and n2 both claimed to lead.')).toBe(areRivals)
+})
+
+test('a stall names the changes of members just before it, and no earlier ones', () => {
+  const change = (s: number, member: string, state: 'removed' | 'member') =>
+    at(s, { type: 'member', node: member, state, why: '' })
+  const { why } = explained(
+    { type: 'recovery', timesUs: [] },
+    {
+      operations: [op(20, 'write', node), op(25, 'read', node), op(30, 'write', node, 'info')],
+      events: [change(2, 'n3', 'member'), change(19.3, 'n2', 'removed'), change(19.5, 'n2', 'member')],
+    },
+  )
+  expect(why).toContain(
+    'The members were changing when the writes stopped: n2 was removed at 19.300 s, n2 became a voter at 19.500 s.',
+  )
+})
+
 function explained(symptom: Symptom, { events = [], ...observed }: Partial<Observed>) {
   const started = nodes.map((each) => at(-1, { type: 'node-started', node: each }))
   const origin = originOf(symptom, { operations: [], faults: [hold], events: [...started, ...events], ...observed })

@@ -6,14 +6,16 @@
  * 3. Routine counts only beside something unusual.
  */
 import { type Incident, lateUs, type Story } from '../store/origin.ts'
-import { incidentsOf, type Sources } from './incidents.ts'
+import { lagOf } from '../timeline/reigns.ts'
+import { incidentsOf, type Records } from './incidents.ts'
 import { nearUs } from './nodes.ts'
-import { lagOf } from './responses.ts'
 
 /** A node, and the moment that its story leads up to. */
 export interface Suspect extends Omit<Story, 'incidents'> {
   /** When its trouble may have begun. Default: at `timeUs`. */
   readonly sinceUs?: number
+  /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
+  readonly deposedUs?: number
 }
 
 const storiesAtMost = 2
@@ -22,27 +24,27 @@ const passingUs = 2_000_000
 const lastingUs = 10_000_000
 
 /** The stories of the first suspects to which anything happened. */
-export function storiesOf(suspects: readonly Suspect[], sources: Sources): Story[] {
+export function storiesOf(suspects: readonly Suspect[], records: Records): Story[] {
   const stories: Story[] = []
   for (const suspect of suspects) {
     if (stories.length === storiesAtMost || stories.some(({ node }) => node === suspect.node)) continue
-    const { sinceUs: _sinceUs, ...subject } = suspect
-    const incidents = relevant(knownAt(suspect, sources), suspect)
+    const { sinceUs: _sinceUs, deposedUs: _deposedUs, ...subject } = suspect
+    const incidents = relevant(knownAt(suspect, records), suspect)
     if (incidents.length > 0) stories.push({ ...subject, incidents })
   }
   return stories
 }
 
 /** The incidents since the clients began, as they stood at the suspect's moment. */
-function knownAt({ node, timeUs, act }: Suspect, sources: Sources): Incident[] {
+function knownAt({ node, timeUs, act }: Suspect, records: Records): Incident[] {
   // A leader responds to its waiting writers as it steps down, which a poll shows only later.
-  const lagUs = act === 'refused' ? lagOf(sources.events) : 0
+  const lagUs = act === 'refused' ? lagOf(records.events) : 0
   const isKnown = (each: Incident): boolean => {
     if (each.type === 'deposed') return each.timeUs <= timeUs + lagUs
     // A fault that begins at the same instant is a scenario's reaction, or the crash itself.
     return each.timeUs < timeUs || (each.timeUs === timeUs && !faults.includes(each.type))
   }
-  return incidentsOf(node, sources)
+  return incidentsOf(node, records)
     .filter((each) => each.timeUs >= 0 && isKnown(each))
     .map(({ endedUs = Infinity, ...each }) => (endedUs <= timeUs ? { ...each, endedUs } : each))
 }
@@ -50,7 +52,7 @@ function knownAt({ node, timeUs, act }: Suspect, sources: Sources): Incident[] {
 const faults: readonly Incident['type'][] = ['died', 'paused', 'cut', 'held', 'weather', 'disk', 'clock']
 
 function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
-  const { timeUs, sinceUs = timeUs } = suspect
+  const { timeUs, sinceUs = timeUs, deposedUs = -Infinity } = suspect
   const endOf = (each: Incident): number => each.endedUs ?? (faults.includes(each.type) ? timeUs : each.timeUs)
   const rankOf = (each: Incident): number => endOf(each) + (isLasting(each) ? passingUs : 0)
   const recent = all.filter(
@@ -61,7 +63,11 @@ function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
     .filter((each) => !isRoutine(each, lastOfKinds, suspect))
     .sort((a, b) => rankOf(a) - rankOf(b))
     .slice(-incidentsAtMost)
-  return all.filter((each) => chosen.includes(each))
+  const endsReign = (each: Incident): boolean =>
+    ['cut', 'held', 'paused', 'deposed'].includes(each.type) &&
+    each.timeUs <= deposedUs &&
+    deposedUs <= endOf(each) + nearUs
+  return all.filter((each) => chosen.includes(each) || endsReign(each))
 }
 
 /** A harmless incident must not hide a harmful one of the same type. */
@@ -76,7 +82,8 @@ function kindOf(incident: Incident): string {
 function isLasting(incident: Incident): boolean {
   if (incident.type === 'disk') return incident.how !== 'slow'
   return (
-    ['died', 'log-truncated', 'wal-repaired', 'error'].includes(incident.type) || incident.type.startsWith('snapshot')
+    ['died', 'wiped', 'member', 'log-truncated', 'wal-repaired', 'error'].includes(incident.type) ||
+    incident.type.startsWith('snapshot')
   )
 }
 
@@ -91,6 +98,8 @@ function isRoutine(incident: Incident, others: readonly Incident[], { act, timeU
     case 'snapshot-unanswered': // This can only explain why a node stays behind.
       return act !== undefined
     case 'error': // The report of a crash quotes the end of the log.
+      // Any fault makes nodes log errors, so beside it they say nothing about a rule.
+      if (act === 'broke-rule') return others.some((each) => faults.includes(each.type) && each.type !== 'disk')
       return act === 'crashed' && timeUs - incident.timeUs < nearUs
     case 'snapshot-received':
       return incident.delayUs < lateUs && follows('snapshot-installed', nearUs)

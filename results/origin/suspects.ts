@@ -1,12 +1,12 @@
 /** The nodes that a failure points to, the most likely first. */
 import type { NodeId } from '../../cluster/system/system.ts'
 import { isKind } from '../store/anomaly-kinds.ts'
-import { isolationsOf } from '../store/isolations.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Fact, Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
 import { endOf } from '../store/statistics.ts'
-import { joined, ofNode, spansAt, type Timeline } from '../store/timeline.ts'
+import { isolationsOf } from '../timeline/isolations.ts'
+import { joined, ofNode, spansAt, type Timeline } from '../timeline/timeline.ts'
 import type { Observed, Symptom } from './observed.ts'
 import { responsesOf } from './responses.ts'
 import type { Suspect } from './stories.ts'
@@ -22,9 +22,11 @@ export function suspectsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, known:
   // The settings explain these anomalies, whatever happened to the nodes.
   if (facts.some((fact) => fact.type === 'isolation-level' || fact.type === 'other-key')) return []
   if (type === 'recovery') return stuckNodes(known)
-  const broken = [invariant ?? [], invariants]
-    .flat()
-    .map(({ node, timeUs }): Suspect => ({ node, timeUs, act: 'broke-rule' }))
+  const broken = [invariant ?? [], invariants].flat().map(({ node, term, timeUs }): Suspect => {
+    // A message of a reign that has ended comes late. The reason is what kept the node from learning of its successor.
+    const deposedUs = ofNode(timeline.reigns, node).findLast(({ election }) => election.term === term)?.toUs ?? Infinity
+    return { node, timeUs, act: 'broke-rule', ...(deposedUs < timeUs && { deposedUs }) }
+  })
   if (anomaly !== undefined && !isAboutLiveness(anomaly.class)) {
     const example = anomaly.core.filter((_, place) => anomaly.mentioned?.includes(place) ?? true)
     const isOfFailed = isKind(anomaly.class ?? '', 'value of a failed write', 'aborted read')

@@ -1,8 +1,8 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
 import type { Row } from 'porcupine-ts/visualize'
-import { hasTerms, type Reign, reignsOf, shareTerm } from '../store/reigns.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { endedAt, type Period } from '../store/timeline.ts'
+import { hasTerms, type Reign, reignsOf, shareTerm } from '../timeline/reigns.ts'
+import { endedAt, type Period } from '../timeline/timeline.ts'
 import { type Band, bandsOf } from './data.ts'
 import { moment } from './figures.ts'
 

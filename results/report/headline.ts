@@ -172,8 +172,12 @@ function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): str
   return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
 }
 
-function reasonOf({ outcome, cause, invariant, setupError }: Judged): string {
-  if (outcome === 'invariant' && invariant)
-    return `${asSentence(cause)} The invariant broke at ${moment(invariant.timeUs)}.`
+function reasonOf({ outcome, cause, invariant, setupError, why }: Judged): string {
+  if (outcome === 'invariant' && invariant) {
+    const when = `at ${moment(invariant.timeUs)}`
+    return why?.includes(`broke the invariant ${when}`)
+      ? asSentence(cause)
+      : `${asSentence(cause)} The invariant broke ${when}.`
+  }
   return setupError?.message ?? cause
 }

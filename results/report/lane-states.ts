@@ -1,8 +1,8 @@
 /** The periods in which nodes were dead, paused or leaders, and their events in words. */
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { describeEvent, describeRole, nodeOf } from '../store/describe-event.ts'
-import { hasTerms } from '../store/reigns.ts'
-import { byBeginning, endedAt, type Timeline } from '../store/timeline.ts'
+import { hasTerms } from '../timeline/reigns.ts'
+import { byBeginning, endedAt, type Timeline } from '../timeline/timeline.ts'
 
 /** A period in which a node was dead, paused or the leader. It may have begun before the period that is drawn. */
 export interface State {

@@ -1,6 +1,6 @@
 /** Who was a member when, for the report's chart. */
 import { isMember, type MemberState } from '../../cluster/system/members.ts'
-import { endedAt, type Timeline } from '../store/timeline.ts'
+import { endedAt, type Timeline } from '../timeline/timeline.ts'
 
 /** A period in which the members stayed the same. */
 export interface MembersPeriod {

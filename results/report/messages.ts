@@ -1,11 +1,11 @@
 /** The panel with the messages between the nodes. It shows the moment of the failure, until the page's program takes over. */
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { isolationsOf } from '../store/isolations.ts'
 import type { Failure } from '../store/messages.ts'
 import { actorOf } from '../store/operations.ts'
 import type { Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { endedAt, timelineOf } from '../store/timeline.ts'
+import { isolationsOf } from '../timeline/isolations.ts'
+import { endedAt, timelineOf } from '../timeline/timeline.ts'
 import { count, moment, plural } from './figures.ts'
 import { type Html, html } from './html.ts'
 import { nodeEvents, type State, withKnownTerms } from './lane-states.ts'

@@ -2,17 +2,19 @@
 
 import type { DiskFault } from '../../cluster/system/controls.ts'
 import { heldMessages } from '../../cluster/system/hold.ts'
+import type { MemberState } from '../../cluster/system/members.ts'
 import { type Deaths, type Incident, lateUs, type Story } from '../store/origin.ts'
 import { count, duration, moment, shortened } from './figures.ts'
 
-export function storySentences({ node, timeUs, act, f, incidents }: Story): string[] {
+/** `isTimeKnown`: an earlier sentence has said when the node acted. */
+export function storySentences({ node, timeUs, act, f, incidents }: Story, isTimeKnown = false): string[] {
   const sentences = incidents.map((incident, at) => {
     if (incident.timeUs > timeUs)
       return `it was first seen as a follower just afterwards, at ${moment(incident.timeUs)}`
-    const subject = at > 0 ? 'it' : act === undefined ? node : 'before that, it'
+    const subject = at > 0 ? 'it' : act === undefined ? node : `before that, ${isTimeKnown ? node : 'it'}`
     return `${subject} ${predicateOf(incident, node, incidents[at + 1])}`
   })
-  if (act === undefined || sentences.length === 0) return sentences
+  if (act === undefined || isTimeKnown || sentences.length === 0) return sentences
   const what = f === undefined ? actTexts[act] : `${actTexts[act]} the ${operationName(f)}`
   return [`${node} ${what} at ${moment(timeUs)}`, ...sentences]
 }
@@ -70,6 +72,10 @@ function predicateOf(incident: Incident, node: string, next: Incident | undefine
       return `had ${diskTexts[incident.how]} ${during}`
     case 'clock':
       return `had its clock ${clockText(incident)} ${during}`
+    case 'member':
+      return `${memberTexts[incident.state]} ${at}`
+    case 'transferred':
+      return `transferred its leadership to ${incident.to} ${at}`
     case 'elected':
       return `became leader${ofTerm(incident.term)} ${at}`
     case 'snapshot-received': {
@@ -88,8 +94,18 @@ function predicateOf(incident: Incident, node: string, next: Incident | undefine
   }
 }
 
+export const memberTexts: Readonly<Record<MemberState, string>> = {
+  leaving: 'was asked to leave',
+  removed: 'was removed',
+  wiped: 'lost all its data',
+  joining: 'began to join',
+  learner: 'became a learner',
+  member: 'became a voter',
+}
+
 const plainTexts = {
   deposed: 'stepped down',
+  wiped: 'lost all its data',
   'snapshot-taken': 'took a snapshot',
   'snapshot-installed': 'installed a snapshot',
   'log-truncated': 'truncated its log',

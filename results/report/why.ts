@@ -19,7 +19,7 @@ import { traitsOf } from '../store/traits.ts'
 import { count, duration, moment, plural } from './figures.ts'
 import { asSentence } from './headline.ts'
 import { reportSentences } from './last-reports.ts'
-import { deathText, lostText, ofTerm, operationName, storySentences } from './stories.ts'
+import { deathText, lostText, memberTexts, ofTerm, operationName, storySentences } from './stories.ts'
 import { upgradeText, versionsText } from './versions.ts'
 
 /** The sentences, their traits, and the moment that they explain. */
@@ -36,17 +36,18 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
     ...story,
     incidents: story.incidents.filter((incident) => !told.some((fact) => tells(fact, story.node, incident))),
   }))
+  const followsTime = told.at(-1)?.type === 'invariant'
   const sentences = [
     ...(isUnknown ? ['The cause is unknown'] : []),
     ...told.flatMap((fact) => [
       ...sentencesOf(fact),
       ...(fact.type === 'loss' && stories.length === 0 ? calmSentences(fact) : []),
     ]),
-    ...untold.flatMap(storySentences),
+    ...untold.flatMap((story, at) => storySentences(story, at === 0 && story.act === 'broke-rule' && followsTime)),
   ]
   const explained = explainedIn(facts)
   return {
-    ...(sentences.length > 0 && { why: sentences.map(asSentence).join(' ') }),
+    ...(sentences.length > 0 && { why: [...new Set(sentences.map(asSentence))].join(' ') }),
     traits: traitsOf(origin),
     ...(explained && { explained }),
   }
@@ -81,6 +82,10 @@ function tells(fact: Fact, node: string, { type, timeUs, endedUs = Infinity }: I
       return fact.response.node === node && fact.sinceUs === timeUs
     case 'last-reports':
       return type === 'paused' && fact.nodes.some((each) => each.node === node && each.stopped?.sinceUs === timeUs)
+    case 'member-change':
+      return type === 'member' && fact.change.node === node && fact.change.timeUs === timeUs
+    case 'changes-before-stall':
+      return type === 'member' && fact.changes.some((each) => each.node === node && each.timeUs === timeUs)
     case 'two-leaders':
       return [fact.first, fact.second].some(isElection)
     case 'near':
@@ -154,6 +159,16 @@ function sentencesOf(fact: Fact): string[] {
       const { node, what, timeUs } = fact.change
       const change = what === 'leaving' ? `The removal of ${node} had been requested` : `${node} had been ${what}`
       return [`${change} ${duration(fact.atUs - timeUs)} earlier`]
+    }
+    case 'claims':
+      return [
+        `${fact.nodes.slice(0, -1).join(', ')} and ${fact.nodes.at(-1)} ${fact.nodes.length > 2 ? 'all' : 'both'} claimed to lead`,
+      ]
+    case 'changes-before-stall': {
+      const changes = fact.changes.map(
+        ({ node, state, timeUs }) => `${node} ${memberTexts[state]} at ${moment(timeUs)}`,
+      )
+      return [`The members were changing when the writes stopped: ${changes.join(', ')}`]
     }
     case 'versions': {
       const { upgrade, atUs, crashed } = fact

@@ -4,8 +4,9 @@ import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
 import { isTransaction } from '../store/operations.ts'
-import type { Reign } from '../store/reigns.ts'
-import { joined, ofNode, slicesOf, type Timeline, timelineOf } from '../store/timeline.ts'
+import { deafPeriodsOf } from '../timeline/isolations.ts'
+import { isNewer, type Reign } from '../timeline/reigns.ts'
+import { joined, ofNode, type Timeline, timelineOf } from '../timeline/timeline.ts'
 
 /** The situations in the order of their table, with their titles. */
 export const situationTitles = {
@@ -74,13 +75,6 @@ function reignsByGroup({ reigns }: Timeline): Reign[][] {
   return [...Map.groupBy(named.length > 0 ? named : reigns, ({ shard }) => shard).values()]
 }
 
-/** The terms decide. If they are equal, or one is unknown (0), the times do. */
-function isNewer(one: Reign, other: Reign): boolean {
-  return one.term === 0 || other.term === 0 || one.term === other.term
-    ? one.fromUs > other.fromUs
-    : one.term > other.term
-}
-
 /** Elections while the cluster starts do not count, nor does a leader that is elected again. */
 function leaderChanges(group: readonly Reign[]): number {
   let changes = 0
@@ -131,14 +125,9 @@ function changesNothing(event: HistoryEvent): boolean {
 
 /** For each restart, the time before it in which the node could receive nothing from its peers. */
 function absencesUntilRestart(timeline: Timeline): Span[] {
-  const cuts = timeline.cuts.filter(({ link }) => link.from !== 'clients' && link.to !== 'clients')
-  const nodes = new Set([...timeline.nodes, ...cuts.flatMap(({ link }) => [link.from, link.to])])
-  return [...nodes].flatMap((node) => {
+  return [...new Set(timeline.dead.map(({ node }) => node))].flatMap((node) => {
     const dead = ofNode(timeline.dead, node)
-    const deaf = slicesOf(cuts.filter(({ link }) => link.to === node)).filter(
-      ({ active }) => active.length > 0 && new Set(active.map(({ link }) => link.from)).size === nodes.size - 1,
-    )
-    const absences = joined([...dead, ...ofNode(timeline.paused, node), ...deaf])
+    const absences = joined([...dead, ...ofNode(timeline.paused, node), ...deafPeriodsOf(timeline, node)])
     const restartsUs = [...new Set(dead.flatMap(({ end }) => (end?.type === 'node-started' ? end.timeUs : [])))]
     return restartsUs.map((toUs, at) => {
       const sinceUs = absences.findLast(({ fromUs }) => fromUs <= toUs)?.fromUs ?? toUs

@@ -5,6 +5,7 @@ import type { Report, SystemKind } from '../../cluster/system/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import type { Outcome } from '../store/outcome.ts'
+import { pollLagUs } from '../timeline/reigns.ts'
 import {
   countSituations,
   type GeneralSituation,
@@ -38,11 +39,8 @@ export interface RecordedRun extends Recording {
   readonly outcome?: Pick<Outcome, 'audited' | 'repeatedWrites'> | undefined
 }
 
-/** Third-party systems are asked every 200 ms whether they lead. */
-const pollUs = 250_000
-
 export function situationsOf(run: RecordedRun): RunSituations {
-  const counts = countSituations(run, run.kind.isBlackBox ? pollUs : 0)
+  const counts = countSituations(run, run.kind.isBlackBox ? pollLagUs : 0)
   const { audited, repeatedWrites } = run.outcome ?? {}
   // The built-in store has traces instead.
   const isRaft = run.kind.protocol === 'raft' && (run.kind.isBlackBox || audited !== undefined)

@@ -3,6 +3,7 @@
 import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
 import type { DiskFault, Link } from '../../cluster/system/controls.ts'
 import type { HeldMessage } from '../../cluster/system/hold.ts'
+import type { MemberState } from '../../cluster/system/members.ts'
 import type { BrokenInvariant, NodeStatus } from '../../cluster/system/system.ts'
 
 export interface Origin {
@@ -27,14 +28,17 @@ export interface Story {
 /** Only a fault that was over has `endedUs`. For a death, that is the restart. */
 export type Incident = { readonly timeUs: number; readonly endedUs?: number } & (
   | Sighting
-  | { readonly type: 'died'; readonly deaths: Deaths }
+  /** `readyUs`: when it accepted requests again. */
+  | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number }
+  | { readonly type: 'member'; readonly state: MemberState }
+  | { readonly type: 'transferred'; readonly to: string }
   | { readonly type: 'paused' | 'weather' }
   | { readonly type: 'cut'; readonly isIsolated: boolean }
   | { readonly type: 'held'; readonly link: Link; readonly message: HeldMessage }
   | { readonly type: 'disk'; readonly how: DiskFault }
   | { readonly type: 'clock'; readonly offsetUs: number; readonly ratePpm: number }
   | { readonly type: 'elected'; readonly term?: number }
-  | { readonly type: 'deposed' | 'snapshot-taken' | 'snapshot-installed' | 'log-truncated' | 'wal-repaired' }
+  | { readonly type: 'deposed' | 'wiped' | 'snapshot-taken' | 'snapshot-installed' | 'log-truncated' | 'wal-repaired' }
   | { readonly type: 'error'; readonly error: string }
 )
 
@@ -87,6 +91,12 @@ export type Fact =
   /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
   | { readonly type: 'fault'; readonly response: Response; readonly fault: NamedFault; readonly isOwn: boolean }
   | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
+  /** These nodes all said that they led when one of them gave the blamed response, or at the end of a stuck run. */
+  | { readonly type: 'claims'; readonly nodes: readonly string[] }
+  | {
+      readonly type: 'changes-before-stall'
+      readonly changes: readonly { readonly node: string; readonly state: MemberState; readonly timeUs: number }[]
+    }
   | { readonly type: 'versions'; readonly upgrade: Upgrade; readonly atUs?: number; readonly crashed?: string }
   | { readonly type: 'invariant'; readonly invariant: BrokenInvariant }
   | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean }

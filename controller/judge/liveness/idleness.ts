@@ -3,7 +3,7 @@ import type { Idleness } from '../../../nemesis/examination.ts'
 import { duration, moment } from '../../../results/report/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
-import { electionsOf } from '../../../results/store/reigns.ts'
+import { electionsOf } from '../../../results/timeline/reigns.ts'
 import type { Promising } from './excuses.ts'
 import type { Scene } from './scene.ts'
 

@@ -3,9 +3,9 @@
  * leader (Ongaro's dissertation, 9.6). So a leader that keeps its majority keeps its term, once all nodes have that term.
  */
 import type { Election } from '../../../results/store/origin.ts'
-import { areAllConnected, areConnected, peersOf } from '../../../results/store/phases.ts'
-import { electionsOf } from '../../../results/store/reigns.ts'
-import { overlap } from '../../../results/store/timeline.ts'
+import { areAllConnected, areConnected, peersOf } from '../../../results/timeline/phases.ts'
+import { electionsOf } from '../../../results/timeline/reigns.ts'
+import { overlap } from '../../../results/timeline/timeline.ts'
 import type { Scene } from './scene.ts'
 
 export interface NeedlessElection {

@@ -4,9 +4,9 @@ import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Absence, Examined, Idleness } from '../../../nemesis/examination.ts'
 import { type FaultEvidence, nodeNames, type Plan } from '../../../nemesis/plan.ts'
-import { type Phase, peersOf, phasesOf } from '../../../results/store/phases.ts'
-import type { Reign } from '../../../results/store/reigns.ts'
-import { type Period, timelineOf } from '../../../results/store/timeline.ts'
+import { type Phase, peersOf, phasesOf } from '../../../results/timeline/phases.ts'
+import type { Reign } from '../../../results/timeline/reigns.ts'
+import { type Period, timelineOf } from '../../../results/timeline/timeline.ts'
 import { type SettledVoters, settledVotersOf } from './settled-voters.ts'
 
 export interface LivenessRun {

@@ -2,7 +2,7 @@
 import type { MemberState } from '../../../cluster/system/members.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { Period } from '../../../results/store/timeline.ts'
+import type { Period } from '../../../results/timeline/timeline.ts'
 
 export interface SettledVoters extends Period {
   readonly voters: readonly NodeId[]

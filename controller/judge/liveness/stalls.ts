@@ -6,8 +6,8 @@ import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { Majority } from '../../../nemesis/examination.ts'
 import { stallMs } from '../../../nemesis/examinations/bound.ts'
-import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../results/store/phases.ts'
-import { overlap, type Period } from '../../../results/store/timeline.ts'
+import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../results/timeline/phases.ts'
+import { overlap, type Period } from '../../../results/timeline/timeline.ts'
 import type { Scene } from './scene.ts'
 
 /** It lasts until its fault changes. The nodes of the majority all reach each other. */

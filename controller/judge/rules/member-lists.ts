@@ -14,7 +14,7 @@ import { isMember, type MemberList } from '../../../cluster/system/members.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { moment } from '../../../results/report/figures.ts'
-import { spansAt, type Timeline, timelineOf } from '../../../results/store/timeline.ts'
+import { spansAt, type Timeline, timelineOf } from '../../../results/timeline/timeline.ts'
 import type { Suspicion } from './suspicion.ts'
 
 type ListEvent = Extract<SystemEvent, { type: 'member-list' }>

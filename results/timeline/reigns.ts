@@ -1,6 +1,6 @@
 /** The elections of a run, and who led at a given time. */
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { Election } from './origin.ts'
+import type { Election } from '../store/origin.ts'
 
 interface Leadership {
   readonly node: string
@@ -63,6 +63,12 @@ export function twoLeaders(
     .at(-1)
 }
 
+/** The terms decide. If they are equal, or cannot be compared, the times of the elections do. */
+export function isNewer({ election: one }: Reign, { election: other }: Reign): boolean {
+  const isByTerm = one.term !== undefined && other.term !== undefined && one.term !== other.term
+  return isByTerm ? (one.term ?? 0) > (other.term ?? 0) : one.timeUs > other.timeUs
+}
+
 /** The reign of the node at this time, and that of the newest leader if this was another node. */
 export function leadersAt(
   reigns: readonly Reign[],
@@ -70,11 +76,33 @@ export function leadersAt(
 ): { readonly own: Reign | undefined; readonly other: Reign | undefined } {
   // The leader of another shard is no successor. The shard of a node is known only if it has led.
   const shard = reigns.find((each) => each.node === node)?.shard
-  const current = reigns
-    .filter((each) => each.shard === shard && each.fromUs < timeUs && timeUs <= each.toUs)
-    .toSorted((a, b) => b.term - a.term || b.election.timeUs - a.election.timeUs)
-  const [newest] = current
+  const current = reigns.filter((each) => each.shard === shard && each.fromUs < timeUs && timeUs <= each.toUs)
+  const newest = current.reduce<Reign | undefined>(
+    (best, each) => (best && !isNewer(each, best) ? best : each),
+    undefined,
+  )
   return { own: current.find((each) => each.node === node), other: newest?.node === node ? undefined : newest }
+}
+
+/**
+ * The nodes that said at this time that they led, when they were asked. Their logs may say otherwise. Of a system with
+ * shards, only the nodes of this one count.
+ */
+export function claimantsAt(
+  events: readonly SystemEvent[],
+  { node, timeUs }: { node: string; timeUs: number },
+): string[] {
+  const polls = events.filter((each) => !(each.type === 'trace' && 'isLogged' in each.event))
+  const reigns = reignsOf(polls).filter(({ fromUs, toUs }) => fromUs < timeUs && timeUs + lagOf(events) < toUs)
+  const own = reigns.find((each) => each.node === node)
+  return own === undefined ? [] : reigns.flatMap((each) => (each.shard === own.shard ? each.node : [])).sort()
+}
+
+/** Third-party systems are asked every 200 ms who leads, so their changes of role are recorded up to this much later. */
+export const pollLagUs = 250_000
+
+export function lagOf(events: readonly SystemEvent[]): number {
+  return hasTerms(events) ? 0 : pollLagUs
 }
 
 /** Nodes that report candidates report their own terms. For other systems, a term may only count the leaders. */

@@ -1,7 +1,15 @@
-/** When a node reached no majority of the members. */
+/**
+ * When a node was cut off. Each question has its own answer:
+ *
+ * - `isolationsOf`, `isolationAt`: partitions or holds left no majority on its side. Explanations show this.
+ * - `cutOff`: the same for partitions alone. Findings are named by it, and released names must not change.
+ * - `deafPeriodsOf`: it could receive nothing, so it surely fell behind. Coverage counts this.
+ *
+ * Verdicts ask `phases.ts` instead which links surely worked.
+ */
 import { isMember, type MemberState } from '../../cluster/system/members.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
-import type { Cut, MemberChange } from './origin.ts'
+import type { Cut, MemberChange } from '../store/origin.ts'
 import { joined, type LinkPeriod, type Period, slicesOf, spansAt, type Timeline } from './timeline.ts'
 
 export interface Isolation extends Period {
@@ -34,6 +42,14 @@ export function isolationAt(timeline: Timeline, node: NodeId, timeUs: number): C
 /** The partition of a node at this time, if it left no majority on its side. Holds do not count. */
 export function cutOff(timeline: Timeline, node: NodeId, timeUs: number): Cut | undefined {
   return cutBy(spansAt(timeline.cuts, timeUs), node, timeline)
+}
+
+export function deafPeriodsOf({ cuts, nodes }: Timeline, node: NodeId): Period[] {
+  const between = cuts.filter(({ link }) => link.from !== 'clients' && link.to !== 'clients')
+  const peers = new Set([node, ...nodes, ...between.flatMap(({ link }) => [link.from, link.to])]).size - 1
+  return slicesOf(between.filter(({ link }) => link.to === node)).filter(
+    ({ active }) => active.length > 0 && new Set(active.map(({ link }) => link.from)).size === peers,
+  )
 }
 
 /** The members are those at the first cut. A removal that an isolated leader has confirmed since does not isolate the others. */
