@@ -41,6 +41,16 @@ test('--fail-fast and the tries of a search end at the violation', { tags: ['slo
     expect(timeUs! - frozen.outcome.invariant!.timeUs).toBeLessThan(500_000)
 })
 
+test('a run with an open pace ends two failovers after the violation', { tags: ['slow'] }, async () => {
+  const { outcome, shortened } = await runSimulated({
+    ...buggy,
+    durationMs: 60_000,
+    hasOpenPace: true,
+    examination: [],
+  })
+  expect(shortened!.timeUs - outcome.invariant!.timeUs).toSatisfy((us: number) => us >= 2e6 && us < 3e6)
+})
+
 test('correct nodes break no rule, and all their messages are understood', async () => {
   const { outcome } = await runSimulated(planOf(options))
   expect(outcome).toMatchObject({ outcome: 'valid', audited: { uncheckedRules: [] } })
