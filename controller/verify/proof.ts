@@ -1,3 +1,4 @@
+import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
@@ -6,12 +7,48 @@ import { keepingOnlyMisses, nowOf, type Trials, tryPlans } from '../batch/try-pl
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import type { Measured } from './before-fix.ts'
-import type { Better } from './better.ts'
+import type { Better, BetterSearch } from './better.ts'
 import { isCrashOrStall, judged, olderOf } from './judged.ts'
+import type { Assignments } from './options.ts'
 import type { Reproducer } from './reproducer.ts'
+import type { Standing } from './series.ts'
 import { randomSeed, Series, type Try } from './series.ts'
 
-import type { Verification, VerifyOptions } from './verify.ts'
+export type Answer = 'fixed' | 'still failing' | 'undecided'
+
+export interface VerifyOptions {
+  readonly trials: Omit<Trials, 'mode'>
+  readonly forMs: number
+  /** The options of the system that contain the fix. Default: those of the reproducer. */
+  readonly set?: Assignments
+  readonly onTry?: (tried: Try, standing: Standing) => void
+  /** Receives the exact repetition of a simulated run, before all other tries. */
+  readonly onStored?: (tried: Try) => void
+  /** Allows the search for a better reproducer. Default: there is none. */
+  readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress'> | undefined
+  /** Draws the seed of each try. Default: random, as a repeated simulated try would count twice. */
+  readonly nextSeed?: () => string
+}
+
+export interface Verification extends Standing {
+  readonly answer: Answer
+  /** The options that differ from those of the reproducer. */
+  readonly changes: Options
+  /** The tries of this call, without those that measured the rate with the reproducer's own options. */
+  readonly tries: readonly Try[]
+  /** The first try that failed. Its run is stored. */
+  readonly failure?: FinishedRun
+  /** Without such a try, the first one with a failure that is new since the fix. A simulated one is stored. */
+  readonly newFailure?: FinishedRun
+  /** The reproducer of the last tries: the given one, its branch, or a better one. */
+  readonly used: Reproducer
+  /** The stored run now differs before its branch, so the rate of that branch was not used. */
+  readonly hasDiverged: boolean
+  /** The call has looked for a better reproducer. */
+  readonly hasSearched: boolean
+  /** The cause in the finding's name is gone, although `newFailure` remains. */
+  readonly isCauseGone?: boolean
+}
 
 /** With so many failures, a rate is known well enough: more would save fewer passes than they cost. */
 const enoughHits = 4

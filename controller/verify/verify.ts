@@ -1,64 +1,23 @@
-/**
- * Repeats a reproducer until it fails, or has passed often enough. `verify`, campaigns and the library share this.
- *
- * 1. A simulated run is repeated exactly. That also shows whether the rate of its branch still holds.
- * 2. If the fix is an option, the old options measure an unknown rate.
- * 3. If the proof would take long and the run has kept its code, that old code is shrunk and measured.
- * 4. New tries count passes. After a failure they measure the rate, so that a later fix needs few passes.
- * 5. If a few tries leave a need for many passes, the call looks for a better reproducer, and starts over with that.
- * 6. If only other failures stand in the way, a second proof asks whether the cause in the finding's name is gone.
- *
- * Steps 3, 5 and 6 need the option `search`.
- */
-import type { Options } from '../../cluster/base/settings.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
-import type { FinishedRun } from '../batch/finished-run.ts'
-import { nowOf, type Trials } from '../batch/try-plans.ts'
+import { nowOf } from '../batch/try-plans.ts'
 import { runsBesideSearch } from '../findings/example.ts'
 import { byCauseAlone, shrunkWithOldCode } from './before-fix.ts'
 import { type Better, type BetterSearch, betterThan } from './better.ts'
 import { canUseOldCode, oldCodeSearch } from './duration.ts'
 import { isAnotherBug } from './judged.ts'
-import type { Assignments } from './options.ts'
-import { isFailed, isNew, Proof, searching, withDirectory, withoutOldOptions } from './proof.ts'
+import {
+  isFailed,
+  isNew,
+  Proof,
+  searching,
+  type Verification,
+  type VerifyOptions,
+  withDirectory,
+  withoutOldOptions,
+} from './proof.ts'
 import type { Reproducer } from './reproducer.ts'
-import type { Standing, Try } from './series.ts'
 
-export type Answer = 'fixed' | 'still failing' | 'undecided'
-
-export interface VerifyOptions {
-  readonly trials: Omit<Trials, 'mode'>
-  readonly forMs: number
-  /** The options of the system that contain the fix. Default: those of the reproducer. */
-  readonly set?: Assignments
-  readonly onTry?: (tried: Try, standing: Standing) => void
-  /** Receives the exact repetition of a simulated run, before all other tries. */
-  readonly onStored?: (tried: Try) => void
-  /** Allows the search for a better reproducer. Default: there is none. */
-  readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress'> | undefined
-  /** Draws the seed of each try. Default: random, as a repeated simulated try would count twice. */
-  readonly nextSeed?: () => string
-}
-
-export interface Verification extends Standing {
-  readonly answer: Answer
-  /** The options that differ from those of the reproducer. */
-  readonly changes: Options
-  /** The tries of this call, without those that measured the rate with the reproducer's own options. */
-  readonly tries: readonly Try[]
-  /** The first try that failed. Its run is stored. */
-  readonly failure?: FinishedRun
-  /** Without such a try, the first one with a failure that is new since the fix. A simulated one is stored. */
-  readonly newFailure?: FinishedRun
-  /** The reproducer of the last tries: the given one, its branch, or a better one. */
-  readonly used: Reproducer
-  /** The stored run now differs before its branch, so the rate of that branch was not used. */
-  readonly hasDiverged: boolean
-  /** The call has looked for a better reproducer. */
-  readonly hasSearched: boolean
-  /** The cause in the finding's name is gone, although `newFailure` remains. */
-  readonly isCauseGone?: boolean
-}
+export type { Answer, Verification, VerifyOptions } from './proof.ts'
 
 export const usualVerifyMs = 300_000
 

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { doPlanned } from '../../controller/batch/do-runs.ts'
+import { doPlanned, doRunsHere, type RunsOptions } from '../../controller/batch/do-runs.ts'
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { simulateCommand, simulatedOptionsFrom } from '../../controller/commands/simulate.ts'
 import { storeExample } from '../../controller/commands/store-findings.ts'
@@ -141,13 +141,21 @@ async function storeFirstFailure(bug: string): Promise<void> {
   cpSync(join(root, 'latest'), join(root, 'first'), { recursive: true, dereference: true })
 }
 
+/** Without its mode, a failed try is not repeated in a new process to store it, which takes several seconds. */
+function doRuns(options: RunsOptions): Promise<void> {
+  return doRunsHere({
+    ...options,
+    onFinished: ({ run: { mode: _mode, ...run }, ...finished }) => options.onFinished({ ...finished, run }),
+  })
+}
+
 /** The first failure decides the answer, and ends the call. */
 async function answerTo(label: string): Promise<Verification['answer']> {
   const startS = cpuSeconds()
   const decided = new AbortController()
   const onTry = ({ result }: Try): unknown => result === 'failed' && decided.abort()
   const { answer, passes, needed, rate, used } = await verify(reproducerGiven(root, join(root, 'first')), {
-    trials: { root, jobs: 1, signal: decided.signal, nowMs: () => cpuSeconds() * 1000 },
+    trials: { root, jobs: 1, signal: decided.signal, nowMs: () => cpuSeconds() * 1000, doRuns },
     forMs: limitS * 1000,
     search: { onExample: (failed, example) => storeExample(failed, example, { root, campaign: 'verify' }) },
     onTry,
