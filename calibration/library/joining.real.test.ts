@@ -20,3 +20,25 @@ test.each([
   const states = events.flatMap((event) => (event.type === 'member' ? event.state : []))
   expect([outcome.outcome, states.slice(0, expected.length)], outcome.cause).toEqual(['valid', expected])
 })
+
+test('a predecessor that a late request has added again does not keep the new node out', {
+  tags: ['long'],
+}, async () => {
+  const { events, outcome } = await simulated('--faults membership,partition,kill,pause,power --seed v4-1090')
+  const reasons = events.flatMap((event) => (event.type === 'member' ? event.why : []))
+  expect([outcome.outcome, reasons]).toEqual(['valid', expect.arrayContaining([expect.stringContaining('a new id')])])
+})
+
+test.each([
+  ['none', 'valid'],
+  ['failed-snapshot-pauses-follower', 'stuck'],
+])(
+  'a node that joins by itself under partitions, with the bug %s, is %s',
+  { tags: ['long'] },
+  async (bug, expected) => {
+    const { outcome } = await simulated(
+      `--set bug=${bug} --faults membership,partition --scenario newcomer --time 20 --seed v4-1`,
+    )
+    expect(outcome.outcome).toBe(expected)
+  },
+)

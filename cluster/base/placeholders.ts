@@ -86,6 +86,15 @@ function lookUp(placeholder: string, context: object): unknown {
   // The value of an operation and the result of a step may be any JSON. Other lists are those of nodes, joined by commas.
   if (/^(value\b|steps\.)/.test(path) && typeof found === 'object' && found !== null) return applyFilters(found, names)
   if (![found].flat(Infinity).every(isScalar)) {
+    const [, step] = /^steps\.([^.]+)/.exec(path) ?? []
+    if (
+      step !== undefined &&
+      extract(context, `steps.${step}`) === undefined &&
+      Object.keys(Object(extract(context, 'steps'))).length === 0
+    )
+      throw new DefinitionError(
+        `{${placeholder}} is unknown, because no step has run yet. Steps run in the order of the file`,
+      )
     const names = [...namesIn({ ...Object.getPrototypeOf(context), ...context }), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))
     const similar = nearest(path, inside.length > 0 ? inside : names)

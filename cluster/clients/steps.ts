@@ -45,8 +45,11 @@ export async function performSteps(
     const results = await Promise.all(groups.map((group) => repeat({ ...options, name, step, goesOn }, group)))
     const failed = groups.filter((_group, at) => !results[at]).flat()
     const lines = failed.flatMap(({ id }) => (errors.has(id) ? `\n  ${id}: ${errors.get(id)}` : []))
+    const hint = results.includes(true)
+      ? '\nIt succeeded on another node. If a cluster needs it only once, add `once: true`'
+      : ''
     if (failed.length > 0)
-      throw new Error(`steps.${name} did not succeed within ${options.limitMs / 1000} s:${lines.join('')}`)
+      throw new Error(`steps.${name} did not succeed within ${options.limitMs / 1000} s:${lines.join('')}${hint}`)
   }
   for (const { all } of nodes) prepared.add(all)
 }

@@ -3,6 +3,8 @@
  * times, on real processes or in simulation.
  */
 
+import { accessSync, constants, mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
@@ -37,6 +39,7 @@ import { focusedTries } from '../findings/focus.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { relocated } from '../plan/relocate.ts'
 import { repeatPlan } from '../plan/repeat.ts'
+import { differences, differenceText } from '../simulate/differences.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../simulate/store-simulated.ts'
 import { coloured, showProgress } from '../terminal/display.ts'
@@ -46,7 +49,6 @@ import { reproducerOfRun } from '../verify/reproducer.ts'
 import { Series } from '../verify/series.ts'
 import { setFlags } from '../verify/text.ts'
 import { finite, jobCount, setOption, whole } from './options.ts'
-import { differences, differenceText } from './replay-differences.ts'
 import { type InspectOptions, inspectionOf } from './replay-inspect.ts'
 import { OtherFindings } from './store-findings.ts'
 
@@ -148,8 +150,9 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<
   const { faultline, fingerprint, git, node } = run.environment
   const different = differences(run, again)
   if (again.logs) {
-    writeLogs(join(run.dir, 'replay'), again.logs)
-    console.log(`the logs of this replay are in ${join(run.dir, 'replay')}`)
+    const dir = isWritable(run.dir) ? join(run.dir, 'replay') : mkdtempSync(join(tmpdir(), 'faultline-replay-'))
+    writeLogs(dir, again.logs)
+    console.log(`the logs of this replay are in ${dir}`)
   }
   if (different.length > 0) {
     console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
@@ -179,6 +182,15 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
   console.log(`${outcome}: ${explanationOf(again.outcome)}`)
   return outcomes[outcome].exitCode
+}
+
+function isWritable(dir: string): boolean {
+  try {
+    accessSync(dir, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /**

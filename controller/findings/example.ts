@@ -59,7 +59,8 @@ export async function simulatedExample(
   const { trials } = search
   const startMs = nowOf(trials)
   const plan = oldCode?.planOf(given) ?? given
-  const first = await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal })
+  const first =
+    oldCode?.again ?? (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
   const shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }

@@ -1,5 +1,5 @@
 /** Finds the definition and the workload of a stored plan after its project has moved, as for a run from CI. */
-import { existsSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { warn } from '../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
@@ -7,16 +7,23 @@ import type { Plan } from '../../nemesis/plan.ts'
 
 const reported = new Set<string>()
 
-/** Replaces each absolute path that no longer exists by its longest end that exists in the current directory. */
+/**
+ * Replaces each absolute path that no longer exists by its longest end that exists in the current directory. If both exist,
+ * as in a second checkout, the stored path stays. The user is told in both cases.
+ */
 export function relocated<Stored extends { readonly plan: Plan }>(stored: Stored): Stored {
   const plan = withPaths(stored.plan, (path) => {
-    if (!isAbsolute(path) || existsSync(path)) return path
+    if (!isAbsolute(path) || (path.startsWith(`${process.cwd()}/`) && existsSync(path))) return path
     const names = path.split('/').slice(1)
     const found = names.map((_name, at) => `./${names.slice(at).join('/')}`).find((end) => existsSync(end))
-    if (found === undefined) return path
-    if (!reported.has(path)) warn(`${path} does not exist here, so ${found} is used instead`)
+    const isGone = !existsSync(path)
+    if (found === undefined || (!isGone && realpathSync(found) === realpathSync(path))) return path
+    const text = isGone
+      ? `${path} does not exist here, so ${found} is used instead`
+      : `this tests ${path}, as the run did, and not ${found}`
+    if (!reported.has(path)) warn(text)
     reported.add(path)
-    return found
+    return isGone ? found : path
   })
   return { ...stored, plan }
 }

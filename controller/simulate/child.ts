@@ -3,6 +3,7 @@ import { readSync, writeSync } from 'node:fs'
 import module from 'node:module'
 import { format } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
+import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { startWatchdog } from '../../cluster/runtimes/nodejs/guest/watchdog.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
@@ -55,8 +56,12 @@ async function simulate({ plan, failFast, ignoresStalls, inspect, isDiscarded, i
       onSystem: (event) => observed.push({ event }),
     }),
   })
+  // Only this process knows the secrets that the steps of the run have read.
+  const shown = observed.map(
+    (each): Observed => ('trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each),
+  )
   const { user, system } = process.cpuUsage(before)
-  return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed, isLast: residentBytes() > maxBytes }
+  return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed: shown, isLast: residentBytes() > maxBytes }
 }
 
 /** Linux reports the current size in `/proc`, which a sandbox may hide. The peak size then stands in for it. */

@@ -2,18 +2,24 @@
  * Keeps the source files of a failed simulation, so that its bug can be shrunk and measured after it was fixed.
  *
  * Only code is kept. Data files, such as `.env` and configurations, may hold secrets. A source file is left out too if it
- * contains a known secret or a password. A run of the old code takes all files that were left out from today's project.
+ * seems to contain a secret. The old code takes all files that were left out from today's project, and is used only if it
+ * still repeats its run.
  */
 import * as fs from 'node:fs'
+import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import * as v from 'valibot'
-import { masked, maskedDefinition } from '../../cluster/base/secrets.ts'
+import { isSecretName, masked, maskedDefinition } from '../../cluster/base/secrets.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { warn } from '../../cluster/base/warnings.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { reasonOf } from '../../results/store/disk.ts'
+import { readRun } from '../../results/store/load.ts'
 import { keptCodeFile, type RunWithoutHistory } from '../../results/store/run.ts'
+import { differences, differenceText } from './differences.ts'
+import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 /** The limit for the text of all files. Dependencies are left out first. */
 export const mostKeptBytes = 5_000_000
@@ -30,12 +36,21 @@ const schema = v.object({
 })
 type Archive = v.InferOutput<typeof schema>
 
-/** The content of `keptCodeFile`. Returns `undefined` if the project's own files exceed the limit, or are gone. */
-export function packedCode(definition: string, opened: readonly string[]): Buffer | undefined {
-  const loaded = [resolve(definition), ...opened.filter(isCode)].filter((path) => fs.existsSync(path))
-  if (loaded.length < 2) return undefined
-  const base = fs.realpathSync(dirname(resolve(definition)))
-  const all = [...new Set(loaded.map((path) => fs.realpathSync(path)))]
+export interface PackedCode {
+  /** The content of `keptCodeFile`. */
+  readonly bytes: Buffer
+  /** It has all of the project's own files, and the definition will find them in another directory. */
+  readonly isComplete: boolean
+}
+
+/** Returns `undefined` if the project's own files exceed the limit, or are gone. */
+export function packedCode({ name, options }: Plan['system'], opened: readonly string[]): PackedCode | undefined {
+  // The simulated clients load this package too.
+  const ofTester = dirname(createRequire(import.meta.url).resolve('undici/package.json'))
+  const modules = opened.filter((path) => isCode(path) && !path.startsWith(`${ofTester}/`) && fs.existsSync(path))
+  if (modules.length === 0 || !fs.existsSync(name)) return undefined
+  const base = fs.realpathSync(dirname(resolve(name)))
+  const all = [...new Set([name, ...modules].map((path) => fs.realpathSync(path)))]
   const own = all.filter((path) => !relative(base, path).split('/').includes('node_modules'))
   const fits = (paths: readonly string[]): boolean =>
     paths.reduce((sum, path) => sum + fs.statSync(path).size, 0) <= mostKeptBytes
@@ -43,17 +58,25 @@ export function packedCode(definition: string, opened: readonly string[]): Buffe
   if (kept === undefined) return undefined
   const archive: Archive = {
     code: 1,
-    files: Object.fromEntries(kept.map((path) => [relative(base, path), textWithoutSecrets(path)])),
+    files: Object.fromEntries(kept.map((path) => [relative(base, path), textWithoutSecrets(path, own.includes(path))])),
     links: Object.fromEntries(
       linksTo(kept).map(([link, target]) => [relative(base, link), relative(base, target)] as const),
     ),
   }
-  return gzipSync(JSON.stringify(archive))
+  const settings = fs.readFileSync(name, 'utf8') + JSON.stringify(options)
+  const isComplete = own.every((path) => archive.files[relative(base, path)] !== null && !settings.includes(path))
+  return { bytes: gzipSync(JSON.stringify(archive)), isComplete }
 }
 
-function textWithoutSecrets(path: string): string | null {
+/** A string that is assigned to a name, as in `password = "…"` or `apiKey: '…'`. */
+const assignments = /(\w+)["']?\s*[:=]\s*(["'`])[^"'`\s$]{8,}\2/g
+
+function textWithoutSecrets(path: string, isOwn: boolean): string | null {
   const text = fs.readFileSync(path, 'utf8')
-  return masked(text) === text && (isCode(path) || maskedDefinition(text) === text) ? text : null
+  const hasSecret = isCode(path)
+    ? isOwn && [...text.matchAll(assignments)].some(([, name = '']) => isSecretName(name))
+    : maskedDefinition(text) !== text
+  return hasSecret || masked(text) !== text ? null : text
 }
 
 /** The packages in the `node_modules` above these files that are links to a directory with one of them. */
@@ -71,26 +94,40 @@ function linksTo(files: readonly string[]): (readonly [link: string, target: str
 /** The code of a stored run, in a temporary directory. */
 export interface OldCode {
   readonly run: RunWithoutHistory
+  /** That run, as the old code has repeated it. */
+  readonly again: SimulatedRun
   /** The same plan with the old code. */
   planOf(plan: Plan): Plan
   /** The reverse, for a plan that is stored. */
   withOwnName(plan: Plan): Plan
 }
 
-/** Returns `undefined` if the run has no code, or a damaged file. The directory is removed when the process exits. */
-export function oldCodeOf(run: RunWithoutHistory): OldCode | undefined {
+export function hasOldCode({ dir }: Pick<RunWithoutHistory, 'dir'>): boolean {
+  return fs.existsSync(join(dir, keptCodeFile))
+}
+
+/**
+ * Returns `undefined` if the run has no code, or that code does not repeat it. Old code with today's data files may have
+ * other bugs, and their rate would make an unfixed bug look fixed. The directory is removed when the process exits.
+ */
+export async function oldCodeOf(run: RunWithoutHistory): Promise<OldCode | undefined> {
   const file = join(run.dir, keptCodeFile)
   const { name } = run.plan.system
-  if (!fs.existsSync(file) || !fs.existsSync(name)) return undefined
+  if (!hasOldCode(run) || !fs.existsSync(name)) return undefined
   try {
     const archive = v.parse(schema, JSON.parse(gunzipSync(fs.readFileSync(file)).toString()))
     const copy = join(unpack(archive, fs.realpathSync(dirname(resolve(name)))), basename(name))
     const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
-    return { run, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
+    const failFast = run.environment.hasFailedFast === true
+    const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast })
+    const different = differences(readRun(run.dir), again)
+    if (different.length === 0)
+      return { run, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
+    warn(`the code in ${file} is not used, because it needs a file that has changed. ${differenceText(different)}`)
   } catch (error) {
-    warn(`the code in ${file} cannot be used: ${reasonOf(error)}`)
-    return undefined
+    warn(`the code in ${file} cannot be used: ${error instanceof UsageError ? error.usage.given : reasonOf(error)}`)
   }
+  return undefined
 }
 
 /**

@@ -15,7 +15,7 @@ import { partsOf } from '../plan/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../run/directory.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { revisionOf } from '../run/revision.ts'
-import { type OldCode, packedCode } from './kept-code.ts'
+import { type OldCode, type PackedCode, packedCode } from './kept-code.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
@@ -31,7 +31,9 @@ export async function storeSimulated(
   const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
-  const code = oldCode ? readFileSync(join(oldCode.run.dir, keptCodeFile)) : codeOf(plan, run)
+  const code = oldCode
+    ? { bytes: readFileSync(join(oldCode.run.dir, keptCodeFile)), isComplete: true }
+    : codeOf(plan, run)
   const environment = {
     ...describeEnvironment('sim', repeat),
     ...(revision && { revision }),
@@ -39,11 +41,11 @@ export async function storeSimulated(
     ...(run.frozen && { hasFailedFast: true }),
     ...(run.logs && { fingerprint: run.digest }),
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
-    ...(code && { keepsCode: true }),
+    ...(code?.isComplete && { keepsCode: true }),
   }
   const stored = createDirectory(plan, environment, options)
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
-  if (code) writeAtomically(stored.dir, keptCodeFile, code)
+  if (code) writeAtomically(stored.dir, keptCodeFile, code.bytes)
   const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)
   history.close()
@@ -58,9 +60,9 @@ export async function storeSimulated(
   return { dir: stored.dir, text: writeReport(stored.dir) }
 }
 
-function codeOf({ system }: Plan, { openedFiles, outcome }: SimulatedRun): Buffer | undefined {
+function codeOf({ system }: Plan, { openedFiles, outcome }: SimulatedRun): PackedCode | undefined {
   const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
-  return isKept ? packedCode(system.name, openedFiles) : undefined
+  return isKept ? packedCode(system, openedFiles) : undefined
 }
 
 export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {

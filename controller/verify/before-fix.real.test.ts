@@ -4,8 +4,14 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, expect, test } from 'vitest'
+import { collectingWarnings } from '../../cluster/base/warnings.ts'
+import { readWithoutHistory } from '../../results/store/load.ts'
 import { keptCodeFile } from '../../results/store/run.ts'
 import { launch } from '../fixtures/launch.ts'
+import { planOf } from '../planner/planner.ts'
+import { oldCodeOf } from '../simulate/kept-code.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-before-fix-')))
 afterAll(() => fs.rmSync(dir, { recursive: true }))
@@ -66,7 +72,8 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   const flags = '--faults kill --scenario none --time 20 --clients 3 --with rate=20 --seed v3-plain-1'
   const found = await launch(['simulate', '--system', join(ci, 'test/kv.yaml'), ...flags.split(' ')], { cwd: ci })
   expect(found.exitCode).toBe(1)
-  expect(found.stdout).not.toContain('before you fix')
+  // A file with a password is left out, so the old code may not work.
+  expect(found.stdout).toContain('Run it before you fix')
 
   const run = fs.readlinkSync(join(ci, 'results/runs/latest'))
   const kept = gunzipSync(fs.readFileSync(join(ci, 'results/runs', run, keptCodeFile))).toString()
@@ -89,4 +96,22 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
     1,
     expect.stringMatching(/ A proof needs \d+ passes, about \d+ s\.\n.*^still failing: /ms),
   ])
+})
+
+test('old code that needs a changed data file is not used', { tags: ['slow'], timeout: 120_000 }, async () => {
+  const cwd = fs.mkdtempSync(join(dir, 'data-'))
+  for (const file of ['journal.mjs', 'journal.yaml'])
+    fs.cpSync(join(import.meta.dirname, '../fixtures/stores', file), join(cwd, file))
+  const edit = (lateWriteMs: number) => fs.writeFileSync(join(cwd, 'edits.json'), JSON.stringify({ lateWriteMs }))
+  edit(400)
+  const system = join(cwd, 'journal.yaml')
+  const settings = { faults: ['kill'], durationMs: 4_000, clients: 3, workloadOptions: { rate: 20 } }
+  const plan = planOf({ ...settings, system, seed: 'v2-plain-1', isSimulated: true })
+  const stored = await storeSimulated(plan, await runSimulated(plan), { root: join(cwd, 'runs') })
+  const run = readWithoutHistory(stored.dir)
+  expect([run.environment.keepsCode, (await oldCodeOf(run))?.again.outcome.outcome]).toEqual([true, 'illegal'])
+  edit(4_000)
+  const warnings: string[] = []
+  expect(await collectingWarnings(warnings, () => oldCodeOf(run))).toBeUndefined()
+  expect(warnings).toEqual([expect.stringContaining('needs a file that has changed')])
 })

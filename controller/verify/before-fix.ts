@@ -32,7 +32,7 @@ export async function shrunkWithOldCode(
   const { root } = search.trials
   const earlier = shrunkFrom(reproducer, root)
   if (earlier) return { reproducer: earlier, seeds: [] }
-  const oldCode = codeOf(reproducer)
+  const oldCode = await codeOf(reproducer)
   const { plan, outcome, dir = '', name = '' } = oldCode?.run ?? {}
   const sought = plan && outcome && soughtIn(plan, outcome, root, finding)
   if (!plan || !outcome || !sought) return undefined
@@ -46,7 +46,10 @@ export async function shrunkWithOldCode(
   noteShrunk(dir, finding, example)
   const found = { ...reproducerOfRun(root, readWithoutHistory(join(root, example.run)), finding), finding }
   const same = hits.filter((hit) => !hit.world?.branches && idOf({ ...found, plan: hit }) === idOf(found))
-  return { reproducer: found, seeds: [...new Set(same.map(({ seed }) => seed))] }
+  return {
+    reproducer: found,
+    seeds: [...new Set(same.map(({ seed }) => seed))].filter((seed) => seed !== found.plan.seed),
+  }
 }
 
 /** A rate of the cause alone is known well enough after so many failures, or so many tries. */
@@ -64,7 +67,7 @@ export async function byCauseAlone(
   const { reproducer, original } = series
   const { finding, mode, older = [] } = reproducer
   const unmeasured = { reproducer: { ...reproducer, isByCauseAlone: true }, seeds: [] }
-  const oldCode = codeOf(reproducer)
+  const oldCode = await codeOf(reproducer)
   if (mode === 'real' || (oldCode === undefined && original === undefined)) return unmeasured
   const { system } = reproducer.plan
   const asBefore = (plan: Plan): Plan => oldCode?.planOf({ ...plan, system }) ?? { ...plan, system }
@@ -91,7 +94,7 @@ export async function byCauseAlone(
   }
 }
 
-function codeOf(reproducer: Reproducer): OldCode | undefined {
+async function codeOf(reproducer: Reproducer): Promise<OldCode | undefined> {
   const run = reproducer.mode === 'sim' ? runOf(reproducer) : undefined
   return run && oldCodeOf(run)
 }

@@ -1,5 +1,6 @@
 /** Estimates how long a proof takes. */
 import { usualOverheadMs } from '../batch/try-plans.ts'
+import { hasOldCode } from '../simulate/kept-code.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { type Reproducer, runOf } from './reproducer.ts'
 import type { Series } from './series.ts'
@@ -21,5 +22,6 @@ export function canUseOldCode(series: Series): boolean {
   const { reproducer } = series
   const { passes, needed } = series.standing()
   const isLong = needed > oldCodeSearch.passes && proofMs(reproducer, needed) > oldCodeSearch.ms
-  return isLong && passes === 0 && runOf(reproducer)?.environment.keepsCode === true
+  const run = isLong && passes === 0 ? runOf(reproducer) : undefined
+  return run !== undefined && hasOldCode(run)
 }

@@ -84,7 +84,8 @@ export class Proof {
 
   /** The proof of another reproducer in the same call. */
   of({ reproducer, seeds }: Measured): Proof {
-    const proof = new Proof(reproducer, this.#options, this.#endMs)
+    const { onStored: _onStored, ...options } = this.#options // The user has read about the stored run already.
+    const proof = new Proof(reproducer, options, this.#endMs)
     proof.#firstSeeds = [...seeds]
     return proof
   }
@@ -122,6 +123,16 @@ export class Proof {
       return this.#isMeasured() || original.tally().passes >= (3 * tries) / hits
     }
     await this.#repeat(original, 'measure', isOver).catch(withoutOldOptions)
+  }
+
+  /** The run that the user has named may still fail, although the reproducer that was made from it passes. */
+  async repeatUnshrunk(): Promise<void> {
+    const { unshrunk } = this.given
+    if (unshrunk?.mode !== 'sim' || this.tries.some(isFailed)) return
+    const plan = new Series(unshrunk, this.#options.trials.root, this.#options.set).plan()
+    const isHit = ({ run }: FinishedRun): boolean => failuresIn(run).some((each) => isOwn(each, unshrunk.finding))
+    const [hit] = (await tryPlans([plan], this.#trials(), { forMs: this.#leftMs(), isHit })).hits
+    if (hit) this.addChosen(hit)
   }
 
   test(isPaused = (): boolean => false): Promise<void> {

@@ -1,7 +1,7 @@
 /** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
@@ -11,7 +11,7 @@ import type { Example, Finding, Rate, Sighting } from '../../results/findings/fi
 import { hasRecurred } from '../../results/findings/reproducers.ts'
 import { findingGiven, resolveRunOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings } from '../../results/findings/store.ts'
-import type { Wanted } from '../../results/findings/wanted.ts'
+import { shows, type Wanted } from '../../results/findings/wanted.ts'
 import { headlineOf } from '../../results/report/headline.ts'
 import { StoreError } from '../../results/store/disk.ts'
 import type { BranchFacts } from '../../results/store/experiments.ts'
@@ -54,6 +54,8 @@ export interface Reproducer {
   readonly weakenedRules?: readonly string[]
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
+  /** The run that was named, if this reproducer was made from it. */
+  readonly unshrunk?: Reproducer
   /** Its tries ask only whether the cause in the finding's name is gone. */
   readonly isByCauseAlone?: boolean
   /** The simulated seconds in one second of processor time, if its run has measured them. */
@@ -66,7 +68,8 @@ export function reproducerGiven(root: string, given: string): Reproducer {
   const reproducer = finding && reproducerOfFinding(root, finding)
   if (reproducer) return reproducer
   const own = reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir))
-  return shrunkFrom(own, root) ?? own
+  const shrunk = shrunkFrom(own, root)
+  return shrunk ? { ...shrunk, unshrunk: own } : own
 }
 
 /** The file in a run that names the reproducers which were made from it, by their cause. */
@@ -83,13 +86,20 @@ export function noteShrunk(dir: string, { signature }: Wanted, example: Example)
 }
 
 /** The reproducer that a search has made from this one, if it is still stored. */
-export function shrunkFrom({ finding, planFile }: Reproducer, root: string): Reproducer | undefined {
+export function shrunkFrom({ finding, plan, planFile }: Reproducer, root: string): Reproducer | undefined {
   const name = planFile && shrunkRuns(dirname(planFile))[causeOf(finding.signature)]
   if (!planFile || typeof name !== 'string') return undefined
   const dir = [root, dirname(dirname(planFile))]
     .map((parent) => join(parent, basename(name)))
     .find((each) => existsSync(join(each, files.plan)))
-  return dir === undefined ? undefined : { ...reproducerOfRun(root, readWithoutHistory(dir), finding), finding }
+  const run = dir === undefined ? undefined : relocated(readWithoutHistory(dir))
+  const failures =
+    run?.outcome && resolve(run.plan.system.name) === resolve(plan.system.name)
+      ? failuresOf(plan.system.name, run.outcome)
+      : []
+  return run && failures.some((each) => shows(each, finding))
+    ? { ...reproducerOfRun(root, run, finding), finding }
+    : undefined
 }
 
 function shrunkRuns(dir: string): Fields {

@@ -27,6 +27,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   const endMs = nowOf(trials) + options.forMs
   const first = new Proof(reproducer, options, endMs)
   await first.begin()
+  await first.repeatUnshrunk()
   if (search === undefined) return first.test().then(() => first.result({ hasSearched: false }))
 
   const limits = (share = searching.share): Omit<BetterSearch, 'hit'> => ({
@@ -53,7 +54,7 @@ async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Pro
   const { reproducer } = proof.series
   const { needed } = proof.series.standing()
   if (!canUseOldCode(proof.series)) return undefined
-  const forMs = Math.min(search.forMs, oldCodeSearch.ms + runsBesideSearch * proof.storedRunMs)
+  const forMs = Math.min(search.forMs - runsBesideSearch * proof.storedRunMs, oldCodeSearch.ms)
   const measured = await shrunkWithOldCode(reproducer, { ...search, forMs })
   const next = measured && proof.of(measured)
   await next?.begin()

@@ -1,7 +1,7 @@
 # Vault with its integrated Raft storage, tested through KV version 2. The nodes contact no other machine.
 # A library within Vault would probe the metadata addresses of clouds without the two variables.
 install: micromamba install -c conda-forge vault
-version: env SNOWFLAKE_DISABLE_PLATFORM_DETECTION=true AWS_EC2_METADATA_DISABLED=true vault version
+version: sh -c 'SNOWFLAKE_DISABLE_PLATFORM_DETECTION=true AWS_EC2_METADATA_DISABLED=true vault version | cut -d, -f1'
 ports: { http: 8200, cluster: 8201 }
 parallel: true
 options: { unsealsOnce: true } # false repeats the key until the node is unsealed

@@ -36,11 +36,15 @@ interface Seat {
   isBeingWiped: boolean
   /** A node that joins by itself was killed for its wipe. */
   isRetired: boolean
+  /** The id before the last wipe, and since when a list has shown it as a learner again. */
+  former?: { readonly id: string | undefined; sinceUs?: number } | undefined
 }
 
 const pollUs = 100_000
 /** The interval while no change is expected. A request that has timed out may commit at any time. */
 const slowPollUs = 500_000
+/** A learner with the id of its predecessor is removed after this time. */
+const doubtfulLearnerUs = 5_000_000
 const listTimeoutMs = 1000
 const changeTimeoutMs = 2000
 
@@ -175,7 +179,7 @@ export class Roster {
       })
     }
     control.wipe(node, () => {
-      end({ id: undefined, isRetired: false })
+      end({ id: undefined, isRetired: false, former: { id: seat.id } })
       if (this.#isStopped) return
       this.#mark(node, 'wiped', 'its data was deleted')
       this.refresh()
@@ -269,6 +273,7 @@ export class Roster {
       if (member) this.#options.control.remove(via(receiver), member, this.#oddLists.removalRequested(member))
       return true
     }
+    if (member?.isLearner && member.id === seat.id) this.#removeIfFormer(node, receiver)
     const hasNewId = seat.id !== undefined && seat.id !== member?.id
     if (member === undefined || !(seat.state === 'removed' || hasNewId)) return false
     const why = `${receiver} listed it ${hasNewId ? 'with a new id' : 'again'}`
@@ -276,6 +281,23 @@ export class Roster {
     this.#mark(node, member.isLearner ? 'learner' : 'member', why)
     this.#start(node, this.#lastListed)
     return true
+  }
+
+  /**
+   * A late request of the dead predecessor may have added it again. That learner never catches up, and may keep the new node
+   * out. If the system reuses ids instead, this is an ordinary removal.
+   */
+  #removeIfFormer(node: NodeId, receiver: NodeId): void {
+    const seat = this.#seat(node)
+    const { former } = seat
+    if (former === undefined || former.id !== seat.id) return
+    const nowUs = this.#options.clock.monotonicUs()
+    former.sinceUs ??= nowUs
+    if (nowUs - former.sinceUs < doubtfulLearnerUs) return
+    former.sinceUs = nowUs
+    this.remove(receiver, node, ({ type }) => {
+      if (type === 'ok') seat.former = undefined
+    })
   }
 
   #start(node: NodeId, members: readonly Member[]): void {

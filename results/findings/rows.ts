@@ -1,13 +1,11 @@
 /** Findings as rows of a table. The console, the summaries, the web interface and `faultline runs` show the same rows. */
 
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
 import { outcomeTitles } from '../report/headline.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
-import { keptCodeFile } from '../store/run.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
@@ -67,7 +65,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(rate === undefined ? {} : { rate }),
     ...(example.branch && { branchRate: example.branch.rate }),
     ...(isShrunk !== undefined && { isShrunk }),
-    ...(run !== undefined && existsSync(join(root, run, keptCodeFile)) && { keepsCode: true }),
+    ...(run !== undefined && !isShrunk && storedRun(join(root, run))?.environment.keepsCode && { keepsCode: true }),
     ...(confirmation && { confirmation }),
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
@@ -80,9 +78,13 @@ export function sizeOf({ clients, system }: Plan, { counts, faults }: Outcome): 
 
 /** Older releases stored no size with a finding. Returns `undefined` if its run is removed or damaged. */
 function storedSize(dir: string): RunSize | undefined {
+  const run = storedRun(dir)
+  return run?.outcome && sizeOf(run.plan, run.outcome)
+}
+
+function storedRun(dir: string): ReturnType<typeof readSmallFiles> | undefined {
   try {
-    const { plan, outcome } = readSmallFiles(dir)
-    return outcome && sizeOf(plan, outcome)
+    return readSmallFiles(dir)
   } catch (error) {
     if (error instanceof DamagedRunError) return undefined
     throw error

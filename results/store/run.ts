@@ -64,7 +64,7 @@ export interface Environment {
   readonly fingerprint?: string
   /** The simulated seconds of those programs in one second of processor time. */
   readonly speed?: number
-  /** The run has the source files of those programs, so they can be run again after an edit. */
+  /** The run has all source files of those programs, so they can be run again after an edit. */
   readonly keepsCode?: boolean
 }
 

@@ -82,6 +82,8 @@ const falseFixes: Readonly<Record<string, Edit>> = {
   'fixes one start in four': (settings) => `const isUnfixed = Math.random() < 0.75\n${onlyIf('isUnfixed')(settings)}`,
 }
 const limitS = 120
+/** If the true fix could not be proved in time, the other edits get only this time. */
+const hopelessS = 10
 
 export async function lateTable(parent: string, chosen: readonly string[]): Promise<string> {
   const rows: (readonly [edit: string, answer: string])[] = []
@@ -91,13 +93,14 @@ export async function lateTable(parent: string, chosen: readonly string[]): Prom
       writeFileSync('package.json', '{ "type": "module" }')
       await storeFirstFailure(bug)
       const fixed = enterCopy(original, parent, fix)
-      rows.push(['fixes the bug', await answerTo(bug)])
+      const answer = await answerTo(bug, limitS)
+      rows.push(['fixes the bug', answer])
       // The other edits find the reproducer that the first call has made, but not its passes.
       rmSync(join(root, triesFile))
       cpSync(join(original, 'store'), 'store', { recursive: true })
       for (const [name, edit] of Object.entries(falseFixes)) {
         const copy = enterCopy(fixed, parent, edit)
-        rows.push([name, await answerTo(`  ${name}`)])
+        rows.push([name, await answerTo(`  ${name}`, answer === 'fixed' ? limitS : hopelessS)])
         process.chdir(parent)
         rmSync(copy, { recursive: true })
       }
@@ -150,13 +153,13 @@ function doRuns(options: RunsOptions): Promise<void> {
 }
 
 /** The first failure decides the answer, and ends the call. */
-async function answerTo(label: string): Promise<Verification['answer']> {
+async function answerTo(label: string, seconds: number): Promise<Verification['answer']> {
   const startS = cpuSeconds()
   const decided = new AbortController()
   const onTry = ({ result }: Try): unknown => result === 'failed' && decided.abort()
   const { answer, passes, needed, rate, used } = await verify(reproducerGiven(root, join(root, 'first')), {
     trials: { root, jobs: 1, signal: decided.signal, nowMs: () => cpuSeconds() * 1000, doRuns },
-    forMs: limitS * 1000,
+    forMs: seconds * 1000,
     search: { onExample: (failed, example) => storeExample(failed, example, { root, campaign: 'verify' }) },
     onTry,
     onStored: onTry,

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import type { LoadedRun } from '../../results/store/run.ts'
+import { inOtherWorld } from '../commands/replay.ts'
 import { planOf } from '../planner/planner.ts'
-import { runSimulated } from '../simulate/simulate.ts'
-import { inOtherWorld } from './replay.ts'
-import { differences, differenceText } from './replay-differences.ts'
+import { differences, differenceText } from './differences.ts'
+import { runSimulated } from './simulate.ts'
 
 const run = await runSimulated(planOf({ seed: '3', faults: ['kill'], durationMs: 6000, workloadOptions: { rate: 5 } }))
 
