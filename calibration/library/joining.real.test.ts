@@ -31,13 +31,13 @@ test('a predecessor that a late request has added again does not keep the new no
 
 test.each([
   ['none', 'valid'],
-  ['failed-snapshot-pauses-follower', 'stuck'],
+  ['snapshot-sets-term', 'invariant'],
 ])(
   'a node that joins by itself under partitions, with the bug %s, is %s',
   { tags: ['long'] },
   async (bug, expected) => {
     const { outcome } = await simulated(
-      `--set bug=${bug} --faults membership,partition --scenario newcomer --time 20 --seed v4-1`,
+      `--set joinedBug=${bug} --faults membership,partition --scenario newcomer --time 20 --seed v4-2`,
     )
     expect(outcome.outcome).toBe(expected)
   },
