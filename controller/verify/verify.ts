@@ -35,8 +35,6 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
     trials: { ...trials, mode: reproducer.mode },
     forMs: share * (endMs - nowOf(trials)),
   })
-  // With the old code, a later call can measure the rate, so a failure is the whole answer.
-  if (first.hasOwnFailure() && canUseOldCode(first.series)) return first.result({ hasSearched: false })
   let proof = (await withOldCode(first, limits(oldCodeSearch.share))) ?? first
   await proof.test(() => proof.wantsBetter() || proof.otherFailure()?.isNewFailure === true)
   const hasSearched = proof.wantsBetter()
@@ -53,7 +51,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
 async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof | undefined> {
   const { reproducer } = proof.series
   const { needed } = proof.series.standing()
-  if (!canUseOldCode(proof.series)) return undefined
+  if (proof.hasOwnFailure() || !canUseOldCode(proof.series)) return undefined
   const forMs = Math.min(search.forMs - runsBesideSearch * proof.storedRunMs, oldCodeSearch.ms)
   const measured = await shrunkWithOldCode(reproducer, { ...search, forMs })
   const next = measured && proof.of(measured)
