@@ -136,7 +136,7 @@ export async function oldCodeOf(run: RunWithoutHistory): Promise<OldCode | undef
  */
 function unpack({ files, links }: Archive, base: string): string {
   const mirror = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-old-code-')))
-  process.once('exit', () => fs.rmSync(mirror, { recursive: true, force: true }))
+  if (mirrors.push(mirror) === 1) process.once('exit', removeMirrors)
   // `resolve` never leaves the root, and no link exists yet, so an archive cannot write outside of the mirror.
   const placeOf = (path: string): string => join(mirror, resolve(base, path))
   const paths = [...Object.keys(files), ...Object.keys(links)].map((path) => resolve(base, path))
@@ -153,6 +153,12 @@ function unpack({ files, links }: Archive, base: string): string {
     else fs.symlinkSync(path, placeOf(path))
   }
   return placeOf('.')
+}
+
+const mirrors: string[] = []
+
+function removeMirrors(): void {
+  for (const mirror of mirrors) fs.rmSync(mirror, { recursive: true, force: true })
 }
 
 function ancestorsOf(path: string): string[] {
