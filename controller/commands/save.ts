@@ -14,7 +14,7 @@ import { passesNeeded } from '../findings/chance.ts'
 import { type Assignments, runnablePlan } from '../verify/options.ts'
 import { reproducerGiven } from '../verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../verify/reproducer-file.ts'
-import { fewestPasses, Series } from '../verify/series.ts'
+import { Series, withMargin } from '../verify/series.ts'
 import { setOption } from './options.ts'
 
 interface SaveOptions {
@@ -63,7 +63,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
   })
-  const needed = Math.max(fewestPasses[reproducer.mode], passesNeeded(rate))
+  const needed = withMargin(passesNeeded(rate), reproducer.mode)
   console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row
   command  npx faultline verify ${quoted(file)}
   test     const { answer, text } = await verify({ file: ${JSON.stringify(file)} })

@@ -9,7 +9,7 @@ import type { Series } from './series.ts'
 const usualSpeed = { programs: 5, builtIn: 100 }
 
 /** The old code is searched if a proof needs more passes and more time than this. The search gets that time, within this share. */
-export const oldCodeSearch = { passes: 20, ms: 45_000, share: 0.85 }
+export const oldCodeSearch = { passes: 100, ms: 45_000, share: 0.85 }
 
 /** The time of so many passes, one after another. */
 export function proofMs({ mode, plan, speed }: Reproducer, passes: number): number {

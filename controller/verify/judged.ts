@@ -5,7 +5,6 @@
 import { causeOf } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
-import { isVague } from '../../results/findings/relation.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { shows, type Wanted } from '../../results/findings/wanted.ts'
 import { headlineOf } from '../../results/report/headline.ts'
@@ -77,11 +76,8 @@ export function judged(reproducer: Reproducer, finished: FinishedRun): Judgement
 
 /** Whether a failure that remains after the cause is gone is known to be another bug. Only then is the answer "fixed". */
 export function isAnotherBug(failure: RunFailure, { finding, older = [] }: Reproducer): boolean {
-  // Each broken rule is evidence of its own cause.
-  if (failure.layer === 'rule' && isRule(finding)) return true
-  // Chance decides which of two wrong reads, or of two missing writes, one bug shows.
-  if (failure.layer === finding.layer && isVague(failureNamed(failure))) return false
-  return older.some((other) => isOwn(failure, other))
+  // Chance decides which symptom a bug shows, but each broken rule is evidence of its own cause.
+  return isRule(finding) && (failure.layer === 'rule' || older.some((other) => isOwn(failure, other)))
 }
 
 export function isRule(finding: Wanted): boolean {

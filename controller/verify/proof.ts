@@ -60,6 +60,8 @@ const measuringShare = 1 / 3
 const mostUseless = { real: 5, sim: 100 }
 /** A call that has seen a new failure ends after at most so many tries. */
 const mostWithNewFailure = 30
+/** A branch tests only one path to the bug, which a partial fix may close. So it replaces only a longer proof than this. */
+export const affordablePasses = 60
 /** A search begins if a proof still needs so many passes after so many tries. It gets this share of the remaining time. */
 export const searching = { needed: 100, afterTries: { real: 5, sim: 10 }, share: 0.5 }
 
@@ -192,7 +194,8 @@ export class Proof {
     const branched = new Series({ ...reproducer, rate, keptFingerprint: fingerprint }, trials.root, set)
     branched.add(finished, 'test') // A failure ends the count of the branch too.
     this.#hasDiverged = finished.branchFingerprint !== fingerprint
-    const isShorter = branched.standing().needed < this.series.standing().needed
+    const { needed } = this.series.standing()
+    const isShorter = needed > affordablePasses && branched.standing().needed < needed
     if (!this.#hasDiverged && !isFailed(tried) && isShorter) this.series = branched
   }
 

@@ -30,10 +30,12 @@ export interface Try extends Judgement {
 }
 
 /**
- * An edit that only shifts the timing can lower the rate of a small reproducer. Simulated passes are cheap, and ten of them
- * also exclude a rate of 30 %.
+ * An edit that only shifts the timing can lower the rate of a reproducer. Simulated passes are cheap, so a simulation needs
+ * twice as many, and at least ten. A long proof gets only a fixed number more.
  */
-export const fewestPasses = { sim: 10, real: 1 }
+export function withMargin(passes: number, mode: Reproducer['mode']): number {
+  return mode === 'real' ? passes : Math.max(10, passes + Math.min(passes, 30))
+}
 
 /** How far a proof is. */
 export interface Standing {
@@ -133,7 +135,7 @@ export class Series {
     return {
       rate: this.#measured(),
       passes,
-      needed: Math.max(fewestPasses[this.reproducer.mode], passesNeeded(this.earlierRate(), attempt)),
+      needed: withMargin(passesNeeded(this.earlierRate(), attempt), this.reproducer.mode),
     }
   }
 

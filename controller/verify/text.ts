@@ -12,15 +12,19 @@ import { runsBesideSearch } from '../findings/example.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
 import { isRule } from './judged.ts'
+import { affordablePasses } from './proof.ts'
 import type { Reproducer } from './reproducer.ts'
-import { fewestPasses, type Series, type Standing, type Try } from './series.ts'
+import { type Series, type Standing, type Try, withMargin } from './series.ts'
 import type { Verification } from './verify.ts'
 
 /** The first line of a call: the finding, and how long its proof may take. */
 export function openingText(series: Series): string {
   const { finding, title, branch } = series.reproducer
   const { passes, needed: unbranched } = series.standing()
-  const needed = Math.min(unbranched, branch ? Math.max(fewestPasses.sim, passesNeeded(branch.rate)) : unbranched)
+  const needed = Math.min(
+    unbranched,
+    branch && unbranched > affordablePasses ? withMargin(passesNeeded(branch.rate), 'sim') : unbranched,
+  )
   const left = Math.max(1, needed - passes)
   const estimate =
     needed === unbranched && canUseOldCode(series)
