@@ -73,7 +73,7 @@ test('a step that keeps failing is named with the last responses, also for a GET
     (id, url) => (url === '/unseal' && id === 'n2' ? 404 : 200),
   )
   await expect(performSteps({ ...options, limitMs: 0 }, node.all)).rejects.toThrow(
-    /^steps.unseal did not succeed within 0 s:\n {2}n2: status 404: [^\n]*$/,
+    /^steps.unseal did not succeed within 0 s:\n {2}n2: status 404: [^\n]*\nIt succeeded on another node[^\n]*$/,
   )
 })
 

@@ -213,7 +213,8 @@ test('a failure replays byte for byte in a new process, also with more log lines
   expect(readFileSync(join(dir, 'replay/n1.log'), 'utf8')).toMatch(/^ +1\.\d{6} 2023-\S+ PUT$/m)
 
   writeFileSync(file, onRequest("response.setHeader('x', 'y')")(readFileSync(file, 'utf8')))
-  expect((await faultline('replay', dir)).all).toContain('the fingerprint of the sent bytes differs')
+  const withHeader = await faultline('replay', dir)
+  expect([withHeader.exitCode, withHeader.all]).toEqual([1, expect.stringContaining('The nodes sent other bytes')])
 })
 
 test('a debugger stops in the callback that crashes, and the replay stays exact', { tags: ['long'] }, async () => {

@@ -19,7 +19,7 @@ test('the rate of a branch proves a fix only if the run is unchanged before it',
   expect(reproducer.branch && isRare(reproducer.branch.rate)).toBe(false)
   const after = (edit: Edits) => {
     store.edit({ ...bug, ...edit })
-    return store.verify(reproducer, { name: 'try', seconds: 60 })
+    return store.verify(reproducer, { name: 'try', seconds: 120 })
   }
   expect(await after({ lateLoadMs: 0 })).toMatchObject({ answer: 'fixed', rate: reproducer.branch?.rate })
   expect(await after({ asserts: true })).toMatchObject({

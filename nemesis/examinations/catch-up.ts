@@ -43,7 +43,8 @@ export function* stayIdle(exam: ActiveExamination): Waiting<boolean> {
   if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, patience.stallMs))) return true
   const [fromUs, elections, changes] = [exam.nowUs, health.elections, health.changesOf(system.nodes)]
   yield { ms: idleFailovers.usual * patience.idleFailoverMs }
-  if (health.elections > elections) yield { ms: (idleFailovers.longest - idleFailovers.usual) * patience.idleFailoverMs }
+  if (health.elections > elections)
+    yield { ms: (idleFailovers.longest - idleFailovers.usual) * patience.idleFailoverMs }
   const isCompared = health.catchesUp && patience.expectsIdleCatchUp && !health.hasLaggedIdle
   const limitMs = patience.catchUpMs(awayMs(exam))
   const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []

@@ -170,7 +170,7 @@ function maskString(value: unknown): unknown {
 }
 
 /** Writes a file by a rename, so that a reader sees the old content or the new, never a part. Returns its path. */
-export function writeAtomically(dir: string, file: string, text: string | Buffer): string {
+export function writeAtomically(dir: string, file: string, text: string | Uint8Array): string {
   const path = join(dir, file)
   const fresh = freshPath(dir, file)
   try {
