@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
 import { type HeldMessage, heldMessages } from '../cluster/system/hold.ts'
 import { checkedPlan } from '../controller/plan/read-plan.ts'
+import { Script } from '../controller/planner/scenarios/script.ts'
 import { runSimulated } from '../controller/simulate/simulate.ts'
-import type { Step } from '../nemesis/scenario.ts'
-import { Script } from '../nemesis/scenarios/script.ts'
+import type { Step } from '../nemesis/plan/scenario.ts'
 
 interface Store {
   /** A built-in system, or a definition in this folder. */

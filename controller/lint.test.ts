@@ -44,7 +44,7 @@ const allowed = [
   ['checker/models/good.ts', '../operation.ts'],
   ['cluster/raft-kv/sim/good.ts', '../raft-kv/raft/message.ts'],
   ['cluster/systems/raft-kv.ts', '../raft-kv/audit/audit.ts'],
-  ['controller/commands/zoo.ts', '../../cluster/raft-kv/index.ts'],
+  ['controller/commands/built-in-store/zoo.ts', '../../cluster/raft-kv/index.ts'],
   ['controller/plan/good.ts', '../../cluster/systems/index.ts'],
   ['cluster/raft-kv/raft/good.ts', '../random.ts'],
   ['workloads/good-cluster.ts', '../cluster/base/random.ts'],
@@ -82,9 +82,12 @@ test.each(['raft-kv', 'runtimes/sim'])('code in cluster/%s uses time and randomn
   expect(leaks(`cluster/${folder}`)).toEqual([])
 })
 
-test.each(['workloads', 'nemesis'])('code in %s uses time and randomness only through Env', (folder) => {
-  expect(leaks(folder)).toEqual([])
-})
+test.each(['workloads', 'nemesis', 'controller/planner/scenarios'])(
+  'code in %s uses time and randomness only through Env',
+  (folder) => {
+    expect(leaks(folder)).toEqual([])
+  },
+)
 
 const tops = ['checker', 'cluster', 'controller', 'nemesis', 'results', 'workloads']
 

@@ -8,9 +8,9 @@ import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { Coroutine, type Waiting } from './coroutine.ts'
-import type { Examination } from './examination.ts'
-import { idInRound } from './fault-id.ts'
-import type { PlannedFault } from './plan.ts'
+import type { Examination } from './plan/examination.ts'
+import { idInRound } from './plan/fault-id.ts'
+import type { PlannedFault } from './plan/plan.ts'
 import type {
   BeginStep,
   ChooseStep,
@@ -25,7 +25,7 @@ import type {
   Scenarios,
   Step,
   WritesStep,
-} from './scenario.ts'
+} from './plan/scenario.ts'
 
 export interface DirectorOptions {
   readonly scenarios: Scenarios

@@ -4,7 +4,7 @@ import { seededRandom } from '../cluster/base/random.ts'
 import { UsageError } from '../cluster/base/usage.ts'
 import { systems } from '../cluster/systems/index.ts'
 import { drawFaults } from './draw.ts'
-import type { PlannedFault } from './plan.ts'
+import type { PlannedFault } from './plan/plan.ts'
 import { faults } from './registry.ts'
 
 const all = Object.keys(faults)

@@ -2,7 +2,7 @@
 
 import type { Random } from '../cluster/base/random.ts'
 import { drawTarget } from '../cluster/system/fault.ts'
-import type { PlannedFault, Trigger } from './plan.ts'
+import type { PlannedFault, Trigger } from './plan/plan.ts'
 import { type FaultNames, isMembership, parseFault } from './registry.ts'
 
 export interface DrawFaultsOptions extends FaultNames {

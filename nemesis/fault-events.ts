@@ -4,8 +4,8 @@ import type { Link } from '../cluster/system/controls.ts'
 import type { Action } from '../cluster/system/fault.ts'
 import type { NodeId } from '../cluster/system/system.ts'
 import type { SystemEvent } from '../cluster/system/system-event.ts'
-import type { ResolvedTarget } from './plan.ts'
-import type { BegunFault } from './shared-controls.ts'
+import type { BegunFault } from './faults/shared-controls.ts'
+import type { ResolvedTarget } from './plan/plan.ts'
 
 /** What a fault has hit, and when. */
 interface FaultSpan {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type ClusterView, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
-import { resolveCut, resolveLinks } from './link-faults.ts'
+import { resolveCut, resolveLinks } from './faults/link-faults.ts'
 import { builtInFaults, faults } from './registry.ts'
 
 const cutPicks = Object.keys(faults.partition.picks)

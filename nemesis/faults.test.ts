@@ -4,9 +4,9 @@ import { seededRandom } from '../cluster/base/random.ts'
 import type { Death } from '../cluster/system/crashes.ts'
 import { type ClusterView, type ControlFault, drawTarget } from '../cluster/system/fault.ts'
 import type { SystemEvent } from '../cluster/system/system-event.ts'
-import { weatherOf } from './link-faults.ts'
-import { clockErrorOf, effectsText, powerLossOf, sparedNotes } from './node-faults.ts'
-import type { FaultEvidence, ResolvedTarget } from './plan.ts'
+import { weatherOf } from './faults/link-faults.ts'
+import { clockErrorOf, effectsText, powerLossOf, sparedNotes } from './faults/node-faults.ts'
+import type { FaultEvidence, ResolvedTarget } from './plan/plan.ts'
 import { faults } from './registry.ts'
 
 const registry: readonly [string, ControlFault][] = Object.entries(faults)

@@ -5,12 +5,12 @@ import { type Fault, nodePicks, type OwnFault } from '../cluster/system/fault.ts
 import type { Place, Target } from '../cluster/system/fault-target.ts'
 import type { NodeId } from '../cluster/system/system.ts'
 import type { SystemKind } from '../cluster/system/system-kind.ts'
-import { membership, moveLeader, wipe } from './change-faults.ts'
 import { diskStep } from './disk-steps/fault.ts'
-import { hold } from './hold-fault.ts'
-import { partition, weather } from './link-faults.ts'
-import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'
-import { restart, upgrade } from './restart-faults.ts'
+import { membership, moveLeader, wipe } from './faults/change-faults.ts'
+import { hold } from './faults/hold-fault.ts'
+import { partition, weather } from './faults/link-faults.ts'
+import { clock, crashPoint, disk, kill, pause, power } from './faults/node-faults.ts'
+import { restart, upgrade } from './faults/restart-faults.ts'
 
 /** The faults that break a cluster, by name. A fault is skipped, with a note in the report, if the system has no control for it. */
 export const faults = {

@@ -6,7 +6,7 @@ import { resolveNodes } from '../cluster/system/fault.ts'
 import type { FaultCommands } from '../cluster/system/system.ts'
 import { type Script, ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { drawFaults } from './draw.ts'
-import type { PlannedFault, Trigger, TriggerEvent } from './plan.ts'
+import type { PlannedFault, Trigger, TriggerEvent } from './plan/plan.ts'
 import { faults as registry } from './registry.ts'
 import { Schedule } from './schedule.ts'
 

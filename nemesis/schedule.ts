@@ -10,20 +10,20 @@ import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fau
 import { membersOf, type NodeId, type System } from '../cluster/system/system.ts'
 import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
-import { wipe } from './change-faults.ts'
 import { type DirectedFault, Director } from './director.ts'
-import { type Examination, isOfExamination } from './examination.ts'
+import { StepDeaths } from './disk-steps/step-deaths.ts'
 import { type Entry, evidenceOf } from './fault-entry.ts'
+import { wipe } from './faults/change-faults.ts'
+import { Occurrence } from './faults/own-fault.ts'
+import { SharedControls } from './faults/shared-controls.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
 import { Transfer } from './membership/transfer.ts'
-import { Occurrence } from './own-fault.ts'
-import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
+import { type Examination, isOfExamination } from './plan/examination.ts'
+import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan/plan.ts'
+import type { Scenarios } from './plan/scenario.ts'
 import { PlanClock } from './plan-clock.ts'
 import { faultIn } from './registry.ts'
-import type { Scenarios } from './scenario.ts'
-import { SharedControls } from './shared-controls.ts'
-import { StepDeaths } from './step-deaths.ts'
 
 export interface ScheduleOptions {
   readonly faults: readonly PlannedFault[]
@@ -50,7 +50,7 @@ export interface ScheduleOptions {
 /** What the faults since the last examination have left for the next one. */
 export interface Aftermath {
   /** The nodes that they have hit. */
-  readonly struck: readonly NodeId[]
+  readonly faulted: readonly NodeId[]
   readonly wipe?: DueWipe | undefined
 }
 
@@ -414,14 +414,14 @@ export class Schedule {
   #examine(examination: Examination): void {
     const { examine, system } = this.#options
     const hit = this.#entries.filter((entry) => (entry.beganUs ?? -1) >= this.#examinedUs && !isOfExamination(entry))
-    const struck = hit.flatMap(({ resolved: { nodes = [] } = {} }) =>
+    const faulted = hit.flatMap(({ resolved: { nodes = [] } = {} }) =>
       2 * nodes.length < system.nodes.length ? nodes : [],
     )
     this.#due = undefined
     this.#examinedUs = this.#options.clock.monotonicUs()
     const due = this.#dueWipe
     const dueWipe = due && { isIdle: due.planned.target.pick === 'idle', begin: () => this.#beginWipe(due) }
-    examine?.(examination, { struck, wipe: dueWipe })
+    examine?.(examination, { faulted, wipe: dueWipe })
   }
 
   /** Stops the time of the plan until the commands have finished, and records when they did. */

@@ -4,7 +4,7 @@ import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
 import type { DefinedNode } from '../cluster/system/defined-node.ts'
 import type { NodeId } from '../cluster/system/system.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
-import type { PlannedFault, Trigger } from './plan.ts'
+import type { PlannedFault, Trigger } from './plan/plan.ts'
 import { builtInFaults } from './registry.ts'
 import { Schedule } from './schedule.ts'
 

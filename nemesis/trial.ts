@@ -2,8 +2,8 @@
 import type { Clock } from '../cluster/base/clock.ts'
 import type { Fault } from '../cluster/system/fault.ts'
 import type { System } from '../cluster/system/system.ts'
-import { moveLeader } from './change-faults.ts'
-import { upgrade } from './restart-faults.ts'
+import { moveLeader } from './faults/change-faults.ts'
+import { upgrade } from './faults/restart-faults.ts'
 import { Schedule } from './schedule.ts'
 
 const forMs = 1_000

@@ -12,7 +12,7 @@ export const shares: readonly string[] = Array.from({ length: shareCount }, (_no
 /** The share of the first long test of some costly files, chosen so that all shares take about equally long. */
 const firstShares: Readonly<Record<string, number>> = {
   'calibration/calibration.real.test.ts': 13,
-  'controller/commands/replay.real.test.ts': 15,
+  'controller/commands/investigate/replay.real.test.ts': 15,
   'controller/end-to-end/log-definitions.real.test.ts': 16,
   'controller/end-to-end/ssh-recipe.real.test.ts': 13,
   'controller/simulate/nodejs.real.test.ts': 14,

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { checkedPlan } from '../../controller/plan/read-plan.ts'
 import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { bugs } from './bugs.ts'
 
 const names = Object.keys(bugs)

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
-import { explanationOf } from '../../results/report/headline.ts'
+import { explanationOf } from '../../results/report/headline/headline.ts'
 import { problemsOf } from '../../results/store/problems.ts'
 
 const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'

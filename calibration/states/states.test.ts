@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { planOf } from '../../controller/planner/planner.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { Comparison, losses, tracedRun } from './comparison.ts'
 
 const showing = (bug: string): Plan =>

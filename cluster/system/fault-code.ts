@@ -1,4 +1,4 @@
-/** The code of a user's own fault, and what the tester gives it. `nemesis/own-fault.ts` runs it. */
+/** The code of a user's own fault, and what the tester gives it. `nemesis/faults/own-fault.ts` runs it. */
 import type { DefinedNode } from './defined-node.ts'
 
 export interface FaultContext<Client = unknown> {

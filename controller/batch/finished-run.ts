@@ -1,10 +1,10 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
-import { planTimeUs } from '../../nemesis/examination.ts'
-import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan.ts'
+import { planTimeUs } from '../../nemesis/plan/examination.ts'
+import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
-import { explanationOf, headlineOf } from '../../results/report/headline.ts'
+import { explanationOf, headlineOf } from '../../results/report/headline/headline.ts'
 import { situationsOf } from '../../results/situations/of-run.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
@@ -12,6 +12,7 @@ import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { hintsOf } from '../../results/summaries/hints.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { numberOf } from '../plan/seed.ts'
+import { allScenarios } from '../planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../session/result.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-runs.ts'
@@ -45,7 +46,7 @@ export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promi
   const finished = finishedRun(planned, run.outcome, {
     seconds: run.seconds,
     situations,
-    tally: tallyOf({ ...run, plan }),
+    tally: tallyOf({ ...run, plan }, allScenarios),
   })
   const { branchFingerprint } = run
   return { ...withFaults(finished, run), ...(branchFingerprint && { branchFingerprint }) }
@@ -70,7 +71,7 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
     const run = readRun(dir)
     const { outcome, plan } = run
     const situations = situationsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
-    return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }) }) }
+    return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }, allScenarios) }) }
   } catch (error) {
     if (error instanceof DamagedRunError) return {}
     throw error

@@ -4,8 +4,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import type { Offer } from '../../results/situations/coverage.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import type { CoverageItem } from '../../results/situations/coverage.ts'
 import { emptyTally, type Tally } from '../../results/situations/tally.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
@@ -50,7 +50,7 @@ export interface PlannedRuns {
   /** With `seen`, which counts the finished runs on real processes, the run gets what those have missed. */
   at(index: number, seen?: Tally): PlannedRun & { readonly repeat: string }
   /** What the runs can draw, and what they leave out. */
-  repertoire?(): readonly Offer[]
+  repertoire?(): readonly CoverageItem[]
   /** Lets a finished run change the plans of later ones. */
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }
@@ -143,9 +143,9 @@ export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): 
     },
     repertoire() {
       const groups = new Map(runs.map(({ asked }) => [groupOf(asked), asked]))
-      const offers = [...groups.values()].flatMap(repertoireOf)
-      return offers.map(({ isRequired, ...offer }) =>
-        isRequired && !(hasDefaultFaults && offer.kind === 'fault') ? { ...offer, isRequired } : offer,
+      const items = [...groups.values()].flatMap(repertoireOf)
+      return items.map(({ isRequired, ...item }) =>
+        isRequired && !(hasDefaultFaults && item.kind === 'fault') ? { ...item, isRequired } : item,
       )
     },
   }
@@ -195,7 +195,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
 function repertoireOfAll(
   options: PlanOptions,
   { workloads = [], faultSets = [] }: Pick<OpenCampaign, 'workloads' | 'faultSets'>,
-): Offer[] {
+): CoverageItem[] {
   const each = workloads.length === 0 ? [options] : workloads.map((workload) => ({ ...options, workload }))
   const all = faultSets.length === 0 ? each : each.flatMap((one) => faultSets.map((faults) => ({ ...one, faults })))
   return all.flatMap(repertoireOf)

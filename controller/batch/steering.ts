@@ -3,16 +3,16 @@
  * `--without`, so the printed command of the run still repeats it.
  */
 import { UsageError } from '../../cluster/base/usage.ts'
-import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
-import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
-import { countOf, type Offer } from '../../results/situations/coverage.ts'
+import { type CoverageItem, countOf } from '../../results/situations/coverage.ts'
 import { sumOf, type Tally } from '../../results/situations/tally.ts'
 import { deadTriggers } from '../../results/situations/triggers.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed } from '../plan/seed.ts'
 import { hasOwnScenarios, planOf } from '../planner/planner.ts'
 import { generalRepertoireOf } from '../planner/repertoire.ts'
+import { changeScenarios } from '../planner/scenarios/change-scenarios.ts'
 
 /** A run has time for about this many scenarios. */
 const mostAtStart = 3
@@ -29,7 +29,7 @@ const fairShare = 0.75
 const telling = ['sleeper', 'handover', 'blackout']
 
 export class Steering {
-  /** How often a run was given each offer. That includes runs without a result yet. */
+  /** How often a run was given each item. That includes runs without a result yet. */
   readonly #turns = new Map<string, number>()
 
   /** `seen` counts the finished runs. Seeds of version 1 keep their plans. */
@@ -55,49 +55,49 @@ export class Steering {
   #firstOf(asked: PlanOptions, seen: Tally): readonly string[] {
     const plan = planOf(asked)
     // The share of the runs that change the cluster stays as it is.
-    const offers = generalRepertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
-    const missing = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
-    const named = missing.filter((offer) => offer.isRequired && mayBeMissed(offer, asked, plan))
+    const items = generalRepertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
+    const missing = this.#missing(items, seen).filter(({ kind }) => kind !== 'workload')
+    const named = missing.filter((item) => item.isRequired && mayBeMissed(item, asked, plan))
     const opensWithTelling = !asked.isSimulated && (parseSeed(asked.seed)?.version ?? 0) >= 4
     const others = new Set([
-      ...(opensWithTelling ? this.#untried(offers, seen) : []),
+      ...(opensWithTelling ? this.#untried(items, seen) : []),
       ...(hasOwnScenarios(asked) ? [] : missing),
     ])
     const optional = plan.scenarios ? [...others].filter(({ isRequired }) => !isRequired) : []
     const first = [...named, ...optional].slice(0, Math.max(mostAtStart, named.length))
     // A slow system may not get to the later ones.
-    for (const [at, offer] of first.entries()) this.#give(offer, 1 / (at + 1))
+    for (const [at, item] of first.entries()) this.#give(item, 1 / (at + 1))
     return [...(asked.startsWith ?? []), ...first.map(({ name }) => name)]
   }
 
   /** The telling scenarios that have not taken effect, and have not had their turns. */
-  #untried(offers: readonly Offer[], seen: Tally): Offer[] {
+  #untried(items: readonly CoverageItem[], seen: Tally): CoverageItem[] {
     return telling
-      .flatMap((name) => offers.filter((offer) => offer.kind === 'scenario' && offer.name === name))
-      .filter((offer) => !offer.leftOut && countOf(offer, seen).effects === 0 && this.#turnsOf(offer) < 1)
+      .flatMap((name) => items.filter((item) => item.kind === 'scenario' && item.name === name))
+      .filter((item) => !item.leftOut && countOf(item, seen).effects === 0 && this.#turnsOf(item) < 1)
   }
 
   /** Those with the fewest turns come first. */
-  #missing(offers: readonly Offer[], seen: Tally): Offer[] {
+  #missing(items: readonly CoverageItem[], seen: Tally): CoverageItem[] {
     const played = Object.values(seen.scenarios)
     const meanEffects = sumOf(played).effects / Math.max(1, played.length)
-    const isMissing = (offer: Offer): boolean => {
-      const { effects } = countOf(offer, seen)
+    const isMissing = (item: CoverageItem): boolean => {
+      const { effects } = countOf(item, seen)
       // What the user has named should take effect in about every second run.
-      if (offer.isRequired) return effects * 2 <= seen.runs
+      if (item.isRequired) return effects * 2 <= seen.runs
       // Most scenarios expose a bug in only some of their tries, so one try is not enough.
-      const isRare = effects === 0 || (offer.kind === 'scenario' && effects < meanEffects * fairShare)
-      return offer.leftOut === undefined && seen.runs > 0 && isRare && this.#turnsOf(offer) < mostTurns * (effects + 1)
+      const isRare = effects === 0 || (item.kind === 'scenario' && effects < meanEffects * fairShare)
+      return item.leftOut === undefined && seen.runs > 0 && isRare && this.#turnsOf(item) < mostTurns * (effects + 1)
     }
-    return offers.filter(isMissing).sort((a, b) => this.#turnsOf(a) - this.#turnsOf(b) || rankOf(a) - rankOf(b))
+    return items.filter(isMissing).sort((a, b) => this.#turnsOf(a) - this.#turnsOf(b) || rankOf(a) - rankOf(b))
   }
 
-  #turnsOf({ kind, name }: Offer): number {
+  #turnsOf({ kind, name }: CoverageItem): number {
     return this.#turns.get(`${kind} ${name}`) ?? 0
   }
 
-  #give(offer: Offer, turns: number): void {
-    this.#turns.set(`${offer.kind} ${offer.name}`, this.#turnsOf(offer) + turns)
+  #give(item: CoverageItem, turns: number): void {
+    this.#turns.set(`${item.kind} ${item.name}`, this.#turnsOf(item) + turns)
   }
 }
 
@@ -123,7 +123,7 @@ function isPossible(options: PlanOptions): boolean {
 }
 
 /** Few runs can play the scenarios that change the members. The other scenarios also cover most faults. */
-function rankOf({ kind, name }: Offer): number {
+function rankOf({ kind, name }: CoverageItem): number {
   return kind === 'fault' ? 2 : Object.hasOwn(changeScenarios, name) ? 0 : 1
 }
 
@@ -132,7 +132,7 @@ function hasChanges(plan: Plan): boolean {
 }
 
 /** A run has its only fault or scenario in any case. With default settings and fixed times, it has all faults. */
-function mayBeMissed({ kind }: Offer, { faults = [], scenarios = [], seed }: PlanOptions, plan: Plan): boolean {
+function mayBeMissed({ kind }: CoverageItem, { faults = [], scenarios = [], seed }: PlanOptions, plan: Plan): boolean {
   if (kind === 'scenario') return scenarios.length > 1
   return (
     scenarios.length > 0 || (faults.length > 1 && (plan.scenarios !== undefined || parseSeed(seed)?.isVaried === true))

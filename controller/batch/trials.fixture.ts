@@ -1,5 +1,5 @@
 /** Trials for tests and benchmarks, which start no processes. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { doRunsHere } from './do-runs.ts'

@@ -1,7 +1,7 @@
 /** Runs plans until enough of them have failed as expected: to shrink a plan, to measure a rate, or to catch a known bug. */
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'

@@ -2,15 +2,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { tableRows } from '../../results/situations/table.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { type PlannedRun, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
-import { type CampaignCommandOptions, campaignFrom } from '../commands/campaign.ts'
+import { type CampaignCommandOptions, campaignFrom } from '../commands/run/campaign.ts'
 import { numberOf } from '../plan/seed.ts'
 import { plansOfCommand } from '../planner/commands.fixture.ts'
+import { allScenarios } from '../planner/scenarios/scenarios.ts'
 import { CampaignCoverage } from './coverage.ts'
 import { CampaignResults } from './results.ts'
 
@@ -38,7 +39,7 @@ function resultOf({ plan, ...planned }: PlannedRun, idle?: string, understood = 
   const counts = { ok: 100, fail: 5, info: 5, keys: 1 }
   const audited = { messages: 100, understood, mapping: {}, uncheckedRules: [] }
   const outcome = { outcome: 'valid', verdict: 'valid', cause: 'fine', counts, audited } as const
-  const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) })
+  const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) }, allScenarios)
   return { ...planned, seedNumber: numberOf(plan.seed), outcome: 'valid', cause: 'fine', seconds: 30, tally }
 }
 
@@ -170,7 +171,7 @@ test('a scenario counts only if it got to its last fault', () => {
     cause: '',
     counts: { ok: 1, fail: 0, info: 0, keys: 1 },
   } as const
-  const { scenarios } = tallyOf({ plan: plan!, outcome, evidence: evidenceOf(plan!).slice(0, -1) })
+  const { scenarios } = tallyOf({ plan: plan!, outcome, evidence: evidenceOf(plan!).slice(0, -1) }, allScenarios)
   expect(scenarios.sleeper).toMatchObject({ tries: 4, effects: 3 })
 })
 

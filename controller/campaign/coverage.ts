@@ -1,13 +1,20 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
-import { type Coverage, coverageRows, diskCoverage, type Offer, paceOf } from '../../results/situations/coverage.ts'
+import {
+  type Coverage,
+  type CoverageItem,
+  coverageRows,
+  diskCoverage,
+  paceOf,
+} from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { emptyTally, examinationCount, type Tally, withTally } from '../../results/situations/tally.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
+import { allScenarios } from '../planner/scenarios/scenarios.ts'
 
 export class CampaignCoverage {
-  readonly #offers = new Map<Mode, readonly Offer[]>()
+  readonly #items = new Map<Mode, readonly CoverageItem[]>()
   /** Simulated runs are only summed up. Real ones are kept by their ids, as a run may be repeated. */
   #simulated = { situations: noSituations, tally: emptyTally, us: 0 }
   readonly #real = new Map<string, CampaignRun>()
@@ -38,8 +45,8 @@ export class CampaignCoverage {
   }
 
   /** Learns what a part of the campaign can draw. Its options are valid once it has a run. */
-  offer(planned: PlannedRuns): void {
-    if (!this.#offers.has(planned.mode)) this.#offers.set(planned.mode, planned.repertoire?.() ?? [])
+  addPlanned(planned: PlannedRuns): void {
+    if (!this.#items.has(planned.mode)) this.#items.set(planned.mode, planned.repertoire?.() ?? [])
   }
 
   /** What the planned runs on real processes have tested. */
@@ -51,7 +58,7 @@ export class CampaignCoverage {
   tested(): { readonly situations: SituationRow[]; readonly coverage?: Coverage } {
     const [real, sim] = [this.realTally(), this.#simulated.tally]
     const tally = withTally(real, sim)
-    const rows = coverageRows([...this.#offers.values()].flat(), tally)
+    const rows = coverageRows([...this.#items.values()].flat(), tally, allScenarios)
     const totals = [...this.#real.values()].reduce(
       (sum, run) => withRun(sum, run.situations),
       this.#simulated.situations,

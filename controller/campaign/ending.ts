@@ -14,8 +14,8 @@ import {
   statusWord,
   symptomsText,
 } from '../../results/findings/rows.ts'
-import { count, plural, shortened } from '../../results/report/figures.ts'
-import { visible } from '../../results/report/html.ts'
+import { count, plural, shortened } from '../../results/report/wording/figures.ts'
+import { visible } from '../../results/report/wording/html.ts'
 import { siteFiles } from '../../results/site/files.ts'
 import { briefRows, missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'

@@ -1,5 +1,5 @@
 /** Stores one simulated run for each hint of a campaign. A valid simulation leaves no files, so it is repeated. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { HintTally } from '../../results/summaries/hints.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { Interrupted, runSimulated } from '../simulate/simulate.ts'

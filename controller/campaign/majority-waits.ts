@@ -3,8 +3,8 @@
  * whole bound. Later runs wait for a multiple of the failovers that were measured, and cannot fail for that.
  */
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
-import { measuredFailoverUs } from '../../nemesis/examination.ts'
 import { failoverBoundMs, stallMs } from '../../nemesis/examinations/bound.ts'
+import { measuredFailoverUs } from '../../nemesis/plan/examination.ts'
 import { isFailure } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRun } from '../batch/planned-runs.ts'

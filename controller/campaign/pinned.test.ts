@@ -15,7 +15,7 @@ import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { findingsTable } from '../../scripts/bench/findings-table.ts'
 import type { RunsOptions } from '../batch/do-runs.ts'
 import { realRuns } from '../batch/planned-runs.ts'
-import { issueCommand } from '../commands/issue.ts'
+import { issueCommand } from '../commands/investigate/issue.ts'
 import { Campaign } from './campaign.ts'
 
 const fixtures = join(import.meta.dirname, '../fixtures')

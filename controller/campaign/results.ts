@@ -163,7 +163,7 @@ export class CampaignResults implements Results {
     const isUseless = outcome === 'harness' || (outcome === 'vacuous' && !this.#isEndless)
     if (isPlanned(run) && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
-    if (isPlanned(run) && this.#planned) this.#coverage.offer(this.#planned)
+    if (isPlanned(run) && this.#planned) this.#coverage.addPlanned(this.#planned)
     const { situations: _situations, tally: _tally, hints: _hints, usualLogErrors: _usual, blindSpots, ...listed } = run
     this.hints.add(run)
     if (tries === 1) this.#blindSpots.add(blindSpots)

@@ -17,36 +17,36 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'test a system once, on real processes',
       common: '--system --workload --faults --time --nodes --set --seed',
       examples: ['--bug leader-local-read', '--system etcd --faults partition,kill --time 60'],
-      load: async () => (await import('./run.ts')).runCommand(),
+      load: async () => (await import('./run/run.ts')).runCommand(),
     },
     simulate: {
       summary: 'run many seeds in a deterministic simulation',
       common: '--system --for --runs --keep-going --seed --set',
       examples: ['--runs 1000', '--seed v4-7 --trace'],
-      load: async () => (await import('./simulate.ts')).simulateCommand(),
+      load: async () => (await import('./run/simulate.ts')).simulateCommand(),
     },
     campaign: {
       summary: 'test a system many times, and group the failures',
       common: '--system --for --workloads --faults --set --jobs',
       examples: ['--system etcd --for 1h', '--workloads register,append --faults kill,partition+pause'],
-      load: async () => (await import('./campaign.ts')).campaignCommand(),
+      load: async () => (await import('./run/campaign.ts')).campaignCommand(),
     },
     nightly: {
       summary: 'run a nightly campaign from cron or CI',
       common: '--system --for --set --limit --jobs',
       examples: ['--system etcd --for 6h'],
-      load: async () => (await import('./nightly.ts')).nightlyCommand(),
+      load: async () => (await import('./run/nightly.ts')).nightlyCommand(),
     },
     worker: {
       summary: 'execute runs for a campaign on another machine',
-      load: async () => (await import('./worker.ts')).workerCommand(),
+      load: async () => (await import('./run/worker.ts')).workerCommand(),
     },
   },
   'Set up your system': {
     init: {
       summary: 'create a system definition from a template',
       examples: ['my-store.yaml'],
-      load: async () => (await import('./init.ts')).initCommand(),
+      load: async () => (await import('./setup/init.ts')).initCommand(),
     },
     'check-system': {
       summary: 'verify that a system definition works',
@@ -55,11 +55,11 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     },
     list: {
       summary: 'list systems, workloads, faults and their options',
-      load: async () => (await import('./list.ts')).listCommand(),
+      load: async () => (await import('./setup/list.ts')).listCommand(),
     },
     heal: {
       summary: 'undo faults that a run left on a running cluster',
-      load: async () => (await import('./heal.ts')).healCommand(),
+      load: async () => (await import('./setup/heal.ts')).healCommand(),
     },
   },
   'Investigate a failure': {
@@ -67,36 +67,36 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'repeat a stored run',
       common: '--times --set --inspect',
       examples: ['latest --times 10', 'latest --simulate'],
-      load: async () => (await import('./replay.ts')).replayCommand(),
+      load: async () => (await import('./investigate/replay.ts')).replayCommand(),
     },
     shrink: {
       summary: 'reduce a failed run to a small reproducer',
-      load: async () => (await import('./shrink.ts')).shrinkCommand(),
+      load: async () => (await import('./investigate/shrink.ts')).shrinkCommand(),
     },
     verify: {
       summary: 'check whether a bug is fixed',
       examples: ['raft-kv/illegal/stale-read', 'latest --set sync=true --for 10m'],
-      load: async () => (await import('./verify.ts')).verifyCommand(),
+      load: async () => (await import('./investigate/verify.ts')).verifyCommand(),
     },
     save: {
       summary: 'keep a reproducer as a regression test',
       examples: ['raft-kv/illegal/stale-read test/stale-read.yaml'],
-      load: async () => (await import('./save.ts')).saveCommand(),
+      load: async () => (await import('./investigate/save.ts')).saveCommand(),
     },
     issue: {
       summary: 'print a bug report in Markdown',
-      load: async () => (await import('./issue.ts')).issueCommand(),
+      load: async () => (await import('./investigate/issue.ts')).issueCommand(),
     },
   },
   'Check recorded data': {
     check: {
       summary: 'check histories from faultline or other tools',
-      load: async () => (await import('./check.ts')).checkCommand(),
+      load: async () => (await import('./recorded/check.ts')).checkCommand(),
     },
     audit: {
       summary: "check Raft's invariants in traces or logs",
       examples: ['latest', 'n1.log n2.log n3.log'],
-      load: async () => (await import('./audit.ts')).auditCommand(),
+      load: async () => (await import('./recorded/audit.ts')).auditCommand(),
     },
   },
   'Manage results': {
@@ -104,32 +104,32 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'list stored runs',
       common: '--outcome --system --since --json',
       examples: ['--outcome illegal,stuck --since 7d'],
-      load: async () => (await import('./runs.ts')).runsCommand(),
+      load: async () => (await import('./results/runs.ts')).runsCommand(),
     },
     serve: {
       summary: 'browse runs and campaigns in a web browser',
-      load: async () => (await import('./serve.ts')).serveCommand(),
+      load: async () => (await import('./results/serve.ts')).serveCommand(),
     },
     report: {
       summary: 'regenerate the report of a run',
-      load: async () => (await import('./report.ts')).reportCommand(),
+      load: async () => (await import('./results/report.ts')).reportCommand(),
     },
     prune: {
       summary: 'delete old runs to free disk space',
       examples: ['--limit 2GB --dry-run'],
-      load: async () => (await import('./prune.ts')).pruneCommand(),
+      load: async () => (await import('./results/prune.ts')).pruneCommand(),
     },
   },
   'Work with the built-in Raft store': {
     node: {
       summary: 'start a single node',
       common: '--id --client --peer --peers',
-      load: async () => (await import('./node.ts')).nodeCommand(),
+      load: async () => (await import('./built-in-store/node.ts')).nodeCommand(),
     },
     zoo: {
       summary: 'measure how often each known bug is found',
       common: '--runs --simulated --blind',
-      load: async () => (await import('./zoo.ts')).zooCommand(),
+      load: async () => (await import('./built-in-store/zoo.ts')).zooCommand(),
     },
   },
 }

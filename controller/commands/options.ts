@@ -1,7 +1,7 @@
 /** Options that several commands share, and the parsers of their values. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { storedOptions } from '../../cluster/base/secrets.ts'
-import { longestMs } from '../../nemesis/plan-schema.ts'
+import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { firstSeed, parseSeed, randomSeed } from '../plan/seed.ts'

@@ -1,8 +1,8 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
 import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { count, moment, shortened } from '../../results/report/figures.ts'
-import { outcomeTitles } from '../../results/report/headline.ts'
+import { outcomeTitles } from '../../results/report/headline/headline.ts'
+import { count, moment, shortened } from '../../results/report/wording/figures.ts'
 import { occurrences, type Problem } from '../../results/store/problems.ts'
 
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */

@@ -1,5 +1,5 @@
 /** The header of a run's history, which tells `check` and other readers of this file how to judge it. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 

@@ -2,8 +2,8 @@
 import { stripVTControlCharacters } from 'node:util'
 import { readable } from '../../cluster/processes/program-output.ts'
 import type { QuotedLine } from '../../cluster/system/system.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { virtualStamp } from '../../results/report/log-clock.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { virtualStamp } from '../../results/report/panels/log-clock.ts'
 import type { LogError, Outcome } from '../../results/store/outcome.ts'
 
 /** A level or the name of an exception, but no part of a name such as `on-error`, and no field such as `error=`. */

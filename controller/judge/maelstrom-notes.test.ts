@@ -1,7 +1,7 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { protocolErrorText } from '../../cluster/runtimes/maelstrom/protocol-errors.ts'
-import { nodeNames } from '../../nemesis/plan.ts'
+import { nodeNames } from '../../nemesis/plan/plan.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'

@@ -2,7 +2,7 @@
 import { isolationLevels } from 'porcupine-ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 
 /**

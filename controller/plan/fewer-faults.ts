@@ -1,7 +1,7 @@
 /** Removes faults from a plan. */
-import type { Examination } from '../../nemesis/examination.ts'
-import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
-import { labelsOf, type PlannedScenario } from '../../nemesis/scenario.ts'
+import type { Examination } from '../../nemesis/plan/examination.ts'
+import type { Plan, PlannedFault } from '../../nemesis/plan/plan.ts'
+import { labelsOf, type PlannedScenario } from '../../nemesis/plan/scenario.ts'
 
 /** Removes all faults of one kind, also from the scenarios and examinations. `hold:TARGET` removes only those holds. */
 export function withoutKind(whole: Plan, kind: string): Plan {

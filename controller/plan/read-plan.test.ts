@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { isPlan } from '../../nemesis/plan-schema.ts'
+import { isPlan } from '../../nemesis/plan/plan-schema.ts'
 import { planOf } from '../planner/planner.ts'
 import { readPlan } from './read-plan.ts'
 

@@ -1,8 +1,8 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
 import { readFileSync } from 'node:fs'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
-import { type Plan, planVersion } from '../../nemesis/plan.ts'
-import { planProblem } from '../../nemesis/plan-schema.ts'
+import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
+import { planProblem } from '../../nemesis/plan/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'
 import { inlineSystem, requireObjects } from './parts.ts'
 import { type PlanUse, UnsupportedPlan, validPlan } from './validate.ts'

@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { warn } from '../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 
 const reported = new Set<string>()
 

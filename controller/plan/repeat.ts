@@ -2,8 +2,8 @@
 
 import { relative } from 'node:path'
 import { storedOptions } from '../../cluster/base/secrets.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import { quoted } from '../../results/report/shell.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { quoted } from '../../results/report/wording/shell.ts'
 import type { PlanOptions } from './options.ts'
 import { parseSeed, withVariation } from './seed.ts'
 

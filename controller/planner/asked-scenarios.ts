@@ -1,10 +1,10 @@
 /** What `--scenario` does to the ranges from version 4 of the seeds on. For older seeds, `all` only turns scenarios on. */
 import { changes, nameIn } from '../../nemesis/registry.ts'
-import { allScenarios, generalScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import { isExcluded, keepsToDefaults } from './candidates.ts'
 import { supportAtLargest } from './emphasize.ts'
 import { addable, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
+import { allScenarios, generalScenarios } from './scenarios/scenarios.ts'
 
 export function withAskedScenarios(ranges: Ranges): Ranges {
   const open = withAllScenarios(ranges)

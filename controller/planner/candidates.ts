@@ -6,12 +6,12 @@ import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
-import { allows } from '../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { additionalWorkloadsFor, workloadsFor } from '../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { type SystemPart, usualWorkloads, workloadFor, workloadsWithOptions } from '../plan/parts.ts'
 import type { Subject } from '../plan/subject.ts'
+import { allows } from './scenarios/script.ts'
 
 /** What the bug or the definition says about the settings of varied runs. */
 export interface Limits {

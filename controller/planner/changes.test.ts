@@ -1,15 +1,17 @@
 /** Which fields of a definition enable the faults that change its cluster, and what users read if one is missing. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
-import { faultsOf } from '../../nemesis/plan.ts'
+import { faultsOf } from '../../nemesis/plan/plan.ts'
 import { coverageRows } from '../../results/situations/coverage.ts'
 import { briefRows } from '../../results/situations/table.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { plansOfCommand } from './commands.fixture.ts'
 import { repertoireOf } from './repertoire.ts'
+import { allScenarios } from './scenarios/scenarios.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-changes-'))
 beforeAll(() => assumeMachine({}))
@@ -103,7 +105,7 @@ test.each<[Changed, string | undefined]>([
 ])("with the changed fields %j, the row 'to enable' of a campaign's summary is %s", (changed, expected) => {
   const system = definitionWith(changed)
   for (const isSimulated of [false, true]) {
-    const rows = coverageRows(repertoireOf({ system, isSimulated, seed: 'v4-1' }), emptyTally)
+    const rows = coverageRows(repertoireOf({ system, isSimulated, seed: 'v4-1' }), emptyTally, allScenarios)
     const summary = briefRows({ coverage: { operations: 0, rows } })
     expect(summary.find(([label]) => label === 'to enable')?.[1]).toBe(expected)
   }

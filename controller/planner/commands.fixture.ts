@@ -1,11 +1,11 @@
 /** Plans the runs of a command line without running them. */
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { emptyTally, type Tally, withTally } from '../../results/situations/tally.ts'
 import { type PlannedRun, type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
-import { campaignCommand, campaignFrom } from '../commands/campaign.ts'
 import { planOptionsFrom } from '../commands/options.ts'
-import { runCommand } from '../commands/run.ts'
-import { simulateCommand, simulatedOptionsFrom } from '../commands/simulate.ts'
+import { campaignCommand, campaignFrom } from '../commands/run/campaign.ts'
+import { runCommand } from '../commands/run/run.ts'
+import { simulateCommand, simulatedOptionsFrom } from '../commands/run/simulate.ts'
 import { repeatablePlan } from './planner.ts'
 
 type Planned = Pick<Required<PlannedRun>, 'plan' | 'repeat'>

@@ -1,5 +1,5 @@
 /** The emphases on the disks of a definition's nodes. The built-in nodes get crash points and disk errors in all runs. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Ranges } from './ranges.ts'
 
 export const diskSteps = {

@@ -2,9 +2,8 @@
 
 import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import { reportsLeaders } from '../../cluster/system/system-kind.ts'
-import { nodeNames, type Plan } from '../../nemesis/plan.ts'
+import { nodeNames, type Plan } from '../../nemesis/plan/plan.ts'
 import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
-import { drawNemesis, type NemesisOptions } from '../../nemesis/scenarios/draw-nemesis.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
 import {
@@ -18,6 +17,7 @@ import {
 import { planWithoutFaults } from '../plan/validate.ts'
 import { choiceFor, fewestNodes, fits, isFault, refuseSmallCluster, wantedFaults } from './needs.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
+import { drawNemesis, type NemesisOptions } from './scenarios/draw-nemesis.ts'
 
 /** The choices of one seed. Each has its own label, so fixing one value does not change the others. */
 interface Draw {

@@ -4,12 +4,20 @@
  */
 
 import type { Random } from '../../cluster/base/random.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import { followerScenarios } from '../../nemesis/scenarios/follower-scenarios.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
-import { elections, lateMessages, progress, staleLeaders, strikes, votes, withShortBreaks } from './message-emphases.ts'
+import {
+  aftermath,
+  elections,
+  lateMessages,
+  progress,
+  staleLeaders,
+  votes,
+  withShortBreaks,
+} from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
+import { followerScenarios } from './scenarios/follower-scenarios.ts'
 
 export interface Emphasis {
   /** Its number of runs in each round of consecutive seeds. */
@@ -40,7 +48,7 @@ const members: Row = { applies: drawsMembership, narrow: () => ({ changes: [true
 export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
   mixed: { weight: 4, ...mixed },
   members: { weight: 4, ...members },
-  strikes: { weight: 2, ...strikes },
+  aftermath: { weight: 2, ...aftermath },
   lateMessages: { weight: 2, ...lateMessages },
   staleLeaders: { weight: 1, ...staleLeaders },
   elections: { weight: 1, ...elections },
@@ -56,7 +64,7 @@ export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   mixed: { weight: 4, ...mixed },
   rounds: { weight: 7, ...ofRounds('rounds') },
   longReigns: { weight: 3, ...ofRounds('long-reign') },
-  strikes: { weight: 2, ...strikes },
+  aftermath: { weight: 2, ...aftermath },
   lateMessages: {
     weight: 3,
     ...lateMessages,

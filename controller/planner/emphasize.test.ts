@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { Steering } from '../batch/steering.ts'
 import type { PlanOptions } from '../plan/options.ts'

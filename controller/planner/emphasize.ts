@@ -1,10 +1,8 @@
 /** The draws that version 3 of the seeds adds to `drawPlan`. */
 
 import { type Picker, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
-import { generalScenarios, minNodesOf, scenarioNamed, whyUnplayable } from '../../nemesis/scenarios/scenarios.ts'
-import { allows } from '../../nemesis/scenarios/script.ts'
 import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloadFor } from '../plan/parts.ts'
@@ -15,6 +13,8 @@ import { drawPlan } from './draw-plan.ts'
 import type { Emphasis } from './emphases.ts'
 import { addable, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
+import { generalScenarios, minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
+import { allows } from './scenarios/script.ts'
 
 /** Long enough for a write at an isolated leader to see the partition heal. */
 const patienceMs = 6000

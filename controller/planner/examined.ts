@@ -1,11 +1,11 @@
 /** Decides which runs of version 4 are examined, and which faults their examinations may use. */
 import { seededRandom } from '../../cluster/base/random.ts'
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
-import { withExaminations } from '../../nemesis/examinations/draw.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { workloadFor } from '../plan/parts.ts'
 import type { Seed } from '../plan/seed.ts'
 import { supportOf } from '../plan/subject.ts'
+import { withExaminations } from './draw-examinations.ts'
 import { wantedFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
 

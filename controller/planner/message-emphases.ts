@@ -1,16 +1,17 @@
 /** The emphases on rare events, late messages and leadership. Those that hold messages need a Raft store. */
 import type { Random } from '../../cluster/base/random.ts'
-import { hold } from '../../nemesis/hold-fault.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import { hold } from '../../nemesis/faults/hold-fault.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Ranges } from './ranges.ts'
 
 const withHolds = {
   adds: ['hold'],
+  // A user's own fault may be named `hold`. A system that excludes slow links does not tolerate late messages either.
   applies: ({ isExcluded, subject }: Ranges): boolean => subject.known.hold === hold && !isExcluded('weather'),
   amend: withShortBreaks,
 }
 
-export const strikes = {
+export const aftermath = {
   ...withHolds,
   scenarios: ['after-snapshot', 'after-overload', 'after-truncation', 'after-recovery'],
 }

@@ -1,9 +1,7 @@
 /** What `--scenario` and `--start-with` need of a plan: certain faults, and enough nodes. */
 import { setting, UsageError } from '../../cluster/base/usage.ts'
-import { hold } from '../../nemesis/hold-fault.ts'
+import { hold } from '../../nemesis/faults/hold-fault.ts'
 import { nameIn } from '../../nemesis/registry.ts'
-import { minNodesOf, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
-import { allows } from '../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { firstSeed } from '../plan/seed.ts'
@@ -11,6 +9,8 @@ import { type Subject, supportOf } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
 import { keepsToDefaults } from './candidates.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
+import { minNodesOf, scenarioNamed } from './scenarios/scenarios.ts'
+import { allows } from './scenarios/script.ts'
 
 /** The faults of the ranges, with those that are `needed`. Throws a `UsageError` if the given faults lack one. */
 export function wantedFaults(

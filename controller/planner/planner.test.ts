@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
-import { faultsOf } from '../../nemesis/plan.ts'
+import { faultsOf } from '../../nemesis/plan/plan.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { realRuns } from '../batch/planned-runs.ts'
 import { parseSeed } from '../plan/seed.ts'

@@ -3,7 +3,7 @@
 import { seededRandom } from '../../cluster/base/random.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Runtime } from '../../cluster/system/runtime.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { repeatCommand } from '../plan/repeat.ts'

@@ -7,13 +7,13 @@ import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Search } from '../../cluster/system/runtime.ts'
 import { changes, nameIn } from '../../nemesis/registry.ts'
-import { scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloads } from '../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { usualWorkloads, workloadFor, workloadsWithOptions } from '../plan/parts.ts'
 import type { Subject } from '../plan/subject.ts'
 import { faultCandidates, isExcluded, keepsToDefaults, type Limits, workloadCandidates } from './candidates.ts'
+import { scenarioNamed } from './scenarios/scenarios.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>
 

@@ -1,10 +1,8 @@
 /** Lists what the seeds of a campaign can draw. For every other workload, fault and scenario, it gives the reason. */
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import { nodeNames, type Plan } from '../../nemesis/plan.ts'
+import { nodeNames, type Plan } from '../../nemesis/plan/plan.ts'
 import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
-import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from '../../nemesis/scenarios/scenarios.ts'
-import { allows, type Scenario } from '../../nemesis/scenarios/script.ts'
-import type { Offer } from '../../results/situations/coverage.ts'
+import type { CoverageItem } from '../../results/situations/coverage.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { parseSeed, type Seed, withVariation } from '../plan/seed.ts'
@@ -16,6 +14,8 @@ import type { Emphasis } from './emphases.ts'
 import { emphasesFor, replacementOf } from './emphasize.ts'
 import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
+import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
+import { allows, type Scenario } from './scenarios/script.ts'
 import { emphasesOf, knownToSeed, rangesFor } from './versions.ts'
 
 /** The ranges of a campaign, with what follows from them. */
@@ -38,22 +38,22 @@ interface Drawn {
 const diskDamage = ['full', 'error', 'flip']
 
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
-export function repertoireOf(given: PlanOptions): Offer[] {
+export function repertoireOf(given: PlanOptions): CoverageItem[] {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  return offersOf(given, seed, emphasesOf(seed))
+  return itemsOf(given, seed, emphasesOf(seed))
 }
 
 /** The part of the repertoire that any run can play. The scenarios and faults of an emphasis may need its settings. */
-export function generalRepertoireOf(given: PlanOptions): Offer[] {
-  return offersOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
+export function generalRepertoireOf(given: PlanOptions): CoverageItem[] {
+  return itemsOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
 }
 
-function offersOf(given: PlanOptions, seed: Seed | undefined, emphases?: readonly Emphasis[]): Offer[] {
+function itemsOf(given: PlanOptions, seed: Seed | undefined, emphases?: readonly Emphasis[]): CoverageItem[] {
   const drawn = drawnOf(given, seed, emphases)
-  const offers = [...workloadOffers(drawn), ...faultOffers(drawn), ...scenarioOffers(drawn)]
-  if (seed !== undefined) return offers
+  const items = [...workloadItems(drawn), ...faultItems(drawn), ...scenarioItems(drawn)]
+  if (seed !== undefined) return items
   const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
-  return offers.map(({ isBeyondDefaults: _is, ...offer }) => (offer.isRequired ? offer : { leftOut, ...offer }))
+  return items.map(({ isBeyondDefaults: _is, ...item }) => (item.isRequired ? item : { leftOut, ...item }))
 }
 
 function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly Emphasis[] | undefined): Drawn {
@@ -81,7 +81,7 @@ function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly 
   return { ranges, isVaried, system, workloads, whyNot, emphases, emphasized, faults: supported }
 }
 
-function workloadOffers(drawn: Drawn): Offer[] {
+function workloadItems(drawn: Drawn): CoverageItem[] {
   const { given, subject } = drawn.ranges
   const { kind, preset } = subject
   const all = new Set([...drawn.workloads, ...(kind.listed ?? []).map(({ name }) => name), ...servedWorkloads(kind)])
@@ -104,10 +104,10 @@ function workloadOffers(drawn: Drawn): Offer[] {
   })
 }
 
-function faultOffers(drawn: Drawn): Offer[] {
+function faultItems(drawn: Drawn): CoverageItem[] {
   const { given, subject } = drawn.ranges
   const fields = fieldsToAdd(subject, drawn.system.nodes)
-  const offers = Object.keys(subject.known).flatMap((name): Offer[] => {
+  const items = Object.keys(subject.known).flatMap((name): CoverageItem[] => {
     const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
     if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
     if (!drawn.faults.map(nameIn).includes(name))
@@ -129,10 +129,13 @@ function faultOffers(drawn: Drawn): Offer[] {
     (pick) => isOpen && !allows(drawn.faults, `disk:${pick}`) && !drawn.whyNot(`disk:${pick}`),
   )
   const leftOut = `Many correct systems need an operator afterwards. Use ${commandWith('faults', subject)}, or name it in \`vary.faults\`.`
-  return [...offers, ...damage.map((pick): Offer => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut }))]
+  return [
+    ...items,
+    ...damage.map((pick): CoverageItem => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut })),
+  ]
 }
 
-function requiredFault(name: string, { ranges, system }: Drawn): Offer {
+function requiredFault(name: string, { ranges, system }: Drawn): CoverageItem {
   const { pick } = parseFault(name, { known: ranges.subject.known, names: nodeNames(system) }).fixed
   // Scenarios choose the leader themselves.
   const picks = pick === undefined ? undefined : ['leader', 'isolate-leader'].includes(pick) ? [pick, 'these'] : [pick]
@@ -180,9 +183,9 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
   return `A cluster that already runs gets only its defaults. Name it in \`vary.${field}\`.`
 }
 
-function scenarioOffers(drawn: Drawn): Offer[] {
+function scenarioItems(drawn: Drawn): CoverageItem[] {
   const { scenarios: named } = drawn.ranges.given
-  return Object.entries(allScenarios).flatMap(([name, scenario]): Offer | [] => {
+  return Object.entries(allScenarios).flatMap(([name, scenario]): CoverageItem | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
     if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
     if (drawn.emphases && replacementOf(name, drawn.ranges, drawn.emphases)) return []

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { faultsOf } from '../../nemesis/plan.ts'
+import { faultsOf } from '../../nemesis/plan/plan.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from './planner.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { defineFault } from '../../cluster/faults/define-fault.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
-import { faultsOf } from '../../nemesis/plan.ts'
+import { faultsOf } from '../../nemesis/plan/plan.ts'
 import { named } from '../plan/inline.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { checkedPlan } from '../plan/read-plan.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from './planner.ts'
 

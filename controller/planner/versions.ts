@@ -3,9 +3,8 @@
  * plans do. A new version gets a new row, which refers to the older code for all that stays the same.
  */
 import { fixedCluster } from '../../cluster/runtimes/unsupported-faults.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
-import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, type Seed, type SeedVersion } from '../plan/seed.ts'
 import { needsRealProcesses, type Subject } from '../plan/subject.ts'
@@ -16,6 +15,7 @@ import { drawEmphasizedPlan } from './emphasize.ts'
 import { examined } from './examined.ts'
 import { refuseNamedScenarios } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
+import { allScenarios } from './scenarios/scenarios.ts'
 import { planOfV1 } from './v1/planner.ts'
 
 interface Planner {

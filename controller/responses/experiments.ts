@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Call, resultIn, type Sent } from '../../cluster/clients/calls.ts'
 import type { Request } from '../../cluster/system/operation.ts'
 import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
-import { isSilent } from '../../nemesis/baseline.ts'
+import { isSilent } from '../../nemesis/recovery/baseline.ts'
 
 /** A change of a key that no other experiment uses. */
 export interface Experiment<Kind = string> {

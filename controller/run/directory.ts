@@ -1,6 +1,6 @@
 /** Creates the directory of a run. Real and simulated runs have the same files, so all commands work on both. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { LineFile } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { createRun, type RunSetup, runName } from '../../results/store/store.ts'

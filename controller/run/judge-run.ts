@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 import { changedOptions } from '../../cluster/base/settings.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { maskedOutcome } from '../../results/store/store.ts'
 import { misspellingNotes } from '../../workloads/index.ts'

@@ -1,5 +1,5 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { SessionResult } from '../session/result.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { judgeRun } from './judge-run.ts'

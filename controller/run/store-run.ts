@@ -1,5 +1,5 @@
 /** The last step of a real run: writes its outcome and its report. If the disk is full, the caller still gets both. */
-import { shortened } from '../../results/report/figures.ts'
+import { shortened } from '../../results/report/wording/figures.ts'
 import { reasonOf } from '../../results/store/disk.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { type Examination, historyTimeUs, planTimeUs } from '../../nemesis/examination.ts'
-import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
-import { explanationOf } from '../../results/report/headline.ts'
+import { type Examination, historyTimeUs, planTimeUs } from '../../nemesis/plan/examination.ts'
+import type { Plan, PlannedFault } from '../../nemesis/plan/plan.ts'
+import { explanationOf } from '../../results/report/headline/headline.ts'
 import { type Model, type ModelRun, runModel } from './model-cluster.fixture.ts'
 
 const away = (task: 'leader-away' | 'followers-away' | 'lead' | 'restart', fault = 'partition') => ({
@@ -171,17 +171,17 @@ describe('after a burst of faults', () => {
     expect(verdictOf({ model, plan: burst([]) })).toBe('valid')
   })
 
-  test('the struck node is needed for the majority', () => {
+  test('the faulted node is needed for the majority', () => {
     const { absences } = runModel({ plan: { faults: [fault('kill', 'n3', 1000, 1000, [away('followers-away')])] } })
     expect(absences).toMatchObject([{ nodes: ['n1', 'n3'], servedBy: 'n1' }])
   })
 
-  test('the struck node gets the longest log of a majority without the leader', () => {
+  test('the faulted node gets the longest log of a majority without the leader', () => {
     const { absences } = runModel({ plan: { faults: [fault('kill', 'n3', 1000, 1000, [away('lead')])] } })
     expect(absences.map(({ absent }) => absent)).toEqual([['n2'], ['n1']])
   })
 
-  test('the struck node restarts', () => {
+  test('the faulted node restarts', () => {
     const { system } = runModel({ plan: { faults: [fault('pause', 'n3', 1000, 1000, [away('restart', 'kill')])] } })
     expect(system.actions).toEqual(['pause n3', 'resume n3', 'kill n3', 'restart n3'])
   })

@@ -12,7 +12,10 @@ import type { Cancel } from '../../cluster/base/clock.ts'
 import type { MemberState } from '../../cluster/system/members.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { promisedProgress } from '../../cluster/system/system-kind.ts'
-import type { Baseline } from '../../nemesis/baseline.ts'
+import { stallMs } from '../../nemesis/examinations/bound.ts'
+import { Examiner } from '../../nemesis/examinations/examiner.ts'
+import type { Patience } from '../../nemesis/examinations/patience.ts'
+import { type Service, serviceFor } from '../../nemesis/examinations/service.ts'
 import {
   type Absence,
   type Examination,
@@ -20,17 +23,14 @@ import {
   type Excuse,
   hasFailed,
   type Majority,
-} from '../../nemesis/examination.ts'
-import { stallMs } from '../../nemesis/examinations/bound.ts'
-import { Examiner } from '../../nemesis/examinations/examiner.ts'
-import type { Patience } from '../../nemesis/examinations/patience.ts'
-import { type Service, serviceFor } from '../../nemesis/examinations/service.ts'
+} from '../../nemesis/plan/examination.ts'
+import type { Baseline } from '../../nemesis/recovery/baseline.ts'
 import type { Aftermath, Schedule } from '../../nemesis/schedule.ts'
 import { isTransaction, matchedOperations } from '../../results/store/operations.ts'
 import { reignsOf } from '../../results/timeline/reigns.ts'
 import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
 import { failoverOf } from '../judge/liveness/failover.ts'
-import { isSharded, type Scene, sceneOf } from '../judge/liveness/scene.ts'
+import { isSharded, periodsOfRun, type RunPeriods } from '../judge/liveness/periods.ts'
 import { knowsVoters } from '../judge/liveness/settled-voters.ts'
 import { stallsIn } from '../judge/liveness/stalls.ts'
 import type { Clients } from './clients.ts'
@@ -144,7 +144,7 @@ export class Examinations {
 
   /** Performs the result of `closing`. */
   close(examination: Examination, done: () => void): void {
-    this.#examiner.examine(examination, { struck: [], isCalm: true }, done)
+    this.#examiner.examine(examination, { faulted: [], isCalm: true }, done)
   }
 
   /** The faults of the built-in store fit its timeouts, so only a black box may need longer ones. */
@@ -175,9 +175,9 @@ export class Examinations {
   /** The present stall, if waiting can decide it. Remembers one that only the calm cluster can decide. */
   #openStall(): { readonly majority: Majority; readonly fromUs: number } | undefined {
     if (this.#examiner.isBusy) return undefined
-    const scene = this.#scene()
-    const stall = stallsIn(scene).find(({ toUs }) => toUs === scene.endUs)
-    if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
+    const periods = this.#periods()
+    const stall = stallsIn(periods).find(({ toUs }) => toUs === periods.endUs)
+    if (stall === undefined || isSharded(periods.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
     if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return undefined
     const { fromUs, toUs: _toUs, ...majority } = stall
     const excuse = this.#excuseFor({ ...stall, refusals: [] })
@@ -202,15 +202,15 @@ export class Examinations {
       voters: hasChangedMembers ? [] : voters,
       candidates: [...candidates, ...reported],
       mayHideLearners: system.controls.members?.promote !== undefined && has('joining') && !has('learner'),
-      mayMissChange: hasChangedMembers && !knowsVoters(absence, this.#scene()),
+      mayMissChange: hasChangedMembers && !knowsVoters(absence, this.#periods()),
       ...(this.#service.needsClients && { clientWrites: this.#changes() }),
     })
   }
 
-  #scene(): Scene {
+  #periods(): RunPeriods {
     const { events, plan, schedule } = this.#options
     const run = { plan, events, evidence: schedule.evidence(), examinations: this.examined }
-    return sceneOf({ ...run, changes: this.#changes(), endUs: this.#nowUs })
+    return periodsOfRun({ ...run, changes: this.#changes(), endUs: this.#nowUs })
   }
 
   #changes(): Matched[] {

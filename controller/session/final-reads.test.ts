@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import { probesOf } from '../../nemesis/baseline.ts'
+import { probesOf } from '../../nemesis/recovery/baseline.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'

@@ -2,7 +2,7 @@
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import type { NodeId, NodeStatus } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { nodeNames, type Plan } from '../../nemesis/plan.ts'
+import { nodeNames, type Plan } from '../../nemesis/plan/plan.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'

@@ -10,9 +10,9 @@ import {
   servingNodesOf,
 } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { Baseline } from '../../nemesis/baseline.ts'
-import { type Examined, historyTimeUs } from '../../nemesis/examination.ts'
-import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
+import { type Examined, historyTimeUs } from '../../nemesis/plan/examination.ts'
+import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan/plan.ts'
+import type { Baseline } from '../../nemesis/recovery/baseline.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
 import type { Repetitions } from '../../workloads/clients/repeated-writes.ts'
 import type { Responses } from '../../workloads/clients/responses.ts'

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { type Random, seededRandom, switchingRandom } from '../../cluster/base/random.ts'
 import type { Branch } from '../../cluster/system/runtime.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 
 /** The plan of a run that equals that of `plan` until the branch, and has other operations and timings from there. */
 export function withBranch(plan: Plan, branch: Branch): Plan {

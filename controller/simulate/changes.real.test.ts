@@ -3,7 +3,7 @@ import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
+import { effectiveKinds, type Plan } from '../../nemesis/plan/plan.ts'
 import { readRun } from '../../results/store/load.ts'
 import { launch } from '../fixtures/launch.ts'
 import { plansOfCommand } from '../planner/commands.fixture.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { LoadedRun } from '../../results/store/run.ts'
-import { inOtherWorld } from '../commands/replay.ts'
+import { inOtherWorld } from '../commands/investigate/replay.ts'
 import { planOf } from '../planner/planner.ts'
 import { differences, differenceText } from './differences.ts'
 import { runSimulated } from './simulate.ts'

@@ -4,8 +4,8 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { moment, shortened } from '../../results/report/figures.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { moment, shortened } from '../../results/report/wording/figures.ts'
 import { describeEvent, nodeOf } from '../../results/store/describe-event.ts'
 import { describeOp, describeRequest } from '../../results/store/operations.ts'
 import type { LoadedRun } from '../../results/store/run.ts'

@@ -3,7 +3,7 @@ import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../cluster/base/usage.ts'
 import type { Inspection } from '../../cluster/system/runtime.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
 import type { SimulatedRun } from './simulate-here.ts'
 

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import { planProblem } from '../../nemesis/plan-schema.ts'
-import { lateScenarios } from '../../nemesis/scenarios/late-scenarios.ts'
-import { drawScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
-import { strikeScenarios } from '../../nemesis/scenarios/strike-scenarios.ts'
-import { voteScenarios } from '../../nemesis/scenarios/vote-scenarios.ts'
-import { stepsOf } from '../../results/report/steps.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { planProblem } from '../../nemesis/plan/plan-schema.ts'
+import { stepsOf } from '../../results/report/wording/steps.ts'
 import { withoutKind } from '../plan/fewer-faults.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
+import { aftermathScenarios } from '../planner/scenarios/aftermath-scenarios.ts'
+import { lateScenarios } from '../planner/scenarios/late-scenarios.ts'
+import { drawScenarios, minNodesOf, scenarioNamed } from '../planner/scenarios/scenarios.ts'
+import { voteScenarios } from '../planner/scenarios/vote-scenarios.ts'
 import { runSimulated } from './simulate.ts'
 
 const common = { seed: 'v2-plain-1', isSimulated: true, workload: 'append', clients: 3, durationMs: 10_000 }
@@ -47,7 +47,7 @@ test.for([
   expect(evidence.filter(({ effect }) => effect).map(({ planned }) => planned.target.pick)).toContain(message)
 })
 
-test.each(Object.keys({ ...strikeScenarios, ...voteScenarios, ...lateScenarios }))(
+test.each(Object.keys({ ...aftermathScenarios, ...voteScenarios, ...lateScenarios }))(
   '%s is a valid plan, also without its holds',
   (name) => {
     const plan = planWith(name, {})

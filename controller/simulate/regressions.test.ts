@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { sampled } from '../../scripts/case-count.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'

@@ -1,5 +1,5 @@
 /** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { asSimulationUsage, asUsage, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'

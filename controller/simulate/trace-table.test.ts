@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type Plan, planVersion } from '../../nemesis/plan.ts'
+import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
 import { planOf } from '../planner/planner.ts'
 import { traceTable } from './trace-table.ts'
 

@@ -5,9 +5,9 @@
 
 import type { NodeMessage } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import { duration } from '../../results/report/figures.ts'
-import { visible } from '../../results/report/html.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { duration } from '../../results/report/wording/figures.ts'
+import { visible } from '../../results/report/wording/html.ts'
 import { describeEvent, nodeOf } from '../../results/store/describe-event.ts'
 import { runSimulated } from './simulate.ts'
 

@@ -1,7 +1,7 @@
 /** Finds out whether the nodes of a definition can be simulated. */
 import { remedyFor } from '../../cluster/base/platform.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { runSimulated } from './simulate.ts'
 

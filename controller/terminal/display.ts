@@ -1,7 +1,7 @@
 /** Shows the progress of long work: one line that is updated in a terminal, or new lines in a log. */
 
 import pc from 'picocolors'
-import { explanationOf, type Judged } from '../../results/report/headline.ts'
+import { explanationOf, type Judged } from '../../results/report/headline/headline.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
 import { printWorkflowCommand } from './streams.ts'
 

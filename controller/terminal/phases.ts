@@ -1,8 +1,8 @@
 /** Shows the phases of a real run in the terminal, and the work of its clients. */
 import pc from 'picocolors'
 import { reportsLeaders, type SystemKind } from '../../cluster/system/system-kind.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
-import { count } from '../../results/report/figures.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
+import { count } from '../../results/report/wording/figures.ts'
 import type { Session } from '../session/session.ts'
 import { type ProgressLine, showProgress } from './display.ts'
 

@@ -1,5 +1,5 @@
 /** Real runs without processes, for tests. Each takes 10 s on its own clock. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunsOptions } from '../batch/do-runs.ts'

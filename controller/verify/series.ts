@@ -2,11 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Options } from '../../cluster/base/settings.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { endingAtViolation, runningToEnd, withSeed } from '../batch/try-plans.ts'
-import { passesNeeded } from '../findings/chance.ts'
+import { passesNeeded } from '../shrink/chance.ts'
 import { withBranch } from '../simulate/branches.ts'
 import { type Judgement, judged } from './judged.ts'
 import { type Assignments, changesOf, runnablePlan, withChanges } from './options.ts'

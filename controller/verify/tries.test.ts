@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
-import { passesNeeded } from '../findings/chance.ts'
+import { passesNeeded } from '../shrink/chance.ts'
 import { readTries, type StoredTry, storeTry, sumOf, tallyOf, triesFile } from './tries.ts'
 
 /** One letter for each try: `F` failed, `p` passed, `P` passed and completed a count, `-` neither. Spaces separate calls. */

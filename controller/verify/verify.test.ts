@@ -1,7 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { planOf } from '../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'

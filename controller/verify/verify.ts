@@ -1,6 +1,6 @@
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { nowOf } from '../batch/try-plans.ts'
-import { runsBesideSearch } from '../findings/example.ts'
+import { runsBesideSearch } from '../shrink/example.ts'
 import { byCauseAlone, shrunkWithOldCode } from './before-fix.ts'
 import { type Better, type BetterSearch, betterThan } from './better.ts'
 import { canUseOldCode, oldCodeSearch } from './duration.ts'

@@ -2,7 +2,7 @@
 import { seededRandom } from '../../cluster/base/random.ts'
 import { membersOf, type NodeId, servingNodesOf, votersOf } from '../../cluster/system/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
-import { type Absence, type FaultTask, hasFailed, type Majority } from '../examination.ts'
+import { type Absence, type FaultTask, hasFailed, type Majority } from '../plan/examination.ts'
 import type { ActiveExamination } from './active.ts'
 import { equalizeLogs } from './catch-up.ts'
 
@@ -28,13 +28,13 @@ export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting
 }
 
 /** Takes a minority away after faults, so that the majority needs the node which they have hit. */
-export function* takeBeside(exam: ActiveExamination, task: FaultTask, struck: NodeId): Waiting<boolean> {
+export function* takeBeside(exam: ActiveExamination, task: FaultTask, faulted: NodeId): Waiting<boolean> {
   const count = absentCount(exam, task)
   if (count === 0) return true
   if ((exam.servedBy ?? (yield* exam.serve())) === undefined) return false
   const leader = yield* leaderOf(exam)
   const likely = leader ?? exam.servedBy
-  const others = seededRandom(task.draw).shuffle(votersOf(exam.context.system).filter((node) => node !== struck))
+  const others = seededRandom(task.draw).shuffle(votersOf(exam.context.system).filter((node) => node !== faulted))
   const [first, followers] = [others.filter((node) => node === likely), others.filter((node) => node !== likely)]
   const absent = (namedVoters(exam, task) ?? [...(task.task === 'leader-away' ? first : []), ...followers]).slice(
     0,
@@ -43,7 +43,7 @@ export function* takeBeside(exam: ActiveExamination, task: FaultTask, struck: No
   if (absent.length === 0) return true
   const absence = yield* without(exam, task, { absent, leader })
   if (task.task !== 'lead' || absence?.servedBy === undefined || first.length === 0) return yield* ended(exam, absence)
-  // The absent nodes have missed the last write. When they replace the leader, only `struck` can win the election.
+  // The absent nodes have missed the last write. When they replace the leader, only `faulted` can win the election.
   const next = [...first, ...followers.slice(count)].slice(0, count)
   return yield* ended(exam, yield* without(exam, task, { absent: next, leader }))
 }

@@ -11,7 +11,7 @@ import {
   examinationName,
   type FaultTask,
   type Idleness,
-} from '../examination.ts'
+} from '../plan/examination.ts'
 import type { Schedule } from '../schedule.ts'
 import type { Health } from './health.ts'
 import type { Patience } from './patience.ts'

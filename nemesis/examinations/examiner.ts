@@ -3,7 +3,7 @@ import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { membersOf } from '../../cluster/system/system.ts'
 import { Coroutine, type Waiting } from '../coroutine.ts'
-import { type Examination, type Examined, type Majority, measuredFailoverUs, type Task } from '../examination.ts'
+import { type Examination, type Examined, type Majority, measuredFailoverUs, type Task } from '../plan/examination.ts'
 import type { Aftermath } from '../schedule.ts'
 import { prolong, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveExamination, type Context } from './active.ts'
@@ -80,10 +80,10 @@ function* performAll(exam: ActiveExamination, examination: Examination, occasion
 }
 
 /** Returns whether the examination can go on. */
-function* perform(exam: ActiveExamination, task: Task, { isCalm, struck }: Occasion): Waiting<boolean> {
+function* perform(exam: ActiveExamination, task: Task, { isCalm, faulted }: Occasion): Waiting<boolean> {
   if (!('fault' in task)) return yield* (task.task === 'idle' ? stayIdle : catchUp)(exam)
   const members = membersOf(exam.context.system)
-  const hit = (exam.wiped ? [exam.wiped] : struck).filter((node) => members.includes(node))
+  const hit = (exam.wiped ? [exam.wiped] : faulted).filter((node) => members.includes(node))
   const node = seededRandom(task.draw).pick(hit.length > 0 ? hit : members)
   if (task.task !== 'restart') return yield* isCalm ? takeFromCalm(exam, task) : takeBeside(exam, task, node)
   yield* exam.hit(task, [node])

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Majority } from '../examination.ts'
+import type { Majority } from '../plan/examination.ts'
 import { Patience } from './patience.ts'
 
 test('after a broken rule the waits are short, and a majority that misses them is excused', () => {

@@ -1,7 +1,7 @@
 /** All time limits of the examinations and the recovery of one run. They grow with the failovers that the run has measured. */
 
-import { type Absence, type Excuse, isFailover, type Majority } from '../examination.ts'
-import type { Plan } from '../plan.ts'
+import { type Absence, type Excuse, isFailover, type Majority } from '../plan/examination.ts'
+import type { Plan } from '../plan/plan.ts'
 import { failoverBoundMs, stallMs } from './bound.ts'
 
 export interface PatienceOptions {

@@ -23,7 +23,7 @@ export interface ChangeOptions {
 }
 
 /** Code that yields the time for which it waits, in ms. */
-type Script<Result = void> = Generator<number, Result>
+type Pausing<Result = void> = Generator<number, Result>
 
 const stepMs = 10
 const retryMs = 50
@@ -39,7 +39,7 @@ export class Change {
   readonly #errors = new Map<string, string>()
   readonly #confirmed = new Set<string>()
   readonly #options: ChangeOptions
-  readonly #script: Script
+  readonly #script: Pausing
   readonly #allowPromotions: Cancel
   #cancel: Cancel = () => {}
 
@@ -73,7 +73,7 @@ export class Change {
     if (value !== undefined) this.#cancel = this.#options.clock.after(value * 1000, () => this.#resume())
   }
 
-  *#play(): Script {
+  *#play(): Pausing {
     const { change, roster } = this.#options
     while (!roster.hasListed) yield stepMs
     const hasSpare = (): boolean => roster.in('removed', 'wiped', 'joining').length > 0
@@ -99,7 +99,7 @@ export class Change {
     }
   }
 
-  *#replace(): Script {
+  *#replace(): Pausing {
     if (this.#mayShrink()) {
       yield* this.#remove()
       yield seededRandom(this.#options.draw).fork('linger').between(0, lingerMs)
@@ -107,7 +107,7 @@ export class Change {
     yield* this.#add()
   }
 
-  *#remove(): Script {
+  *#remove(): Pausing {
     const { receiver, roster } = this.#options
     const [node] = this.#options.change === 'remove-leader' ? [receiver()] : this.#removable()
     if (node === undefined) return
@@ -121,7 +121,7 @@ export class Change {
   }
 
   /** Asks one node to remove all others. A correct leader accepts no second change before the first has committed. */
-  *#removeSeveral(): Script {
+  *#removeSeveral(): Pausing {
     const { hasDamage, receiver, roster } = this.#options
     if (hasDamage() || !this.#mayShrink()) return yield* this.#mayShrink() ? this.#remove() : this.#add()
     const to = receiver()
@@ -135,7 +135,7 @@ export class Change {
     }
   }
 
-  *#add(): Script {
+  *#add(): Pausing {
     const { roster, subjects } = this.#options
     const named = subjects.find((each) => roster.in('removed', 'wiped').includes(each))
     const node = roster.in('joining')[0] ?? named ?? roster.in('wiped')[0] ?? this.#shuffled(roster.in('removed'))[0]
@@ -157,7 +157,7 @@ export class Change {
   }
 
   /** Sends one request. Waits for its response, or until a list has shown that it is no longer `needed`. */
-  *#send(what: string, send: (to: NodeId, done: (reply: ChangeReply) => void) => void, needed: () => boolean): Script {
+  *#send(what: string, send: (to: NodeId, done: (reply: ChangeReply) => void) => void, needed: () => boolean): Pausing {
     const to = this.#options.receiver()
     let isOpen = true
     this.#errors.set(what, this.#errors.get(what) ?? `${to} did not respond`)

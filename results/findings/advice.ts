@@ -1,7 +1,7 @@
 /** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
 import { rules } from '../../cluster/audit/rules.ts'
-import { nameOf, outcomeTitles, ruleTitle } from '../report/headline.ts'
-import { commandOn } from '../report/shell.ts'
+import { nameOf, outcomeTitles, ruleTitle } from '../report/headline/headline.ts'
+import { commandOn } from '../report/wording/shell.ts'
 import { outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
 import type { Example, Finding, FindingStatus } from './finding.ts'

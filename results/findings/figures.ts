@@ -1,5 +1,5 @@
 /** Counts what the runs of a finding have in common. */
-import { count } from '../report/figures.ts'
+import { count } from '../report/wording/figures.ts'
 import { traits } from '../store/traits.ts'
 import { causeOf } from './causes.ts'
 import type { CampaignRun, Finding, Sighting } from './finding.ts'

@@ -1,5 +1,5 @@
 /** A finding and the runs of a campaign, as they are stored. */
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunSituations } from '../situations/of-run.ts'
 import type { Tally } from '../situations/tally.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'

@@ -1,6 +1,6 @@
 /** Translates the findings and campaign summaries of older releases when they are loaded. */
 
-import { headlineOf, nameOf } from '../report/headline.ts'
+import { headlineOf, nameOf } from '../report/headline/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import { traits } from '../store/traits.ts'

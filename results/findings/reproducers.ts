@@ -60,7 +60,11 @@ export function isBetter(example: Example, stored: Example): boolean {
 /** The seconds per failure, with a margin for few failures. One quick failure may be luck, and a proof needs a rate. */
 function costOf({ experiments, rate, secondsPerFailure }: Example): number | undefined {
   if (secondsPerFailure === undefined || !rate?.hits) return undefined
-  return ((experiments?.length ? 1 : slack) * secondsPerFailure * rate.hits) / (rate.hits - 0.75)
+  // One failure counts as four times its cost, two as 1.6 times, and many hardly more than their cost.
+  const margin = rate.hits / (rate.hits - 0.75)
+  // Experiments explain what the failure needs, which is worth a slower reproducer.
+  const penalty = experiments?.length ? 1 : slack
+  return secondsPerFailure * margin * penalty
 }
 
 /** The names of the stored runs that findings need: their reproducers, and the real runs that confirm them. */

@@ -1,9 +1,9 @@
 /** Findings as rows of a table. The console, the summaries, the web interface and `faultline runs` show the same rows. */
 
 import { join } from 'node:path'
-import type { Plan } from '../../nemesis/plan.ts'
-import { count, plural } from '../report/figures.ts'
-import { outcomeTitles } from '../report/headline.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { outcomeTitles } from '../report/headline/headline.ts'
+import { count, plural } from '../report/wording/figures.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { shownTrait } from './figures.ts'

@@ -1,6 +1,6 @@
 /**
  * Collects what happened to each node, from the timeline, its own reports, its messages and its log. The facts about a
- * response and the stories of the nodes both choose from this list.
+ * response and the incidents that a report lists both choose from this list.
  */
 import type { NodeId } from '../../cluster/system/system.ts'
 import type { Incident } from '../store/origin.ts'

@@ -2,7 +2,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeStatus } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { shownOperation } from '../store/operations.ts'
 import { type Cut, type Deaths, type LastReport, togetherUs } from '../store/origin.ts'
 import { cutOff, lastChanges } from '../timeline/isolations.ts'

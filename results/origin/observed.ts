@@ -3,7 +3,7 @@ import type { Matched } from 'porcupine-ts/formats'
 import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
 import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
+import type { FaultEvidence, Recovery } from '../../nemesis/plan/plan.ts'
 import type { Anomaly, Problem } from '../store/outcome.ts'
 
 /** The fields of a problem that its cause depends on. */

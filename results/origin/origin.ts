@@ -2,8 +2,8 @@
 
 import type { Matched } from 'porcupine-ts/formats'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { upgradeOf } from '../report/versions.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { upgradeOf } from '../report/panels/versions.ts'
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
 import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
@@ -13,20 +13,20 @@ import { lastChanges } from '../timeline/isolations.ts'
 import { lagOf, leadersAt, type Reign, reignsOf, twoLeaders } from '../timeline/reigns.ts'
 import { type Timeline, timelineOf } from '../timeline/timeline.ts'
 import { recordsOf } from './incidents.ts'
+import { nodeIncidentsOf } from './node-incidents.ts'
 import { lastReports, nearUs } from './nodes.ts'
 import type { Observed, Symptom } from './observed.ts'
 import {
   activeFault,
   claims,
+  type FailureRecords,
   follower,
   lossBetween,
   near,
   outdated,
   ownFault,
   responsesOf,
-  type Scene,
 } from './responses.ts'
-import { storiesOf } from './stories.ts'
 import { suspectsOf } from './suspects.ts'
 import { fateOf, otherKeyOf, withoutFailed } from './values.ts'
 
@@ -34,7 +34,7 @@ export function originOf(symptom: Symptom, observed: Observed): Origin {
   const facts = factsOf(symptom, observed).filter((fact) => fact !== undefined)
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
   const timeline = recordsOf(observed)
-  const stories = storiesOf(suspectsOf(symptom, { ...observed, facts, timeline }), timeline)
+  const stories = nodeIncidentsOf(suspectsOf(symptom, { ...observed, facts, timeline }), timeline)
   return { kind, facts, ...(stories.length > 0 && { stories }) }
 }
 
@@ -134,32 +134,32 @@ function anomalyFacts(
 function clusterFacts(sample: Sample, observed: Observed): Facts {
   const { kind, all } = sample
   const { invariant } = observed
-  const { scene, loss, isLost, shown, staleRead } = traceValue(sample, observed)
-  if (staleRead !== undefined) return [staleRead, ...backgroundFacts(scene, invariant)]
-  const leaders = twoLeaders(seenBy(all, scene))
+  const { records, loss, isLost, shown, staleRead } = traceValue(sample, observed)
+  if (staleRead !== undefined) return [staleRead, ...backgroundFacts(records, invariant)]
+  const leaders = twoLeaders(seenBy(all, records))
   const responses = blamable(all, { kind, hasReturned: shown !== undefined })
-  const isExplained = leaders !== undefined || hasBroken(invariant, scene)
-  const ofNodes = nodeFacts({ responses, loss, isLost, isExplained }, scene)
+  const isExplained = leaders !== undefined || hasBroken(invariant, records)
+  const ofNodes = nodeFacts({ responses, loss, isLost, isExplained }, records)
   // The rule of one leader in a term says the same as the two elections.
   const otherInvariant = invariant?.timeUs === leaders?.second.timeUs ? undefined : invariant
   return [
     leaders && { type: 'two-leaders', ...leaders },
     ...ofNodes,
     shown && { type: 'returned', shown },
-    ...factsAround(ofNodes[0], responses, scene),
-    ...backgroundFacts(scene, otherInvariant),
+    ...factsAround(ofNodes[0], responses, records),
+    ...backgroundFacts(records, otherInvariant),
   ]
 }
 
 interface Trace extends Pick<Clues, 'loss' | 'isLost'> {
-  readonly scene: Scene
+  readonly records: FailureRecords
   /** The response in which the value returned. */
   readonly shown: Response | undefined
   /** The read that only made a write seem lost. */
   readonly staleRead?: Fact | undefined
 }
 
-/** Follows the value that an anomaly lacks through the history. The scene of a lost value ends when it is first missed. */
+/** Follows the value that an anomaly lacks through the history. The records of a lost value ends when it is first missed. */
 function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
   const responsesTo = (matched: readonly Matched[]): Response[] =>
     responsesOf(matched.map(shownOperation), observed.reads)
@@ -169,40 +169,40 @@ function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
   const [had, ...lacking] = responsesTo(fate?.type === 'vanished' ? [fate.had, ...fate.lacked] : [])
   const [lacked] = lacking
   if (had === undefined || lacked === undefined)
-    return { scene: sceneUntil(all, observed), loss: undefined, isLost, shown }
-  const scene = sceneUntil(isLost ? [lacked] : all, observed)
-  const isUnconfirmed = !isConfirmed({ example: all, had, lacking }, scene)
+    return { records: sceneUntil(all, observed), loss: undefined, isLost, shown }
+  const records = sceneUntil(isLost ? [lacked] : all, observed)
+  const isUnconfirmed = !isConfirmed({ example: all, had, lacking }, records)
   return {
-    scene,
-    loss: { ...lossBetween({ had, lacked }, scene), ...(isUnconfirmed && { isUnconfirmed }) },
+    records,
+    loss: { ...lossBetween({ had, lacked }, records), ...(isUnconfirmed && { isUnconfirmed }) },
     isLost,
     shown,
-    staleRead: isKind(kind, 'lost acknowledged write') ? onlyStaleRead(had, lacking, scene) : undefined,
+    staleRead: isKind(kind, 'lost acknowledged write') ? onlyStaleRead(had, lacking, records) : undefined,
   }
 }
 
 /** A run that ends at its first anomaly has no final reads, so the last reads of a key may all be those of outdated nodes. */
-function onlyStaleRead(had: Response, lacking: readonly Response[], scene: Scene): Fact | undefined {
-  const isStale = (each: Response): boolean => each.isRead && each.node !== had.node && !!outdated(each, scene)
-  const first = lacking[0] && outdated(lacking[0], scene)
+function onlyStaleRead(had: Response, lacking: readonly Response[], records: FailureRecords): Fact | undefined {
+  const isStale = (each: Response): boolean => each.isRead && each.node !== had.node && !!outdated(each, records)
+  const first = lacking[0] && outdated(lacking[0], records)
   return first?.type === 'outdated' && lacking.every(isStale) ? { ...first, isOnlyWitness: true } : undefined
 }
 
-function sceneUntil(responses: readonly Response[], observed: Observed): Scene {
+function sceneUntil(responses: readonly Response[], observed: Observed): FailureRecords {
   return { ...recordsOf(observed), lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
 }
 
 /** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
-function factsAround(best: Fact | undefined, responses: readonly Response[], scene: Scene): Facts {
+function factsAround(best: Fact | undefined, responses: readonly Response[], records: FailureRecords): Facts {
   const response = (best && blamedBy(best)) ?? responses.at(-1)
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
   // An outdated leader is already said to act as one.
   const isFollower = best?.type === 'follower'
   return [
-    isFollower ? claims(response, scene) : undefined,
-    memberChange(response, scene),
-    isExplainedLoss ? undefined : ownFault(response, scene),
+    isFollower ? claims(response, records) : undefined,
+    memberChange(response, records),
+    isExplainedLoss ? undefined : ownFault(response, records),
   ]
 }
 
@@ -211,18 +211,18 @@ function blamedBy(fact: Fact): Response | undefined {
   return 'response' in fact ? fact.response : undefined
 }
 
-/** The facts that hold for the whole cluster at the end of the scene. */
-function backgroundFacts(scene: Scene, invariant: BrokenInvariant | undefined): Facts {
-  const { events, faults, lastUs } = scene
+/** The facts that hold for the whole cluster at the end of the records. */
+function backgroundFacts(records: FailureRecords, invariant: BrokenInvariant | undefined): Facts {
+  const { events, faults, lastUs } = records
   const upgrade = upgradeOf(events, lastUs)
   return [
     upgrade && { type: 'versions', upgrade, atUs: lastUs },
-    invariant && hasBroken(invariant, scene) ? { type: 'invariant', invariant } : undefined,
+    invariant && hasBroken(invariant, records) ? { type: 'invariant', invariant } : undefined,
     withoutFaults(faults, lastUs),
   ]
 }
 
-function hasBroken(invariant: BrokenInvariant | undefined, { lastUs }: Scene): boolean {
+function hasBroken(invariant: BrokenInvariant | undefined, { lastUs }: FailureRecords): boolean {
   return invariant !== undefined && invariant.timeUs <= lastUs
 }
 
@@ -232,7 +232,7 @@ function hasBroken(invariant: BrokenInvariant | undefined, { lastUs }: Scene): b
  */
 function isConfirmed(
   { example, had, lacking }: { example: readonly Response[]; had: Response; lacking: readonly Response[] },
-  { reigns }: Scene,
+  { reigns }: FailureRecords,
 ): boolean {
   const isChange = ({ isRead }: Response): boolean => !isRead
   const mayLead = (each: Response): boolean => reigns.length === 0 || leadersAt(reigns, each).own !== undefined
@@ -241,7 +241,7 @@ function isConfirmed(
 }
 
 /** The reigns that had begun by the end of the failure. That of a responding node may have been recorded just after it. */
-function seenBy(responses: readonly Response[], { events, reigns, lastUs }: Scene): Reign[] {
+function seenBy(responses: readonly Response[], { events, reigns, lastUs }: FailureRecords): Reign[] {
   const lagUs = lagOf(events)
   return reigns.filter(
     ({ node, fromUs }) => fromUs <= lastUs + (responses.some((each) => each.node === node) ? lagUs : 0),
@@ -258,9 +258,9 @@ interface Clues {
 }
 
 /** The best explanation of the responses. */
-function nodeFacts({ responses, loss, isLost, isExplained }: Clues, scene: Scene): Fact[] {
-  const about = (find: (response: Response, scene: Scene) => Fact | undefined): Fact[] =>
-    responses.flatMap((response) => (response.timeUs <= scene.lastUs && find(response, scene)) || [])
+function nodeFacts({ responses, loss, isLost, isExplained }: Clues, records: FailureRecords): Fact[] {
+  const about = (find: (response: Response, records: FailureRecords) => Fact | undefined): Fact[] =>
+    responses.flatMap((response) => (response.timeUs <= records.lastUs && find(response, records)) || [])
   const stale = about(outdated).slice(-1)
   const hasLostData = loss?.outages.some(({ hadUnsyncedData }) => hadUnsyncedData)
   const isEventful = loss !== undefined && kindOf(loss) !== undefined
@@ -271,7 +271,7 @@ function nodeFacts({ responses, loss, isLost, isExplained }: Clues, scene: Scene
   const followers = about(follower).slice(-1)
   if (isEventful) return [loss, ...followers]
   if (isExplained) return []
-  const nearby = about((response) => follower(response, scene) ?? near(response, scene))
+  const nearby = about((response) => follower(response, records) ?? near(response, records))
     .slice(-2)
     .filter((fact, _, [, next]) => fact === next || !areWritesOfOneNode(fact, next))
   return nearby.length > 0 ? nearby : about(activeFault).slice(-1)

@@ -1,6 +1,6 @@
 /** What is known about a node at the time of one response. */
 
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
 import { cutOff, isolationAt } from '../timeline/isolations.ts'
@@ -8,7 +8,7 @@ import { claimantsAt, electionsOf, lagOf, leadersAt, shareTerm } from '../timeli
 import { incidentsOf, type Records } from './incidents.ts'
 import { deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
 
-export interface Scene extends Records {
+export interface FailureRecords extends Records {
   /** When the failure was complete. Later events explain nothing. */
   readonly lastUs: number
 }
@@ -22,26 +22,26 @@ export function responsesOf(operations: readonly ShownOperation[], reads: readon
 }
 
 /** An election of the node that was recorded just after its response, and may have come before it. */
-function lateElection({ node, timeUs }: Response, { events, reigns }: Scene): Election | undefined {
+function lateElection({ node, timeUs }: Response, { events, reigns }: FailureRecords): Election | undefined {
   const untilUs = timeUs + lagOf(events)
   return electionsOf(reigns).find((each) => each.node === node && timeUs < each.timeUs && each.timeUs <= untilUs)
 }
 
 /** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
-export function outdated(response: Response, scene: Scene): Fact | undefined {
-  const { events, reigns } = scene
+export function outdated(response: Response, records: FailureRecords): Fact | undefined {
+  const { events, reigns } = records
   const { node, timeUs, isMissed } = response
-  const stopped = isMissed ? stoppedAt(scene, node, timeUs) : undefined
+  const stopped = isMissed ? stoppedAt(records, node, timeUs) : undefined
   if (stopped !== undefined) return { type: 'stopped', response, ...stopped }
   const { own, other } = leadersAt(reigns, response)
   // Neither of two leaders of one term has replaced the other.
   const isShared = own !== undefined && reigns.some((each) => each.fromUs < timeUs && shareTerm(each, own))
   const successor = own !== undefined && other !== undefined && shareTerm(own, other) ? undefined : other?.election
-  const open = cutOff(scene, node, timeUs)
+  const open = cutOff(records, node, timeUs)
   if (open === undefined && (successor === undefined || own === undefined)) return undefined
-  const cut = open ?? healedCut(scene, node, timeUs)
+  const cut = open ?? healedCut(records, node, timeUs)
   const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagOf(events)
-  const cutWithHolds = scene.blocked.length > 0 ? isolationAt(scene, node, timeUs) : undefined
+  const cutWithHolds = records.blocked.length > 0 ? isolationAt(records, node, timeUs) : undefined
   return {
     type: 'outdated',
     response,
@@ -53,22 +53,22 @@ export function outdated(response: Response, scene: Scene): Fact | undefined {
 }
 
 /** A write that a follower acknowledges says nothing, as followers of many systems forward writes to the leader. */
-export function follower(response: Response, scene: Scene): Fact | undefined {
-  const { own, other } = leadersAt(scene.reigns, response)
-  if (!response.isRead || own !== undefined || other === undefined || lateElection(response, scene)) return undefined
+export function follower(response: Response, records: FailureRecords): Fact | undefined {
+  const { own, other } = leadersAt(records.reigns, response)
+  if (!response.isRead || own !== undefined || other === undefined || lateElection(response, records)) return undefined
   return { type: 'follower', response, leader: other.election }
 }
 
 /** What happened to the node shortly before it served a read, or shortly after it acknowledged a write. */
-export function near(response: Response, scene: Scene): Fact | undefined {
-  const event = response.isRead ? beforeRead(response, scene) : afterWrite(response, scene)
+export function near(response: Response, records: FailureRecords): Fact | undefined {
+  const event = response.isRead ? beforeRead(response, records) : afterWrite(response, records)
   return event && { type: 'near', response, event }
 }
 
-function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
-  const late = lateElection(response, scene)
+function beforeRead(response: Response, records: FailureRecords): NearEvent | undefined {
+  const late = lateElection(response, records)
   if (late !== undefined) return { type: 'elected', timeUs: late.timeUs }
-  return incidentsOf(response.node, scene)
+  return incidentsOf(response.node, records)
     .flatMap((each): NearEvent[] => {
       if (each.type === 'died') return [{ type: 'started', timeUs: each.readyUs ?? Infinity }]
       if (each.type === 'paused') return [{ type: 'resumed', timeUs: each.endedUs ?? Infinity }]
@@ -78,33 +78,33 @@ function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
     .toSorted((a, b) => b.timeUs - a.timeUs)[0]
 }
 
-function afterWrite({ node, timeUs: fromUs }: Response, scene: Scene): NearEvent | undefined {
-  const { lastUs } = scene
-  for (const each of incidentsOf(node, scene)) {
+function afterWrite({ node, timeUs: fromUs }: Response, records: FailureRecords): NearEvent | undefined {
+  const { lastUs } = records
+  for (const each of incidentsOf(node, records)) {
     const { type, timeUs } = each
     if (timeUs < fromUs || timeUs > Math.min(fromUs + nearUs, lastUs)) continue
-    const cut = type === 'cut' ? cutOff(scene, node, timeUs) : undefined
+    const cut = type === 'cut' ? cutOff(records, node, timeUs) : undefined
     if (cut !== undefined) return { type: 'cut', timeUs, cut }
     if (type === 'paused') return { type, timeUs }
     if (type !== 'died') continue
-    const together = deathsIn(scene, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
+    const together = deathsIn(records, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
     return { type, timeUs, deaths: together?.areAll ? together : each.deaths }
   }
   return undefined
 }
 
 /** The node said that it led when it was asked, and so did another node. */
-export function claims(response: Response, { events }: Scene): Fact | undefined {
+export function claims(response: Response, { events }: FailureRecords): Fact | undefined {
   const nodes = claimantsAt(events, response)
   return nodes.length > 1 ? { type: 'claims', nodes } : undefined
 }
 
 /** What happened between the last operation that had a value and the first one that lacked it. */
-export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, scene: Scene): Loss {
-  const { faults, reigns } = scene
-  const late = lateElection(lacked, scene)
+export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, records: FailureRecords): Loss {
+  const { faults, reigns } = records
+  const late = lateElection(lacked, records)
   const [fromUs, toUs] = [had.callUs, lacked.timeUs]
-  const deaths = deathsIn(scene, { fromUs, toUs })
+  const deaths = deathsIn(records, { fromUs, toUs })
   const hasKilled = ({ beganUs = 0, endedUs = toUs, resolved }: FaultEvidence): boolean =>
     deaths.some(
       ({ nodes, timeUs }) =>
@@ -127,7 +127,7 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, scene
 const killers = ['kill', 'power', 'crash-point', 'disk-step']
 
 /** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */
-export function ownFault(response: Response, { faults, lastUs }: Scene): Fact | undefined {
+export function ownFault(response: Response, { faults, lastUs }: FailureRecords): Fact | undefined {
   const [nearest] = faults
     .filter(({ isOwn, effect, unconfirmed }) => isOwn && (effect ?? unconfirmed) !== undefined)
     .filter(({ beganUs = lastUs }) => beganUs < lastUs)
@@ -142,7 +142,7 @@ export function ownFault(response: Response, { faults, lastUs }: Scene): Fact | 
   return nearest && { type: 'fault', response, fault: namedFault(nearest.evidence), isOwn: true }
 }
 
-export function activeFault(response: Response, { faults }: Scene): Fact | undefined {
+export function activeFault(response: Response, { faults }: FailureRecords): Fact | undefined {
   const { timeUs } = response
   const active = faults.findLast(
     ({ isOwn, effect, beganUs = timeUs, endedUs = timeUs }) =>

@@ -7,9 +7,9 @@ import { isAboutLiveness } from '../store/problems.ts'
 import { endOf } from '../store/statistics.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { joined, ofNode, spansAt, type Timeline } from '../timeline/timeline.ts'
+import type { Suspect } from './node-incidents.ts'
 import type { Observed, Symptom } from './observed.ts'
 import { responsesOf } from './responses.ts'
-import type { Suspect } from './stories.ts'
 import { unacknowledgedWriteOf, withoutFailed } from './values.ts'
 
 interface Case extends Observed {

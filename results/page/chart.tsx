@@ -6,7 +6,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
 import type { Marks, Op, PageData } from '../report/data.ts'
-import { count, duration, moment } from '../report/figures.ts'
+import { count, duration, moment } from '../report/wording/figures.ts'
 
 const height = 200
 /** The widths of the two vertical axes. The rows of marks are indented by them. */

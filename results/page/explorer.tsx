@@ -1,8 +1,8 @@
 /** The whole history: the chart of all ops, and the ops of a chosen time as bars, with the faults and the nodes. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { Op, PageData } from '../report/data.ts'
-import { count, duration } from '../report/figures.ts'
 import { type Moment, timeFragment } from '../report/moments.ts'
+import { count, duration } from '../report/wording/figures.ts'
 import { actorOf } from '../store/operations.ts'
 import { Chart } from './chart.tsx'
 import type { PanelProps } from './cursor.ts'

@@ -1,7 +1,7 @@
 /** The logs of all nodes as one list in order of time, with the faults and the chosen moment between their lines. */
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { count, plural } from '../report/figures.ts'
-import type { LogLine } from '../report/logs.ts'
+import type { LogLine } from '../report/panels/logs.ts'
+import { count, plural } from '../report/wording/figures.ts'
 import type { PanelProps } from './cursor.ts'
 
 /** The lines that are shown at first, and those that a button adds. */

@@ -1,6 +1,7 @@
 /** The chosen row of the message diagram in full: a message with its body, and its request or its replies. */
-import { duration } from '../report/figures.ts'
-import { type Diagram, type Message, messageOf, messageWithId, type Row } from '../report/message-rows.ts'
+
+import { type Diagram, type Message, messageOf, messageWithId, type Row } from '../report/messages/message-rows.ts'
+import { duration } from '../report/wording/figures.ts'
 import { exact } from './explorer.tsx'
 
 const repliesAtMost = 3

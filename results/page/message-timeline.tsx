@@ -1,8 +1,8 @@
 /** The whole run above the message diagram: stored messages, faults, elections, failures, and the part in view. */
 import { useMemo } from 'preact/hooks'
 import type { PageData } from '../report/data.ts'
-import { moment } from '../report/figures.ts'
-import type { Diagram, Message } from '../report/message-rows.ts'
+import type { Diagram, Message } from '../report/messages/message-rows.ts'
+import { moment } from '../report/wording/figures.ts'
 
 const steps = 240
 

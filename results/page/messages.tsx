@@ -1,7 +1,6 @@
 /** The message diagram with its controls. Only the rows in view are drawn. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { moment, plural } from '../report/figures.ts'
-import { drawHead, drawRows, rowHeight } from '../report/message-drawing.ts'
+import { drawHead, drawRows, rowHeight } from '../report/messages/message-drawing.ts'
 import {
   type Diagram,
   type Filter,
@@ -14,8 +13,9 @@ import {
   type Row,
   rowsOf,
   sentBetween,
-} from '../report/message-rows.ts'
+} from '../report/messages/message-rows.ts'
 import { type Moment, rowFragment } from '../report/moments.ts'
+import { moment, plural } from '../report/wording/figures.ts'
 import type { PanelProps } from './cursor.ts'
 import { MessageDetails, partnersOf } from './message-details.tsx'
 import { electionsOf, Timeline } from './message-timeline.tsx'

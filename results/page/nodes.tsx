@@ -1,6 +1,6 @@
 /** What is known about all nodes at one moment: their states and last events. */
 
-import { duration } from '../report/figures.ts'
+import { duration } from '../report/wording/figures.ts'
 import type { PanelProps } from './cursor.ts'
 import { exact } from './explorer.tsx'
 import { RaftLogs } from './raft-logs.tsx'

@@ -4,8 +4,8 @@ import { type Column, columnsOf } from '../raft/columns.ts'
 import { runAt } from '../raft/shown-log.ts'
 import type { RaftData } from '../raft/sources.ts'
 import { occurred, type RaftState, raftStates, type Shown } from '../raft/states.ts'
-import { duration, plural } from '../report/figures.ts'
-import { type Diagram, firstIndex, messageWithId, sentBetween } from '../report/message-rows.ts'
+import { type Diagram, firstIndex, messageWithId, sentBetween } from '../report/messages/message-rows.ts'
+import { duration, plural } from '../report/wording/figures.ts'
 import type { PanelProps } from './cursor.ts'
 
 /** Hues without red, which is left for the marks. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Message } from '../report/message-rows.ts'
+import type { Message } from '../report/messages/message-rows.ts'
 import { bigRun } from '../store/big-run.fixture.ts'
 import { translatedMessage } from '../store/older-messages.ts'
 import { columnsOf } from './columns.ts'

@@ -3,7 +3,7 @@
 import { deflateRawSync } from 'node:zlib'
 import type { Matched } from 'porcupine-ts/formats'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import { type FaultEvidence, nodeNames } from '../../nemesis/plan.ts'
+import { nodeNames } from '../../nemesis/plan/plan.ts'
 import { brokenRules, type RaftData, raftData } from '../raft/sources.ts'
 import { nodeOf } from '../store/describe-event.ts'
 import { brokeAt, type Failure } from '../store/messages.ts'
@@ -12,14 +12,15 @@ import { outcomeOf, shownOperation } from '../store/operations.ts'
 import { type Problem, problemsOf } from '../store/problems.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
-import { endedAt, hasLink, spansAt, type Timeline, timelineOf } from '../timeline/timeline.ts'
-import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './lane-states.ts'
-import { type Logs, readLogs } from './logs.ts'
-import { type MemberHistory, memberHistory } from './members.ts'
-import type { Diagram } from './message-rows.ts'
-import { diagramOf } from './messages.ts'
-import { problemTitle } from './problems.ts'
-import { type VersionPeriod, versionPeriods } from './versions.ts'
+import { endedAt, type Timeline, timelineOf } from '../timeline/timeline.ts'
+import { problemTitle } from './headline/problems.ts'
+import type { Diagram } from './messages/message-rows.ts'
+import { diagramOf } from './messages/messages.ts'
+import { type Band, bandsOf } from './panels/bands.ts'
+import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './panels/lane-states.ts'
+import { type Logs, readLogs } from './panels/logs.ts'
+import { type MemberHistory, memberHistory } from './panels/members.ts'
+import { type VersionPeriod, versionPeriods } from './panels/versions.ts'
 
 /** Times are µs on the history's clock. */
 export interface PageData {
@@ -71,19 +72,6 @@ export interface Throughput {
 /** When one kind of failure occurred. */
 export interface Marks extends Pick<Problem, 'count' | 'timesUs'> {
   readonly title: string
-}
-
-/** A fault that began. */
-export interface Band {
-  readonly id: string
-  readonly fault: string
-  readonly fromUs: number
-  readonly toUs: number
-  /** The nodes or links that the fault affected: `n3 (the leader)`. */
-  readonly target: string
-  readonly effect?: string
-  /** Number of its colour, from 0 to 3. Faults of one kind share a colour. */
-  readonly tint: number
 }
 
 const stepsAtMost = 150
@@ -189,37 +177,4 @@ export function packData(data: PageData): string {
 function nodesOf({ plan, events }: LoadedRun): string[] {
   const seen = new Set([...nodeNames(plan.system), ...events.flatMap((event) => nodeOf(event) ?? [])])
   return [...seen].filter((node) => node !== 'clients')
-}
-
-/** One band for each fault that began, in order of time. A fault that never ended lasts until `endUs`. */
-export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'evidence'>, endUs: number): Band[] {
-  const timeline = timelineOf(events)
-  const begun = evidence
-    .flatMap((each) => {
-      const { planned, beganUs, resolved, effect } = each
-      const { id, fault, target } = planned
-      if (beganUs === undefined) return []
-      const toUs = healedUs(each, evidence, timeline) ?? endUs
-      const band = { id, fault, fromUs: beganUs, toUs, target: resolved?.text ?? target.pick }
-      return [effect === undefined ? band : { ...band, effect }]
-    })
-    .sort((a, b) => a.fromUs - b.fromUs)
-  const names = [...new Set(begun.map(({ fault }) => fault))]
-  return begun.map((band) => ({ ...band, tint: names.indexOf(band.fault) % 4 }))
-}
-
-/** Real links heal some time after their partition was told to end. Those that a later partition kept cut do not count. */
-function healedUs(fault: FaultEvidence, all: readonly FaultEvidence[], { cuts }: Timeline): number | undefined {
-  const { endedUs, planned } = fault
-  if (endedUs === undefined || planned.fault !== 'partition') return endedUs
-  const heirs = all.filter(
-    (other) =>
-      other.planned.fault === 'partition' &&
-      (other.beganUs ?? Infinity) <= endedUs &&
-      endedUs < (other.endedUs ?? Infinity),
-  )
-  const own = spansAt(cuts, endedUs).filter(
-    ({ link }) => hasLink(fault, link) && !heirs.some((heir) => hasLink(heir, link)),
-  )
-  return Math.max(endedUs, ...own.map(({ toUs }) => toUs).filter(Number.isFinite))
 }

@@ -3,7 +3,7 @@
  * finding, so the links are added to the finished page. That needs no history, and works for the reports of all releases.
  * The patterns match only our own markup, because the strings of a run are escaped.
  */
-import { html } from './html.ts'
+import { html } from './wording/html.ts'
 
 export interface ReportLink {
   readonly href: string

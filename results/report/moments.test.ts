@@ -3,7 +3,7 @@ import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { bigRun } from '../store/big-run.fixture.ts'
 import { withFreeze } from '../store/older-releases.ts'
 import { pageData } from './data.ts'
-import { messageOf, rowsOf } from './message-rows.ts'
+import { messageOf, rowsOf } from './messages/message-rows.ts'
 import { momentNamed, openingMoment, rowFragment } from './moments.ts'
 
 const run = bigRun(10)

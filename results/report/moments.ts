@@ -1,7 +1,7 @@
 /** The moment that all panels of a report show, and the fragment of the URL that names it. It runs in the browser. */
 import type { BrokenRule, Op, PageData } from './data.ts'
-import type { LogLine } from './logs.ts'
-import { firstIndex, type Message, messageOf, openingOf, type Row } from './message-rows.ts'
+import { firstIndex, type Message, messageOf, openingOf, type Row } from './messages/message-rows.ts'
+import type { LogLine } from './panels/logs.ts'
 
 export interface Moment {
   readonly timeUs: number

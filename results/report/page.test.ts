@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { illegalRun, stuckRun, validRun, withMessages } from '../store/examples.fixture.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { headlineOf } from './headline.ts'
+import { headlineOf } from './headline/headline.ts'
 import { reportHtml } from './page.ts'
 import { reportText } from './text.ts'
 

@@ -1,6 +1,7 @@
 /** The page that compares two runs: their outcomes, their figures, and the values of their plans that differ. */
-import { count, duration } from '../report/figures.ts'
-import { type Html, html } from '../report/html.ts'
+
+import { count, duration } from '../report/wording/figures.ts'
+import { type Html, html } from '../report/wording/html.ts'
 import { badge, tableOf } from '../site/frame.ts'
 import { isFields } from '../store/fields.ts'
 import type { RunSummary } from '../summaries/of-run.ts'

@@ -1,5 +1,5 @@
 /** The frame and the addresses of served pages. */
-import { type Html, html } from '../report/html.ts'
+import { type Html, html } from '../report/wording/html.ts'
 import { documentOf, type Links } from '../site/frame.ts'
 import { hasDirectory } from '../site/shown.ts'
 import { linkTarget } from '../summaries/markdown.ts'

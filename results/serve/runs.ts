@@ -1,7 +1,7 @@
 /** The list of the runs, with search and sorting in the address. */
 import { join } from 'node:path'
-import { count, plural } from '../report/figures.ts'
-import { type Html, html, type Part } from '../report/html.ts'
+import { count, plural } from '../report/wording/figures.ts'
+import { type Html, html, type Part } from '../report/wording/html.ts'
 import { badge, type Status, tableOf } from '../site/frame.ts'
 import { isLocked } from '../store/disk.ts'
 import { columns, listed, type RunFilter, type RunRow, type SortName, sorts } from '../store/list/run-list.ts'

@@ -1,8 +1,8 @@
 /** The page of a campaign: its result, the findings that need attention, the other findings, and what it has tested. */
 import { isOpen, statusWord } from '../findings/rows.ts'
-import { count, plural } from '../report/figures.ts'
-import { asSentence } from '../report/headline.ts'
-import { type Html, html, type Part } from '../report/html.ts'
+import { asSentence } from '../report/headline/headline.ts'
+import { count, plural } from '../report/wording/figures.ts'
+import { type Html, html, type Part } from '../report/wording/html.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
 import { revisionText } from '../store/run.ts'

@@ -11,8 +11,8 @@ import {
   issueText,
   statusWord,
 } from '../findings/rows.ts'
-import { count, plural } from '../report/figures.ts'
-import { type Html, html, type Part } from '../report/html.ts'
+import { count, plural } from '../report/wording/figures.ts'
+import { type Html, html, type Part } from '../report/wording/html.ts'
 import { lookOf } from '../store/outcome.ts'
 import { timeText } from '../summaries/of-campaign.ts'
 import { commandBox, definitions, type Links, linked, type Place } from './frame.ts'

@@ -1,6 +1,7 @@
 /** The parts that all pages share, in a campaign's site and in `serve`. */
-import { type Html, html, type Part, trusted } from '../report/html.ts'
+
 import { policyFor } from '../report/program.ts'
+import { type Html, html, type Part, trusted } from '../report/wording/html.ts'
 import { lookOf, type OutcomeName } from '../store/outcome.ts'
 import { icon, siteStyle } from './style.ts'
 

@@ -1,14 +1,13 @@
 /** What a campaign has tested: sets what it could have run against what really ran, and says why something never did. */
 import { nameIn } from '../../nemesis/registry.ts'
-import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
-import { plural } from '../report/figures.ts'
-import { type Count, sumOf, type Tally } from './tally.ts'
+import { plural } from '../report/wording/figures.ts'
+import { type Count, type KnownScenarios, sumOf, type Tally } from './tally.ts'
 import { deadTriggers, isUnreadable } from './triggers.ts'
 
 export type Kind = 'workload' | 'fault' | 'scenario'
 
 /** A workload, fault or scenario, and what a campaign intends for it. */
-export interface Offer {
+export interface CoverageItem {
   readonly kind: Kind
   /** A fault that the user has named may have a target, as in `disk:slow`. */
   readonly name: string
@@ -24,7 +23,7 @@ export interface Offer {
   readonly isBeyondDefaults?: true
 }
 
-export interface CoverageRow extends Pick<Offer, 'kind' | 'name' | 'field' | 'isRequired' | 'isBeyondDefaults'> {
+export interface CoverageRow extends Pick<CoverageItem, 'kind' | 'name' | 'field' | 'isRequired' | 'isBeyondDefaults'> {
   /** How often it took effect. A workload counts once for each run that has a verdict. */
   readonly times: number
   /** The campaign does not draw it, so more time would not help. */
@@ -58,28 +57,26 @@ const unreadable =
 const neverCaught =
   'No such message was ever caught. Either the store sends none with these settings, or `audit.fields` must describe it.'
 
-/** If several offers have one name, the campaign draws it as soon as one of them says so. */
-export function coverageRows(offers: readonly Offer[], tally: Tally): CoverageRow[] {
-  const groups = Map.groupBy([...offers, ...unoffered(offers, tally)], ({ kind, name }) => `${kind} ${name}`)
+/** If several items have one name, the campaign draws it as soon as one of them says so. */
+export function coverageRows(items: readonly CoverageItem[], tally: Tally, known: KnownScenarios): CoverageRow[] {
+  const groups = Map.groupBy([...items, ...unplanned(items, tally)], ({ kind, name }) => `${kind} ${name}`)
   const rows = [...groups.values()].flatMap((group) => {
-    const offer = group.find(({ isRequired }) => isRequired) ?? group.find(({ leftOut }) => !leftOut) ?? group.at(-1)
-    return offer === undefined ? [] : rowOf(offer, countOf(offer, tally))
+    const item = group.find(({ isRequired }) => isRequired) ?? group.find(({ leftOut }) => !leftOut) ?? group.at(-1)
+    return item === undefined ? [] : rowOf(item, countOf(item, tally))
   })
   if (isUnreadable(tally))
     return rows.map((row) =>
-      row.times === 0 && needsHold(row) ? { ...row, isLeftOut: true, advice: unreadable } : row,
+      row.times === 0 && needsHold(row, known) ? { ...row, isLeftOut: true, advice: unreadable } : row,
     )
   const dead = deadTriggers(tally).filter((name) => !groups.has(`fault ${name}`))
   return [...rows, ...dead.map((name): CoverageRow => ({ kind: 'fault', name, times: 0, advice: neverCaught }))]
 }
 
-function needsHold({ kind, name }: CoverageRow): boolean {
-  return kind === 'fault'
-    ? nameIn(name) === 'hold'
-    : kind === 'scenario' && !!allScenarios[name]?.needs.includes('hold')
+function needsHold({ kind, name }: CoverageRow, known: KnownScenarios): boolean {
+  return kind === 'fault' ? nameIn(name) === 'hold' : kind === 'scenario' && !!known[name]?.needs.includes('hold')
 }
 
-export function countOf({ kind, name, picks }: Offer, tally: Tally): Count {
+export function countOf({ kind, name, picks }: CoverageItem, tally: Tally): Count {
   if (kind !== 'fault')
     return sumOf(Object.entries(tally[`${kind}s`]).flatMap(([key, count]) => (key === name ? count : [])))
   const isMeant = (key: string): boolean =>
@@ -103,8 +100,8 @@ export function missingRows({ rows }: Coverage): CoverageRow[] {
   return rows.filter(({ isRequired, times }) => isRequired && times === 0)
 }
 
-function rowOf(offer: Offer, count: Count): CoverageRow {
-  const { kind, name, field, isRequired, isBeyondDefaults } = offer
+function rowOf(item: CoverageItem, count: Count): CoverageRow {
+  const { kind, name, field, isRequired, isBeyondDefaults } = item
   return {
     kind,
     name,
@@ -112,12 +109,12 @@ function rowOf(offer: Offer, count: Count): CoverageRow {
     times: count.effects,
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
-    ...(offer.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
-    ...(count.effects === 0 && { advice: adviceFor(offer, count) }),
+    ...(item.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
+    ...(count.effects === 0 && { advice: adviceFor(item, count) }),
   }
 }
 
-function adviceFor({ isRequired, kind, leftOut, name }: Offer, { isNeedless, tries, why }: Count): string {
+function adviceFor({ isRequired, kind, leftOut, name }: CoverageItem, { isNeedless, tries, why }: Count): string {
   if (isNeedless) return 'The nodes sent each other no messages.'
   if (tries === 0) return leftOut ?? 'No run got to it. Use more runs or a longer `--time`.'
   const tried = `No effect in ${plural(tries, kind === 'workload' ? 'run' : 'attempt')}${why ? `: ${why}` : ''}.`
@@ -128,13 +125,13 @@ function adviceFor({ isRequired, kind, leftOut, name }: Offer, { isNeedless, tri
 }
 
 /** The runs of a resumed campaign, or of an older planner, may have had more. */
-function unoffered(offers: readonly Offer[], tally: Tally): Offer[] {
+function unplanned(items: readonly CoverageItem[], tally: Tally): CoverageItem[] {
   const seen = [
     ...Object.keys(tally.workloads).map((name) => ({ kind: 'workload' as const, name })),
     ...Object.keys(tally.faults).map((key) => ({ kind: 'fault' as const, name: nameIn(key) })),
     ...Object.keys(tally.scenarios).map((name) => ({ kind: 'scenario' as const, name })),
   ]
-  const isOffered = ({ kind, name }: Offer): boolean =>
-    offers.some((offer) => offer.kind === kind && (kind === 'fault' ? nameIn(offer.name) : offer.name) === name)
-  return seen.filter((each) => !isOffered(each)).sort((a, b) => a.name.localeCompare(b.name))
+  const isPlanned = ({ kind, name }: CoverageItem): boolean =>
+    items.some((item) => item.kind === kind && (kind === 'fault' ? nameIn(item.name) : item.name) === name)
+  return seen.filter((each) => !isPlanned(each)).sort((a, b) => a.name.localeCompare(b.name))
 }

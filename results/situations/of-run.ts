@@ -3,7 +3,7 @@
 import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Report, SystemKind } from '../../cluster/system/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { pollLagUs } from '../timeline/reigns.ts'
 import {

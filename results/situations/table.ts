@@ -1,5 +1,5 @@
 /** The table of what a campaign has tested. `summary.md` and the pages show it whole, and the terminal in brief. */
-import { count, plural } from '../report/figures.ts'
+import { count, plural } from '../report/wording/figures.ts'
 import { isOfRaft, situationTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { SituationRow } from './rows.ts'

@@ -1,12 +1,15 @@
 /** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
-import { isOfExamination } from '../../nemesis/examination.ts'
-import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
-import { isHold } from '../../nemesis/hold-fault.ts'
-import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+
+import { isHold } from '../../nemesis/faults/hold-fault.ts'
+import { isOfExamination } from '../../nemesis/plan/examination.ts'
+import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
+import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { nameIn } from '../../nemesis/registry.ts'
-import type { BeginStep, PlannedScenario } from '../../nemesis/scenario.ts'
-import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import type { Outcome } from '../store/outcome.ts'
+
+/** The faults that each scenario needs, by its name. */
+export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly string[] }>>
 
 export interface Tally {
   readonly runs: number
@@ -43,7 +46,7 @@ export interface CountedRun {
   readonly evidence: readonly FaultEvidence[]
 }
 
-export function tallyOf(run: CountedRun): Tally {
+export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
   const { outcome, cause, verdict, counts, audited } = run.outcome
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
   // The faults of examinations are no substitute for those that the campaign was meant to test.
@@ -53,7 +56,7 @@ export function tallyOf(run: CountedRun): Tally {
     operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
     faults: sumByName(planned.map((each) => faultCount(each, run))),
-    scenarios: sumByName(scenarioCounts(run)),
+    scenarios: sumByName(scenarioCounts(run, known)),
     ...examinationCount(run.outcome.examinations?.length),
     ...(audited && { understood: audited.understood }),
     ...allDiskSteps(run.evidence),
@@ -123,13 +126,13 @@ function isNeedless({ beganUs, planned }: FaultEvidence, { outcome, plan }: Coun
 }
 
 /** Faults that belong to no scenario of the plan are left out. */
-function scenarioCounts(run: CountedRun): Named[] {
+function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
   const plays = Map.groupBy(run.evidence, ({ planned }) => parseFaultId(planned.id).play)
   const list = run.plan.scenarios?.list ?? []
   return [...plays].flatMap(([play, faults]): Named[] => {
     const scenario = scenarioOf(list, play)
     if (scenario === undefined) return []
-    const why = whyIneffective(scenario, faults, run)
+    const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
     return [[scenario.name, oneTry(why === undefined, why)]]
   })
 }
@@ -139,7 +142,7 @@ function scenarioCounts(run: CountedRun): Named[] {
  * effect. `faults` are those of one play, in the order of their steps.
  */
 function whyIneffective(
-  scenario: PlannedScenario,
+  scenario: PlannedScenario & { readonly needs: readonly string[] },
   faults: readonly FaultEvidence[],
   run: CountedRun,
 ): string | undefined {
@@ -152,7 +155,7 @@ function whyIneffective(
   })
   const awaited = scenario.steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
   if (idle.some(({ step }) => awaited.includes(step.as))) return 'the message that it waits for was not sent'
-  const own = ownSteps(scenario.name, begins)
+  const own = ownSteps(scenario.needs.map(nameIn), begins)
   const missed = idle.find(
     ({ step, evidence }) => own.includes(step) && !mayBeIdle(step, evidence) && !isNeedless(evidence, run),
   )
@@ -163,8 +166,7 @@ function whyIneffective(
  * The faults that make up a scenario: those on nodes that it has chosen, and those of a kind that it needs. The planner has
  * added the others, such as slow links or an overlapping restart.
  */
-function ownSteps(name: string, begins: readonly BeginStep[]): readonly BeginStep[] {
-  const needs = (allScenarios[name]?.needs ?? []).map(nameIn)
+function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): readonly BeginStep[] {
   const own = begins.filter(({ fault, on }) => on !== undefined || needs.includes(fault))
   // The only fault of `single` comes after any slow links.
   return own.length > 0 ? own : begins.filter(({ fault }) => fault !== 'weather').slice(0, 1)

@@ -1,5 +1,5 @@
 /** Finds the holds that a campaign waits for in vain. Its summary names them, and on real processes it stops drawing them. */
-import { hold } from '../../nemesis/hold-fault.ts'
+import { hold } from '../../nemesis/faults/hold-fault.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import type { Tally } from './tally.ts'
 

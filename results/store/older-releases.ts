@@ -7,8 +7,8 @@
  */
 import type { Death } from '../../cluster/system/crashes.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { unservedNote } from '../../nemesis/baseline.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { unservedNote } from '../../nemesis/recovery/baseline.ts'
 import type { ShownOperation } from './operations.ts'
 import { type Anomaly, hasNotBegun, noticeableLagMs, type Outcome, type SetupError } from './outcome.ts'
 import type { Environment } from './run.ts'

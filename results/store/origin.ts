@@ -1,4 +1,4 @@
-/** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/why.ts` writes the sentences. */
+/** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/headline/why.ts` writes the sentences. */
 
 import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
 import type { DiskFault, Link } from '../../cluster/system/controls.ts'
@@ -10,12 +10,12 @@ export interface Origin {
   readonly kind: OriginKind
   /** The most telling fact comes first. */
   readonly facts: readonly Fact[]
-  /** Only readers use these. The kind and the facts alone name and group the findings. */
-  readonly stories?: readonly Story[]
+  /** The incidents of the suspected nodes, for readers. The kind and the facts alone name and group the findings. */
+  readonly stories?: readonly NodeIncidents[]
 }
 
 /** The last relevant incidents of a node before `timeUs`, in order of time. */
-export interface Story {
+export interface NodeIncidents {
   readonly node: string
   readonly timeUs: number
   /** What the node did then. Absent if the failure is that something did not happen. */

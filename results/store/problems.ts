@@ -1,6 +1,6 @@
 /** The kinds of failure of the system that a run showed: anomalies, crashes, broken rules, and a failed recovery. */
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import type { Anomaly, Outcome, Problem, Reason } from './outcome.ts'
 
 export type { Problem, Reason }

@@ -1,7 +1,7 @@
 import { lostAppends } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { matchedOperations } from './operations.ts'
 import {
   countsOf,

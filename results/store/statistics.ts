@@ -1,7 +1,7 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import { type Examined, historyTimeUs, isOfExamination } from '../../nemesis/examination.ts'
-import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
+import { type Examined, historyTimeUs, isOfExamination } from '../../nemesis/plan/examination.ts'
+import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
 export interface Latency {

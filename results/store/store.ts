@@ -8,7 +8,7 @@ import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupi
 import { masked } from '../../cluster/base/secrets.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { LineFile, StoreError, wrapStoreError } from './disk.ts'
 import { isLatestCopied, originalOfLatest } from './load.ts'
 import type { StoredMessage } from './messages.ts'

@@ -1,5 +1,5 @@
 /** Counts the runs of a campaign in which the audit of messages did not check some rules. */
-import { plural } from '../report/figures.ts'
+import { plural } from '../report/wording/figures.ts'
 import { escapeMarkdown, inlineCode } from './markdown.ts'
 
 export interface BlindSpotRow {

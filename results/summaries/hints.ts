@@ -1,8 +1,8 @@
 /** Sums up what the valid runs of a campaign showed without failing: hints of the audit, warnings, and logged errors. */
 import type { CampaignRun, RunHint } from '../findings/finding.ts'
-import { logErrorText } from '../report/audit.ts'
-import { plural } from '../report/figures.ts'
-import { warningText } from '../report/headline.ts'
+import { warningText } from '../report/headline/headline.ts'
+import { logErrorText } from '../report/panels/audit.ts'
+import { plural } from '../report/wording/figures.ts'
 import type { Outcome } from '../store/outcome.ts'
 
 /** A hint with its example, which is the run that shows `text`. */

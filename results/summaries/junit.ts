@@ -4,7 +4,7 @@
  * little, so the build must not be green. A planned run that never started is skipped, with the reason.
  */
 
-import { visible } from '../report/html.ts'
+import { visible } from '../report/wording/html.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
 
 export interface Case {

@@ -1,5 +1,5 @@
 /** Writes texts of runs, such as keys and messages, into Markdown so that they cannot act as markup. */
-import { visible } from '../report/html.ts'
+import { visible } from '../report/wording/html.ts'
 
 /** Escapes a text for a paragraph, a list or a table cell. */
 export function escapeMarkdown(text: string): string {

@@ -18,10 +18,10 @@ import {
   symptomsText,
   titleOf,
 } from '../findings/rows.ts'
-import { count, plural } from '../report/figures.ts'
-import { asSentence } from '../report/headline.ts'
-import { visible } from '../report/html.ts'
-import { commandOn } from '../report/shell.ts'
+import { asSentence } from '../report/headline/headline.ts'
+import { count, plural } from '../report/wording/figures.ts'
+import { visible } from '../report/wording/html.ts'
+import { commandOn } from '../report/wording/shell.ts'
 import type { Coverage } from '../situations/coverage.ts'
 import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'

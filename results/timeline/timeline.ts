@@ -5,8 +5,8 @@
 import type { Link } from '../../cluster/system/controls.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { holdOf, isHold } from '../../nemesis/hold-fault.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { holdOf, isHold } from '../../nemesis/faults/hold-fault.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Reign, reignsOf } from './reigns.ts'
 
 export interface Period {

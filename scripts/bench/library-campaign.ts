@@ -6,8 +6,8 @@
 import { doPlanned } from '../../controller/batch/do-runs.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { ResponseTests } from '../../controller/campaign/first-anomaly.ts'
-import { campaignCommand, campaignFrom } from '../../controller/commands/campaign.ts'
-import { simulateCommand, simulatedOptionsFrom } from '../../controller/commands/simulate.ts'
+import { campaignCommand, campaignFrom } from '../../controller/commands/run/campaign.ts'
+import { simulateCommand, simulatedOptionsFrom } from '../../controller/commands/run/simulate.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { cpuSeconds } from './cpu-time.ts'
 

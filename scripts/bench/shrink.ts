@@ -8,10 +8,10 @@ import { type FinishedRun, simulate } from '../../controller/batch/finished-run.
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { asIfReal } from '../../controller/batch/trials.fixture.ts'
 import { showing, tryPlans, withSeed } from '../../controller/batch/try-plans.ts'
-import { shrink } from '../../controller/findings/shrink.ts'
+import { shrink } from '../../controller/shrink/shrink.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
-import { experimentSentences } from '../../results/report/experiments.ts'
+import { experimentSentences } from '../../results/report/wording/experiments.ts'
 import { wholeNumber } from './contenders.ts'
 
 const usualBugs = [

@@ -5,7 +5,7 @@ import { Comparison, losses, tracedRun } from '../../calibration/states/comparis
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { seedText } from '../../controller/plan/seed.ts'
 import { planOf } from '../../controller/planner/planner.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { wholeNumber } from './contenders.ts'
 
 const { firstSeed } = new Command('npm run bench:states --')

@@ -1,6 +1,8 @@
 /**
- * A follower may store only the first entries of a request, and say so in a field of any name. So each number in a reply
- * counts as its position, in each way of counting that has once been exact and has never been impossible.
+ * Finds how many entries of a request a follower has stored. It may store only the first ones, and report that in a
+ * field of any name. Each number in a reply therefore has three possible meanings: the last index, the next index, or
+ * the number of stored entries. A meaning is trusted after it has matched a whole request, until it gives an impossible
+ * count. The smallest trusted count is used, because a count that is too low accuses no node.
  */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { wholeNumber } from '../../messages/raft/roles.ts'

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Plan } from '../../../nemesis/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import { freshRoot } from '../../../results/store/list/runs.fixture.ts'

@@ -1,6 +1,6 @@
 /** The failed runs of a campaign from which its findings get their reproducers. */
 import { basename } from 'node:path'
-import { faultsOf } from '../../../nemesis/plan.ts'
+import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'

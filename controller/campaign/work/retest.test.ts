@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Plan } from '../../../nemesis/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'

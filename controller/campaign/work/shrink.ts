@@ -1,6 +1,6 @@
 /** Gives a finding a small reproducer and a rate while the code still has the bug. After the fix, it is too late for both. */
 import { existsSync } from 'node:fs'
-import { faultsOf } from '../../../nemesis/plan.ts'
+import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
@@ -10,8 +10,8 @@ import { hasRecurred, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { keepingOnlyMisses, longestTimerMs, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
-import { realExample, simulatedExample } from '../../findings/example.ts'
-import { progressText, type Search } from '../../findings/shrink.ts'
+import { realExample, simulatedExample } from '../../shrink/example.ts'
+import { progressText, type Search } from '../../shrink/shrink.ts'
 import type { FailedRun } from './failed-runs.ts'
 import type { Part, Task, Turn } from './task.ts'
 

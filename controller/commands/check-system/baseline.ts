@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
-import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/baseline.ts'
+import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/recovery/baseline.ts'
 import { cutMs } from '../../responses/experiments.ts'
 import type { Checklist } from './checklist.ts'
 

@@ -5,8 +5,8 @@ import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
 import { messageKinds } from '../../../cluster/system/audit-settings.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { SystemKind } from '../../../cluster/system/system-kind.ts'
-import { count, plural } from '../../../results/report/figures.ts'
-import { visible } from '../../../results/report/html.ts'
+import { count, plural } from '../../../results/report/wording/figures.ts'
+import { visible } from '../../../results/report/wording/html.ts'
 import { auditNotes } from '../../judge/rules/message-notes.ts'
 
 /** A line that has passed, or else advice. A run reports a broken rule, so it does not fail the check. */

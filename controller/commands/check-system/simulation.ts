@@ -1,8 +1,8 @@
 /** The simulated part of `check-system`: one step on Linux, and the whole check elsewhere. */
 import type { Obstacle } from '../../../cluster/base/platform.ts'
-import type { Plan } from '../../../nemesis/plan.ts'
-import { plural } from '../../../results/report/figures.ts'
-import { quoted } from '../../../results/report/shell.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { plural } from '../../../results/report/wording/figures.ts'
+import { quoted } from '../../../results/report/wording/shell.ts'
 import { refuseUnknownLevels } from '../../plan/expected-isolation.ts'
 import type { PlanOptions } from '../../plan/options.ts'
 import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../plan/parts.ts'

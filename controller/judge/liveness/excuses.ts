@@ -6,7 +6,7 @@ import type { Matched } from 'porcupine-ts/formats'
 import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import { promisedProgress, type SystemKind } from '../../../cluster/system/system-kind.ts'
-import type { Absence, Excuse, Majority } from '../../../nemesis/examination.ts'
+import type { Absence, Excuse, Majority } from '../../../nemesis/plan/examination.ts'
 
 export type Promising = Pick<SystemKind, 'protocol' | 'promises' | 'audit'>
 

@@ -2,8 +2,8 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import { type Absence, isOfExamination, type Majority, measuredFailoverUs } from '../../../nemesis/examination.ts'
-import type { FaultEvidence } from '../../../nemesis/plan.ts'
+import { type Absence, isOfExamination, type Majority, measuredFailoverUs } from '../../../nemesis/plan/examination.ts'
+import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/schedule.ts'
 
 export interface FailoverRun {

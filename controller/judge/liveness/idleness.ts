@@ -1,16 +1,16 @@
 /** Judges what a cluster did while it had neither faults nor requests. Without a promise, that gives only hints. */
-import type { Idleness } from '../../../nemesis/examination.ts'
-import { duration, moment } from '../../../results/report/figures.ts'
+import type { Idleness } from '../../../nemesis/plan/examination.ts'
+import { duration, moment } from '../../../results/report/wording/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
 import { electionsOf } from '../../../results/timeline/reigns.ts'
 import type { Promising } from './excuses.ts'
-import type { Scene } from './scene.ts'
+import type { RunPeriods } from './periods.ts'
 
 /** One election may have been under way when the faults ended, and its loser may start another. */
 const manyElections = 3
 
-export function judgeIdleLag({ idle }: Scene, { promises = {} }: Promising): (Problem | Warning)[] {
+export function judgeIdleLag({ idle }: RunPeriods, { promises = {} }: Promising): (Problem | Warning)[] {
   const lagging = idle.find(({ wiped }) => wiped) ?? idle.find(({ behind }) => behind.length > 0)
   if (lagging === undefined) return []
   const { behind, wiped } = lagging
@@ -25,7 +25,7 @@ export function judgeIdleLag({ idle }: Scene, { promises = {} }: Promising): (Pr
 }
 
 export function judgeIdleElections(
-  { idle, lagMs = 0, reigns }: Scene,
+  { idle, lagMs = 0, reigns }: RunPeriods,
   { promises = {}, protocol }: Promising,
 ): (Problem | Warning)[] {
   if (!(promises.stableLeader ?? protocol === 'raft')) return []

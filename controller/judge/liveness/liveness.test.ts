@@ -2,11 +2,11 @@ import type { Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { MemberState } from '../../../cluster/system/members.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { Absence } from '../../../nemesis/examination.ts'
-import type { FaultEvidence } from '../../../nemesis/plan.ts'
+import type { Absence } from '../../../nemesis/plan/examination.ts'
+import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import type { Promising } from './excuses.ts'
 import { livenessOf } from './liveness.ts'
-import type { LivenessRun } from './scene.ts'
+import type { LivenessRun } from './periods.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const plan = { system: { name: 'store', nodes: 3, options: {} }, recoveryMs: 15_000 }

@@ -1,12 +1,12 @@
 /** Judges what a system did while its faults lasted. A broken promise is a failure, and anything less is a warning. */
-import { moment } from '../../../results/report/figures.ts'
+import { moment } from '../../../results/report/wording/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
 import type { Promising } from './excuses.ts'
 import { judgeIdleElections, judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
+import { isSharded, type LivenessRun, periodsOfRun, type RunPeriods } from './periods.ts'
 import { judgeProgress } from './progress.ts'
-import { isSharded, type LivenessRun, type Scene, sceneOf } from './scene.ts'
 
 export interface Liveness {
   readonly problems: readonly Problem[]
@@ -14,26 +14,26 @@ export interface Liveness {
 }
 
 export function livenessOf(run: LivenessRun, kind: Promising): Liveness {
-  const scene = sceneOf(run)
-  if (isSharded(scene.reigns)) return { problems: [], warnings: [] }
+  const periods = periodsOfRun(run)
+  if (isSharded(periods.reigns)) return { problems: [], warnings: [] }
   // A run has one result about elections, and a failure comes before a warning.
-  const elections = [...judgeIdleElections(scene, kind), ...judgeElections(scene, kind)]
+  const elections = [...judgeIdleElections(periods, kind), ...judgeElections(periods, kind)]
   const election = elections.find((each) => 'type' in each) ?? elections[0] ?? []
-  const found = [judgeProgress(scene, kind), judgeIdleLag(scene, kind), election].flat()
+  const found = [judgeProgress(periods, kind), judgeIdleLag(periods, kind), election].flat()
   return { problems: found.filter((each) => 'type' in each), warnings: found.filter((each) => 'kind' in each) }
 }
 
-function judgeElections(scene: Scene, { promises = {}, protocol }: Promising): (Problem | Warning)[] {
-  const all = (promises.stableLeader ?? protocol === 'raft') ? needlessElectionsIn(scene) : []
+function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promising): (Problem | Warning)[] {
+  const all = (promises.stableLeader ?? protocol === 'raft') ? needlessElectionsIn(periods) : []
   const elections = all.filter(({ isByAbsentNode }) => isByAbsentNode)
   // On real processes, the other elections say more about the machine than about the system.
-  const [first] = elections.length > 0 || scene.lagMs !== undefined ? elections : all
+  const [first] = elections.length > 0 || periods.lagMs !== undefined ? elections : all
   if (first === undefined) return []
   const sentence = electionText(first)
   const warning = (excuse: string): Warning[] => [{ kind: 'needless-election', sentence, excuse }]
   if (!first.isByAbsentNode) return warning('load may have delayed the leader')
   if (!promises.stableLeader) return warning('the definition has no `promises: { stableLeader: true }`')
-  if (scene.lagMs !== undefined && (elections.length === 1 || scene.lagMs >= noticeableLagMs))
+  if (periods.lagMs !== undefined && (elections.length === 1 || periods.lagMs >= noticeableLagMs))
     return warning('a busy machine may have delayed the leader')
   const guarantee = 'a leader stays while it reaches a majority'
   const timesUs = elections.map(({ elected }) => elected.timeUs)

@@ -6,7 +6,7 @@ import type { Election } from '../../../results/store/origin.ts'
 import { areAllConnected, areConnected, peersOf } from '../../../results/timeline/phases.ts'
 import { electionsOf } from '../../../results/timeline/reigns.ts'
 import { overlap } from '../../../results/timeline/timeline.ts'
-import type { Scene } from './scene.ts'
+import type { RunPeriods } from './periods.ts'
 
 export interface NeedlessElection {
   readonly deposed: Election
@@ -18,19 +18,19 @@ export interface NeedlessElection {
 /** One split vote skips a term too. */
 const manyTerms = 3
 
-export function needlessElectionsIn(scene: Scene): NeedlessElection[] {
-  const elections = electionsOf(scene.reigns)
+export function needlessElectionsIn(periods: RunPeriods): NeedlessElection[] {
+  const elections = electionsOf(periods.reigns)
   return elections.flatMap((elected, at) => {
     const deposed = elections[at - 1]
-    return (deposed && ifNeedless({ deposed, elected }, scene)) ?? []
+    return (deposed && ifNeedless({ deposed, elected }, periods)) ?? []
   })
 }
 
 function ifNeedless(
   { deposed, elected }: Pick<NeedlessElection, 'deposed' | 'elected'>,
-  scene: Scene,
+  periods: RunPeriods,
 ): NeedlessElection | undefined {
-  const { disturbances, failoverUs, majority, phases, plan, writes } = scene
+  const { disturbances, failoverUs, majority, phases, plan, writes } = periods
   const terms = (elected.term ?? 0) - (deposed.term ?? Infinity)
   if (terms <= 0 || elected.timeUs >= (phases.at(-1)?.toUs ?? 0)) return undefined
   // Until all nodes have followed the leader for a while, one may still have the higher term of an earlier election.

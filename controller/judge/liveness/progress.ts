@@ -1,31 +1,31 @@
 /** Judges whether a connected majority served. Only an examination can fail the run, and a stall alone is a warning. */
-import { type Absence, hasFailed } from '../../../nemesis/examination.ts'
-import { refusalsText } from '../../../nemesis/refusals.ts'
-import { duration, moment } from '../../../results/report/figures.ts'
+import { type Absence, hasFailed } from '../../../nemesis/plan/examination.ts'
+import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
+import { duration, moment } from '../../../results/report/wording/figures.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
 import type { Problem, Warning } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
 import { overlap } from '../../../results/timeline/timeline.ts'
 import { type Promising, whyUnpromised } from './excuses.ts'
-import type { Scene } from './scene.ts'
+import type { RunPeriods } from './periods.ts'
 import { type Stall, stallsIn } from './stalls.ts'
 
-export function judgeProgress(scene: Scene, kind: Promising): (Problem | Warning)[] {
+export function judgeProgress(periods: RunPeriods, kind: Promising): (Problem | Warning)[] {
   if (kind.promises?.progress === false) return []
-  const { absences } = scene
+  const { absences } = periods
   const failed = absences.find(hasFailed)
-  if (failed) return [noProgress(failed, scene)]
+  if (failed) return [noProgress(failed, periods)]
   // If a system that promises nothing never fails over, the warning about that says it all.
   const unserved = absences.filter(
     (each) =>
       each.servedBy === undefined &&
       (whyUnpromised(each, kind) === undefined || each.nodes.includes(each.leader ?? '')),
   )
-  const stalls = stallsIn(scene).filter((stall) => !absences.some((each) => overlap(each, stall)))
+  const stalls = stallsIn(periods).filter((stall) => !absences.some((each) => overlap(each, stall)))
   const first = unserved[0] ?? stalls[0]
   if (first === undefined) return []
   const excuse = unserved[0]?.excuse?.text ?? whyUnpromised(first, kind) ?? whyUndecided(first, absences)
-  return [{ kind: 'no-progress', sentence: stallText(first, scene), excuse, isPartial: first.isPartial === true }]
+  return [{ kind: 'no-progress', sentence: stallText(first, periods), excuse, isPartial: first.isPartial === true }]
 }
 
 function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
@@ -36,17 +36,17 @@ function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
   return `in an examination, a majority served without ${later.absent.join(', ')} after ${duration(later.toUs - later.fromUs)}`
 }
 
-function noProgress(absence: Absence, scene: Scene): Problem {
+function noProgress(absence: Absence, periods: RunPeriods): Problem {
   const { fromUs, nodes, toUs } = absence
-  const during = scene.changes.filter(({ invocation }) => fromUs < invocation.timeUs && invocation.timeUs < toUs)
+  const during = periods.changes.filter(({ invocation }) => fromUs < invocation.timeUs && invocation.timeUs < toUs)
   const failed = nodes.flatMap((node) => during.findLast(({ invocation }) => invocation.node === node) ?? [])
   const core = failed.map(shownOperation).sort((a, b) => a.callUs - b.callUs)
   const guarantee = `a connected majority ${absence.lacksOnlyReads ? 'serves reads' : 'acknowledges writes'}`
-  const sentence = stallText(absence, scene)
+  const sentence = stallText(absence, periods)
   return anomalyProblem({ key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }, [toUs])
 }
 
-function stallText(stall: Stall & Partial<Absence>, { reigns }: Scene): string {
+function stallText(stall: Stall & Partial<Absence>, { reigns }: RunPeriods): string {
   const { faults, fromUs, isCalm, isPartial, lacksOnlyReads, nodes, refusals = [], toUs } = stall
   const during = faults.map(({ fault, text }) => `${fault} (${text})`).join(' and ')
   const last = reigns.filter((reign) => reign.fromUs < toUs && toUs <= reign.toUs)

@@ -4,11 +4,11 @@
  */
 import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
-import type { Majority } from '../../../nemesis/examination.ts'
 import { stallMs } from '../../../nemesis/examinations/bound.ts'
+import type { Majority } from '../../../nemesis/plan/examination.ts'
 import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../results/timeline/phases.ts'
 import { overlap, type Period } from '../../../results/timeline/timeline.ts'
-import type { Scene } from './scene.ts'
+import type { RunPeriods } from './periods.ts'
 
 /** It lasts until its fault changes. The nodes of the majority all reach each other. */
 export interface Stall extends Majority, Period {}
@@ -16,16 +16,16 @@ export interface Stall extends Majority, Period {}
 /** The nodes share the machine with the tester, and an election takes several turns of each. */
 const lagFactor = 10
 
-export function stallsIn(scene: Scene): Stall[] {
-  const { failoverUs, lagMs = 0, phases, settledPhases } = scene
+export function stallsIn(periods: RunPeriods): Stall[] {
+  const { failoverUs, lagMs = 0, phases, settledPhases } = periods
   const boundUs = 1000 * (stallMs(failoverUs / 1000) + lagFactor * lagMs)
   return [...phases, ...settledPhases]
     .filter((phase) => phase.toUs - phase.fromUs > boundUs && !areAllConnected(phase))
-    .flatMap((phase) => stallIn(phase, scene, boundUs) ?? [])
+    .flatMap((phase) => stallIn(phase, periods, boundUs) ?? [])
 }
 
-function stallIn(phase: Phase, scene: Scene, boundUs: number): Stall | undefined {
-  const { changes, disturbances, reigns, writes } = scene
+function stallIn(phase: Phase, periods: RunPeriods, boundUs: number): Stall | undefined {
+  const { changes, disturbances, reigns, writes } = periods
   const { toUs } = phase
   const servedUs = writes.reduce((us, write) => (write.toUs <= toUs ? Math.max(us, write.toUs) : us), -Infinity)
   const period = { fromUs: Math.max(phase.fromUs, servedUs), toUs }
@@ -54,13 +54,13 @@ function stallIn(phase: Phase, scene: Scene, boundUs: number): Stall | undefined
     ...period,
     nodes,
     absent,
-    faults: faultsDuring(period, scene),
+    faults: faultsDuring(period, periods),
     ...(leader && { leader }),
     ...(isPartial && { isPartial }),
   }
 }
 
-function faultsDuring({ fromUs, toUs }: Period, { evidence }: Scene): Majority['faults'] {
+function faultsDuring({ fromUs, toUs }: Period, { evidence }: RunPeriods): Majority['faults'] {
   const middleUs = (fromUs + toUs) / 2
   return evidence.flatMap(({ beganUs = Infinity, endedUs = Infinity, planned, resolved }) =>
     resolved && beganUs < middleUs && middleUs < endedUs ? { fault: planned.fault, text: resolved.text } : [],

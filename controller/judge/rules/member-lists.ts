@@ -13,7 +13,7 @@ import { LeaderTracker } from '../../../cluster/system/events.ts'
 import { isMember, type MemberList } from '../../../cluster/system/members.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import { moment } from '../../../results/report/figures.ts'
+import { moment } from '../../../results/report/wording/figures.ts'
 import { spansAt, type Timeline, timelineOf } from '../../../results/timeline/timeline.ts'
 import type { Suspicion } from './suspicion.ts'
 

@@ -3,7 +3,7 @@ import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.t
 import type { BlindSpot } from '../../../cluster/audit/messages/doubts/blind-spots.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { messageRules } from '../../../cluster/system/audit-settings.ts'
-import { moment } from '../../../results/report/figures.ts'
+import { moment } from '../../../results/report/wording/figures.ts'
 import type { AuditCoverage } from '../../../results/store/outcome.ts'
 
 export function coverageOf({ mapping, messages, reached, understood, switchedOff }: MessageAuditResult): AuditCoverage {

@@ -6,7 +6,7 @@ import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.t
 import type { AuditResult, BrokenInvariant } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Protocol } from '../../../cluster/system/system-kind.ts'
-import { moment } from '../../../results/report/figures.ts'
+import { moment } from '../../../results/report/wording/figures.ts'
 import { electionSuspicions, reportsTerms } from './elections.ts'
 import { memberSuspicions } from './member-lists.ts'
 import { auditNotes } from './message-notes.ts'

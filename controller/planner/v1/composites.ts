@@ -5,7 +5,7 @@
 
 import { type Random, weighted } from '../../../cluster/base/random.ts'
 import type { Target } from '../../../cluster/system/fault-target.ts'
-import type { PlannedFault } from '../../../nemesis/plan.ts'
+import type { PlannedFault } from '../../../nemesis/plan/plan.ts'
 import type { faults } from '../../../nemesis/registry.ts'
 
 /** One fault of a composite. */

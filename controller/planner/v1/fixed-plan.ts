@@ -2,14 +2,14 @@
 
 import { seededRandom } from '../../../cluster/base/random.ts'
 import { reportsLeaders } from '../../../cluster/system/system-kind.ts'
-import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
+import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn, parseFault } from '../../../nemesis/registry.ts'
-import { tooShortFor } from '../../../nemesis/scenarios/draw-nemesis.ts'
-import { drawScenarios } from '../../../nemesis/scenarios/scenarios.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import { usualWorkloads, workloadFor } from '../../plan/parts.ts'
 import { leftOutOf, refuseUnsupported, type Subject } from '../../plan/subject.ts'
 import { planWithoutFaults } from '../../plan/validate.ts'
+import { tooShortFor } from '../scenarios/draw-nemesis.ts'
+import { drawScenarios } from '../scenarios/scenarios.ts'
 import { basicFaults, scenarioNames, supportIn } from './faults.ts'
 import { type DrawFaultsOptions, drawFaults } from './timed-faults.ts'
 

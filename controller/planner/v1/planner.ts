@@ -5,7 +5,7 @@
  */
 
 import { seededRandom } from '../../../cluster/base/random.ts'
-import type { Plan } from '../../../nemesis/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { additionalWorkloadsFor, workloadNamed } from '../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import { systemNamed } from '../../plan/parts.ts'

@@ -1,10 +1,10 @@
 /** Version 1 of the random settings and faults of a varied plan. Each decision has its own random stream. */
 
 import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
-import type { Plan, PlannedFault } from '../../../nemesis/plan.ts'
+import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { type FaultNames, isExtra, isMembership, nameIn } from '../../../nemesis/registry.ts'
-import { drawBackgroundWeather } from '../../../nemesis/scenarios/draw-nemesis.ts'
-import { drawScenarios } from '../../../nemesis/scenarios/scenarios.ts'
+import { drawBackgroundWeather } from '../scenarios/draw-nemesis.ts'
+import { drawScenarios } from '../scenarios/scenarios.ts'
 import { scenarioNames } from './faults.ts'
 import { drawFaults } from './timed-faults.ts'
 

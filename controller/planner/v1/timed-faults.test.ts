@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../cluster/base/random.ts'
-import type { PlannedFault } from '../../../nemesis/plan.ts'
+import type { PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { planOf } from '../planner.ts'
 import { composites } from './composites.ts'

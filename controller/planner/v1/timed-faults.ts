@@ -4,7 +4,7 @@ import type { Random } from '../../../cluster/base/random.ts'
 import { drawTarget } from '../../../cluster/system/fault.ts'
 import type { Target } from '../../../cluster/system/fault-target.ts'
 import type { DrawFaultsOptions as CurrentOptions } from '../../../nemesis/draw.ts'
-import type { PlannedFault, Trigger } from '../../../nemesis/plan.ts'
+import type { PlannedFault, Trigger } from '../../../nemesis/plan/plan.ts'
 import { isMembership, parseFault } from '../../../nemesis/registry.ts'
 import { compositesOf, type Part } from './composites.ts'
 

@@ -115,12 +115,13 @@ export class Groups {
 function varies(samples: readonly Sample[], place: string): boolean {
   const valueIn = ({ marks }: Sample) => marks.get(place)
   const countOf = (key: (sample: Sample) => unknown): number => new Set(samples.map(key)).size
-  const follows = (key: (sample: Sample) => unknown) =>
+  const isDeterminedBy = (key: (sample: Sample) => unknown) =>
     countOf((each) => `${key(each)} ${valueIn(each)}`) === countOf(key)
-  if (follows(({ isVote }) => isVote)) return false
-  if (follows(linkOf) && !follows(({ from }) => from)) return false
+  const namesKind = isDeterminedBy(({ isVote }) => isVote)
+  const namesLink = isDeterminedBy(linkOf) && !isDeterminedBy(({ from }) => from)
+  if (namesKind || namesLink) return false
   const namesSender = ofSenders.test(place) || samples.every((each) => valueIn(each)?.includes(each.from) ?? true)
-  return !(namesSender && follows(({ from, isVote }) => `${from} ${isVote}`))
+  return !(namesSender && isDeterminedBy(({ from, isVote }) => `${from} ${isVote}`))
 }
 
 function linkOf({ from, to }: Sample): string {

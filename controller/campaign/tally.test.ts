@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../cluster/base/random.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { builtInFaults } from '../../nemesis/registry.ts'
+import { type CountedRun, tallyOf, withTally } from '../../results/situations/tally.ts'
+import { validRun } from '../../results/store/examples.fixture.ts'
+import { allScenarios, scenarioNamed } from '../planner/scenarios/scenarios.ts'
+import { Script } from '../planner/scenarios/script.ts'
+
+/** One play of a scenario under slow links and an overlapping restart. The faults with the labels `idle` have no effect. */
+function played(name: string, idle: readonly string[]): CountedRun {
+  const faults = name === 'single' ? ['pause'] : Object.keys(builtInFaults)
+  const script = new Script({ faults, without: [], nodes: 5, random: seededRandom(1), durationMs: 1, slowShare: 0 })
+  script.drawn('weather:slow', 'all')
+  scenarioNamed(name).write(script)
+  script.overlap('restart')
+  const begins = script.steps.filter((step) => step.step === 'begin')
+  expect(begins.map(({ as }) => as)).toEqual(expect.arrayContaining([...idle]))
+  const evidence = begins.map(({ as, fault, target }, at): FaultEvidence => {
+    const planned = { id: `s1.${at + 1}`, composite: name, fault, target, begin: { atMs: 0 }, forMs: 1 }
+    return { planned, beganUs: 0, ...(!idle.includes(as) && { effect: 'seen' }) }
+  })
+  const { plan, outcome } = validRun()
+  const scenarios = { failoverMs: 1000, list: [{ id: 's1', name, steps: script.steps }] }
+  return { plan: { ...plan, system: { ...plan.system, nodes: 5 }, scenarios }, outcome: outcome!, evidence }
+}
+
+test.each([
+  ['between-votes', 'disk-step1', 'its fault disk-step had no effect'],
+  ['between-votes', 'hold7', 'the message that it waits for was not sent'],
+  ['sleeper', 'partition1', 'its fault partition had no effect'],
+  ['crash', 'crash-point1', 'its fault crash-point had no effect'],
+  ['single', 'pause1', 'its fault pause had no effect'],
+  ['turnover', 'membership2', 'its fault membership had no effect'],
+])('%s does not count without an effect of %s', (name, idle, why) => {
+  expect(tallyOf(played(name, [idle]), allScenarios).scenarios).toEqual({ [name]: { tries: 1, effects: 0, why } })
+})
+
+test.each([
+  ['sleeper', 'the faults that the planner has added', ['weather1', 'restart1']],
+  ['single', 'the faults that the planner has added', ['weather1', 'restart1']],
+  ['between-votes', 'the holds that only bar messages', ['hold1', 'hold2', 'hold3', 'hold4', 'hold6']],
+  ['purge', 'a change that is needless, and one that is refused', ['membership1', 'membership2']],
+])('%s counts without an effect of %s', (name, _what, idle) => {
+  expect(tallyOf(played(name, idle), allScenarios).scenarios).toEqual({ [name]: { tries: 1, effects: 1 } })
+})
+
+test('a scenario needs no effect of its partition if the nodes send each other no messages', () => {
+  const run = played('sleeper', ['partition1'])
+  const outcome = { ...run.outcome, messages: { ...run.outcome.messages!, betweenNodes: 0 } }
+  expect(tallyOf({ ...run, outcome }, allScenarios).scenarios.sleeper?.effects).toBe(1)
+})
+
+test('a composite fault that is no scenario of the plan is not counted as one', () => {
+  const run = played('sleeper', [])
+  const planned = { ...run.evidence[1]!.planned, id: 'x1.1', composite: 'examination' }
+  const { scenarios } = tallyOf({ ...run, evidence: [...run.evidence, { planned }] }, allScenarios)
+  expect(scenarios).toEqual({ sleeper: { tries: 1, effects: 1 } })
+})
+
+test('examinations are counted apart from the faults that they begin', () => {
+  const run = played('single', [])
+  const examination = { fromUs: 0, toUs: 1, absences: [] }
+  const planned = { ...run.evidence[0]!.planned, id: 'x1.1', composite: 'examination', fault: 'kill' }
+  const examined = tallyOf(
+    {
+      ...run,
+      outcome: { ...run.outcome, examinations: [examination, examination] },
+      evidence: [...run.evidence, { planned, effect: 'seen' }],
+    },
+    allScenarios,
+  )
+  expect(examined).toEqual({ ...tallyOf(run, allScenarios), examinations: 2 })
+  expect(withTally(examined, examined).examinations).toBe(4)
+})

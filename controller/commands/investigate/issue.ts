@@ -1,0 +1,108 @@
+/** `faultline issue FINDING|RUN`: prints a finding or a failed run as the text of an issue. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { Command, Option } from 'commander'
+import { masked, storedOptions } from '../../../cluster/base/secrets.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
+import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { findingOf } from '../../../results/findings/grouping.ts'
+import { issuesFile } from '../../../results/findings/issues-file.ts'
+import { workloadsOf } from '../../../results/findings/known-issues.ts'
+import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
+import type { LoadedRun } from '../../../results/store/run.ts'
+import { defaultRoot, readRun } from '../../../results/store/store.ts'
+import { issueText } from '../../../results/summaries/issue.ts'
+import { readJudged } from '../../judge/judge-interrupted.ts'
+import { systemNamed } from '../../plan/parts.ts'
+import { safeJson } from '../../terminal/safe-output.ts'
+
+export function issueCommand(): Command {
+  return new Command('issue')
+    .description('Print a bug report in Markdown for a finding or a failed run.')
+    .argument('<finding>', runOrFinding)
+    .option(
+      '--known <issue>',
+      'mark the finding as a known issue with this number or URL, so that it no longer fails campaigns; none removes the mark',
+    )
+    .addOption(
+      new Option('--delete', 'forget the finding, such as one that a wrong definition caused; its runs stay')
+        .default(false)
+        .conflicts('known'),
+    )
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .action((given: string, options: { root: string; known?: string; delete: boolean }) => {
+      const { root, known } = options
+      if (options.delete) return forget(root, given)
+      const { dir, finding: named } = resolveRunOrFinding(root, given)
+      if (named !== undefined) return known === undefined ? print(named, readRun(dir)) : remember(root, named, known)
+      const run = readJudged(dir)
+      const finding = findingOf(firstFailureOf(run), readFindings(root))
+      // The figures of a finding are about its own reproducer, not about this run.
+      if (known === undefined) return print(finding?.example.run === run.name ? finding : undefined, run)
+      if (finding !== undefined) return remember(root, finding, known)
+      throw new UsageError({
+        given: `--known for the run ${run.name}, whose failure no campaign has found`,
+        expected: 'a finding of a campaign',
+        type: 'npx faultline campaign',
+      })
+    })
+}
+
+function firstFailureOf({ name, outcome, plan }: LoadedRun): RunFailure {
+  const [failure] = outcome === undefined ? [] : failuresOf(plan.system.name, outcome)
+  if (failure !== undefined) return failure
+  throw new UsageError({
+    given: `the run ${name}, which ${outcome === undefined ? 'has no outcome' : `is ${outcome.outcome}`}`,
+    expected: 'a run that failed',
+    type: 'npx faultline runs',
+  })
+}
+
+function remember(root: string, { signature, sightings }: Finding, known: string): void {
+  const name = known.trim() === 'none' ? undefined : known.trim()
+  if (name === '') throw new UsageError({ given: "--known ''", expected: 'an issue, or none', type: '--known 123' })
+  record(root, { type: 'filed', signature, issue: name })
+  const unless = sightings.at(-1)?.listedIssue ? `, unless ${issuesFile} still lists it` : ''
+  console.log(
+    name === undefined
+      ? `${signature} is open again. The next campaign that sees it fails${unless}.`
+      : `${signature} has the known issue ${name}, and no longer fails a campaign. It does so again if it comes back after it was gone, or appears with another cause, another known bug, or a workload other than ${workloadsOf(sightings).join(', ')}.`,
+  )
+}
+
+/** Takes only the finding's own name. That of a symptom or a run could delete another finding than the user means. */
+function forget(root: string, given: string): void {
+  const findings = readFindings(root)
+  const { signature } = findingNamed(findings, given) ?? {}
+  if (signature === undefined) {
+    const names = findings.map((finding) => finding.signature)
+    throw new UsageError({
+      given: `--delete for ${JSON.stringify(given)}, which is no finding in ${root}`,
+      expected: names.length === 0 ? 'a --root with findings' : `one of ${names.join(', ')}`,
+    })
+  }
+  record(root, { type: 'deleted', signature })
+  console.log(`${signature} is deleted. A campaign that sees it again reports it as new.`)
+}
+
+function print(finding: Finding | undefined, run: LoadedRun): void {
+  const { name, options } = run.plan.system
+  const text = issueText(finding, finding ? headedBy(finding, run) : run, optionsOf(name))
+  // Runs of version 0.1.0 have stored their passwords.
+  const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
+  process.stdout.write(safeJson(hasPasswords ? masked(text) : text))
+}
+
+/** None if the definition is on another machine. */
+function optionsOf(system: string): SystemKind['options'] {
+  try {
+    return systemNamed(system).options
+  } catch (error) {
+    if (error instanceof UsageError) return {}
+    throw error
+  }
+}

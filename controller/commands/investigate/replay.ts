@@ -1,0 +1,360 @@
+/**
+ * `faultline replay RUN`: repeats a stored run. A simulated run repeats exactly. The plan of a real run is run several
+ * times, on real processes or in simulation.
+ */
+
+import { accessSync, constants, mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Command, Option } from 'commander'
+import pc from 'picocolors'
+import { storedOptions } from '../../../cluster/base/secrets.ts'
+import type { Options } from '../../../cluster/base/settings.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { rateText } from '../../../results/findings/findings.ts'
+import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { formerSignatureOf } from '../../../results/findings/signatures.ts'
+import type { Sought } from '../../../results/findings/wanted.ts'
+import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import { count, plural } from '../../../results/report/wording/figures.ts'
+import { visible } from '../../../results/report/wording/html.ts'
+import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
+import {
+  exitCodeOf,
+  isFailure,
+  type Outcome,
+  type OutcomeName,
+  outcomes,
+  worstOf,
+} from '../../../results/store/outcome.ts'
+import type { LoadedRun, RunWithoutHistory } from '../../../results/store/run.ts'
+import { defaultRoot, files, readRun, readWithoutHistory } from '../../../results/store/store.ts'
+import { doRuns } from '../../batch/do-runs.ts'
+import { showing, type Trials, type TryOptions, tryPlans } from '../../batch/try-plans.ts'
+import { exitCodeOfRuns } from '../../campaign/results.ts'
+import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../plan/parts.ts'
+import { relocated } from '../../plan/relocate.ts'
+import { repeatPlan } from '../../plan/repeat.ts'
+import { soughtIn } from '../../shrink/example.ts'
+import { focusedTries } from '../../shrink/focus.ts'
+import { differences, differenceText } from '../../simulate/differences.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../simulate/simulate.ts'
+import { storeSimulated, writeLogs } from '../../simulate/store-simulated.ts'
+import { coloured, showProgress } from '../../terminal/display.ts'
+import { interruptSignal } from '../../terminal/interrupt.ts'
+import { type Assignments, changesOf, runnablePlan, withChanges } from '../../verify/options.ts'
+import { reproducerOfRun } from '../../verify/reproducer.ts'
+import { Series } from '../../verify/series.ts'
+import { setFlags } from '../../verify/text.ts'
+import { finite, jobCount, setOption, whole } from '../options.ts'
+import { OtherFindings } from '../store-findings.ts'
+import { type InspectOptions, inspectionOf } from './replay-inspect.ts'
+
+interface ReplayOptions extends InspectOptions {
+  readonly times: number
+  readonly simulate: boolean
+  readonly runs: number
+  readonly jobs?: number
+  readonly set: Assignments
+  readonly root: string
+}
+
+export function replayCommand(): Command {
+  return new Command('replay')
+    .description(
+      'Repeat a stored run. A simulated run replays exactly. A real run is repeated several times to measure how often it fails. If it never does, shorter plans repeat the faults around the damage.',
+    )
+    .argument('[run]', runOrFinding, 'latest')
+    .option('--times <n>', 'number of repetitions of a real run', whole(1), 5)
+    .option(
+      '--simulate',
+      'simulate the plan of a real run with different timings, until it fails in the same way',
+      false,
+    )
+    .option('--runs <n>', 'maximum number of runs for --simulate', whole(1), 1000)
+    .option('--jobs <n>', 'worker threads for --simulate (default: one per core)', jobCount)
+    .option(
+      '--inspect [port]',
+      'stop a simulated run of your Node.js store shortly before its failure, and wait for a debugger (default: off; port 9229)',
+      whole(0, 65_535),
+    )
+    .addOption(
+      new Option('--at <s>', 'the second at which --inspect stops (default: before the failure)')
+        .argParser(finite)
+        .implies({ inspect: true }),
+    )
+    .addOption(
+      new Option('--node <id>', 'the node in which --inspect stops (default: that of the failure)').implies({
+        inspect: true,
+      }),
+    )
+    .addOption(setOption().conflicts('inspect'))
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .action(async (given: string, options: ReplayOptions, command: Command) => {
+      const { dir, finding } = resolveRunOrFinding(options.root, given)
+      const run = relocated(readWithoutHistory(dir))
+      requireObjects(run.plan, {}, join(run.dir, files.plan))
+      refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
+      const replayed = {
+        run,
+        named: finding,
+        changes: changesOf(run.plan, run.environment.mode, storedOptions(options.set)),
+      }
+      process.exitCode = await replay(replayed, options)
+    })
+}
+
+interface Replayed {
+  readonly run: RunWithoutHistory
+  /** The finding that was given instead of the run. */
+  readonly named: Finding | undefined
+  /** The options that `--set` changes. */
+  readonly changes: Options
+}
+
+function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
+  const { run, changes } = replayed
+  if (options.inspect !== undefined) return replaySimulated(relocated(readRun(run.dir)), options)
+  if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
+  return Object.keys(changes).length > 0
+    ? simulateChanged(replayed, options)
+    : replaySimulated(relocated(readRun(run.dir)), options)
+}
+
+/** Throws a `UsageError` if an option was given that has no effect on this kind of run. */
+function refuseUnusedOptions(
+  run: RunWithoutHistory,
+  { simulate, root }: ReplayOptions,
+  isTyped: (name: string) => boolean,
+): void {
+  const isReal = run.environment.mode !== 'sim'
+  const unused = isReal ? (simulate ? ['times'] : ['runs', 'jobs']) : ['simulate', 'times', 'runs', 'jobs']
+  const typed = unused.filter(isTyped).map((name) => `--${name}`)
+  if (typed.length === 0) return
+  const kind = isReal ? `a real run ${simulate ? 'with' : 'without'} --simulate` : 'which was simulated'
+  throw new UsageError({
+    given: `${typed.join(', ')} with ${run.name}, ${kind}`,
+    expected: isReal
+      ? '--times without --simulate, or --runs and --jobs with --simulate'
+      : 'a run on real processes, because a simulated run replays exactly',
+    type: `${commandOn('replay', run.name, root)}${isReal && simulate ? ' --simulate' : ''}`,
+  })
+}
+
+/** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
+async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<number> {
+  const inspect = options.inspect === undefined ? undefined : await inspectionOf(run, options)
+  const again = await simulatedAgain(run, inspect)
+  const { faultline, fingerprint, git, node } = run.environment
+  const different = differences(run, again)
+  if (again.logs) {
+    const dir = isWritable(run.dir) ? join(run.dir, 'replay') : mkdtempSync(join(tmpdir(), 'faultline-replay-'))
+    writeLogs(dir, again.logs)
+    console.log(`the logs of this replay are in ${dir}`)
+  }
+  if (different.length > 0) {
+    console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
+    console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
+    if (fingerprint) {
+      const why =
+        node === process.version ? 'The store or its definition may have changed' : `It ran on Node.js ${node}`
+      console.log(
+        `${why}. This time the outcome was ${again.outcome.outcome}. To test a fix, run ${commandOn('verify', run.name, options.root)}`,
+      )
+    }
+    return outcomes.harness.exitCode
+  }
+  const { outcome } = again.outcome
+  const { history, events, evidence } = run
+  const was = run.outcome?.outcome
+  const judged =
+    was === outcome
+      ? 'and the outcome'
+      : was
+        ? `but the recorded outcome ${was} missed a broken rule`
+        : 'but no outcome was recorded'
+  console.log(
+    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${judged}`,
+  )
+  if (fingerprint && fingerprint !== again.digest)
+    console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
+  console.log(`${outcome}: ${explanationOf(again.outcome)}`)
+  return outcomes[outcome].exitCode
+}
+
+function isWritable(dir: string): boolean {
+  try {
+    accessSync(dir, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Versions up to 0.3.0 examined no stall, so their runs repeat exactly only without that. If they called a stall a failure,
+ * a second simulation examines it and gives the outcome.
+ */
+async function simulatedAgain(
+  { environment, outcome, plan }: LoadedRun,
+  inspect: SimulateOptions['inspect'],
+): Promise<SimulatedRun> {
+  const options = { repeats: 'never', failFast: environment.hasFailedFast === true } as const
+  const ignoresStalls = outcome !== undefined && outcome.examinations === undefined
+  const again = await runSimulated(plan, { ...options, inspect, ignoresStalls })
+  const hasStalled = ignoresStalls && outcome.anomaly?.class === 'no progress'
+  return hasStalled ? { ...again, outcome: (await runSimulated(plan, options)).outcome } : again
+}
+
+/** Other options move the whole schedule, so the run cannot be compared with the stored one. */
+async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptions): Promise<number> {
+  const plan = runnablePlan(run.plan, 'sim', changes)
+  const simulated = await runSimulated(plan)
+  const { outcome } = simulated.outcome
+  console.log(coloured((await storeSimulated(plan, simulated, { root })).text, outcome))
+  if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
+  return outcomes[outcome].exitCode
+}
+
+async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): Promise<number> {
+  const { run, named, changes } = replayed
+  const { signature: wanted, isSame, sought } = wantedIn(replayed, outcomeOf(run), root)
+  const change = Object.keys(changes).length === 0 ? versionChange(run) : undefined
+  if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
+  const series = sought && new Series(reproducerOfRun(root, run, named), root, changes)
+  const others = sought && new OtherFindings(root, sought.finding, console.log)
+  const seen: OutcomeName[] = []
+  const onTry: TryOptions['onTry'] = (finished, isHit) => {
+    const { run: tried, outcome, plan } = finished
+    const names = tried.failures?.map(({ signature }) => signature).join(', ')
+    seen.push(outcome.outcome)
+    console.log(
+      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? formerSignatureOf(plan.system.name, outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
+    )
+    others?.isKept(finished)
+  }
+  const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
+  const plan = runnablePlan(run.plan, 'real', changes, join(run.dir, files.plan))
+  const { hits, tries } = await tryPlans(series?.plans() ?? Array<Plan>(times).fill(plan), trials, {
+    isHit: isSame,
+    isOver: ({ tries }) => tries >= times,
+    onTry(finished, isHit) {
+      series?.add(finished, 'test')
+      onTry(finished, isHit)
+    },
+  })
+  const isCutShort = tries < times
+  console.log(
+    `${wanted}: ${rateText({ hits: hits.length, tries })}${isCutShort ? `, interrupted before all ${times} had run` : ''}`,
+  )
+  if (sought && hits.length === 0 && !isCutShort) {
+    // A reproducer that the search has seen fail is focused already.
+    const plans = series?.reproducer.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
+    await tryFocused(plans.slice(0, times), trials, { isHit: isSame, onTry })
+    if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
+  }
+  await others?.store(`replay ${run.name}`)
+  // Of a focused plan, only a failure of the system counts.
+  const counted = seen.filter((name, at) => at < times || outcomes[name].exitCode === 1)
+  return exitCodeOf(isCutShort ? [...counted, 'vacuous'] : counted)
+}
+
+async function tryFocused(plans: readonly Plan[], trials: Trials, options: TryOptions): Promise<void> {
+  if (plans.length === 0) return
+  console.log('The plan missed. These tries repeat only the faults around the moment of the damage:')
+  const [hit] = (await tryPlans(plans, trials, { ...options, isOver: ({ hits }) => hits.length > 0 })).hits
+  if (hit !== undefined)
+    console.log(`reproduced by a focused plan: ${repeatPlan('real', `${hit.run.dir}/${files.plan}`)}`)
+}
+
+function printVerifyHint({ name }: RunWithoutHistory, changes: Options, root: string): void {
+  console.log(
+    `Unfixed code can pass too. To test a fix, run ${commandOn('verify', name, root)} ${setFlags(changes)}`.trimEnd(),
+  )
+}
+
+/** Says how the installed system differs from that of the stored run; `undefined` if it does not, or none was stored. */
+export function versionChange({ plan, environment }: Pick<LoadedRun, 'plan' | 'environment'>): string | undefined {
+  const { name } = plan.system
+  const stored = environment.systemVersion
+  if (stored === undefined) return undefined
+  const installed = asUsage(name, () => systemNamed(name).runtimes.real?.prepare?.(plan.system))
+  if (installed === stored) return undefined
+  return `the outcome may differ from that of the stored run\n  stored:    ${stored}\n  installed: ${installed ?? 'unknown'}`
+}
+
+/** Simulates the plan with other timings until a run fails in the same way. */
+async function searchSimulation(replayed: Replayed, { runs, jobs, root }: ReplayOptions): Promise<number> {
+  const { run, changes } = replayed
+  const { name } = run.plan.system
+  runtimeOf(name, systemNamed(name), 'sim') // Throws if there is none.
+  const { signature: wanted, isSame } = wantedIn(replayed, failureOf(run, root), root)
+  const seen: OutcomeName[] = []
+  const { signal } = interruptSignal()
+  const progress = showProgress(() => `looking for ${wanted}: ${plural(seen.length, 'run')}`)
+  function* otherWorlds(): Iterable<Plan> {
+    for (let roll = 1; roll <= runs; roll++) yield inOtherWorld(withChanges(run.plan, changes), String(roll))
+  }
+  const onAllCores: Trials['doRuns'] = (options) => doRuns({ ...options, jobs })
+  const trials: Trials = { mode: 'sim', root, signal, doRuns: onAllCores }
+  const { hits } = await tryPlans(otherWorlds(), trials, {
+    isHit(finished) {
+      seen.push(finished.run.outcome)
+      return isSame(finished)
+    },
+    isOver: ({ hits }) => hits.length > 0,
+  }).finally(progress.stop)
+  const [first] = hits // If several parallel runs failed, the first in order counts.
+  if (first === undefined) {
+    const isCutShort = seen.length < runs
+    console.log(
+      `not reproduced in simulation in ${plural(seen.length, 'run')}${isCutShort ? `, interrupted before all ${count(runs)} had run` : ''}: ${wanted}. It may depend on real time, sockets or disks, or need more runs (--runs).`,
+    )
+    return worstOf([exitCodeOfRuns('drawn', seen), ...(isCutShort ? [outcomes.vacuous.exitCode] : [])])
+  }
+  const { plan } = first
+  const simulated = await runSimulated(plan)
+  const { text } = await storeSimulated(plan, simulated, { root })
+  console.log(`${text}\nreproduced in simulation: ${wanted}, after ${plural(Number(first.run.id), 'run')}`)
+  return outcomes[simulated.outcome.outcome].exitCode
+}
+
+/** A try is a hit if it shows the finding of the run's headline. Of a run that did not fail, the outcome must recur. */
+function wantedIn(
+  { run: { plan }, named }: Replayed,
+  outcome: Outcome,
+  root: string,
+): { signature: string; isSame: TryOptions['isHit']; sought?: Sought } {
+  const sought = soughtIn(plan, outcome, root, named)
+  if (sought !== undefined) return { signature: sought.finding.signature, isSame: showing(sought.finding), sought }
+  return {
+    signature: formerSignatureOf(plan.system.name, outcome),
+    isSame: ({ run }) => run.outcome === outcome.outcome,
+  }
+}
+
+function failureOf(run: RunWithoutHistory, root: string): Outcome {
+  const outcome = outcomeOf(run)
+  if (outcome.outcome !== 'valid') return outcome
+  throw new UsageError({
+    given: `--simulate with ${run.name}, which was valid`,
+    expected: 'a run that failed',
+    type: commandOn('replay', run.name, root),
+  })
+}
+
+function outcomeOf(run: RunWithoutHistory): Outcome {
+  if (run.outcome) return run.outcome
+  throw new UsageError({
+    given: `run ${run.name}, which has no outcome`,
+    expected: 'a run that was checked',
+    type: `npx faultline check ${quoted(run.dir)}`,
+  })
+}
+
+/** Returns the plan with another world seed: the same ops and faults, but for example other latencies. */
+export function inOtherWorld(plan: Plan, roll: string): Plan {
+  return { ...plan, world: { ...plan.world, seed: `${plan.seed}/${roll}` } }
+}

@@ -1,0 +1,71 @@
+/** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { Command } from 'commander'
+import { storedOptions } from '../../../cluster/base/secrets.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { onMachine } from '../../../cluster/system/runtime.ts'
+import { runOrFinding } from '../../../results/findings/resolve.ts'
+import { plural } from '../../../results/report/wording/figures.ts'
+import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
+import { wrapStoreError } from '../../../results/store/disk.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
+import { passesNeeded } from '../../shrink/chance.ts'
+import { type Assignments, runnablePlan } from '../../verify/options.ts'
+import { reproducerGiven } from '../../verify/reproducer.ts'
+import { isReproducerText, reproducerText } from '../../verify/reproducer-file.ts'
+import { Series, withMargin } from '../../verify/series.ts'
+import { setOption } from '../options.ts'
+
+interface SaveOptions {
+  readonly set: Assignments
+  readonly root: string
+}
+
+export function saveCommand(): Command {
+  return new Command('save')
+    .description(
+      'Write a reproducer to a small YAML file for your repository. `verify` runs it, as a command or in a test. If the fix is an option, pass it with --set.',
+    )
+    .argument('<finding>', runOrFinding)
+    .argument('<file>', 'the file to write, such as test/lost-write.yaml')
+    .addOption(setOption())
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .action(save)
+}
+
+function save(given: string, file: string, { root, set }: SaveOptions): void {
+  if (!/\.ya?ml$/.test(file))
+    throw new UsageError({ given: `the file ${file}`, expected: 'the name of a YAML file', type: `${file}.yaml` })
+  // The definition of the system is a YAML file too.
+  const old = existsSync(file) ? wrapStoreError(file, () => readFileSync(file, 'utf8')) : ''
+  if (old !== '' && !isReproducerText(old)) {
+    throw new UsageError({
+      given: `the file ${file}, which exists and is no reproducer`,
+      expected: 'a new file, or one that `save` has written',
+      type: file.replace(/\.ya?ml$/, '-reproducer$&'),
+    })
+  }
+  const reproducer = reproducerGiven(root, given)
+  const series = new Series(reproducer, root, storedOptions(set))
+  const { rate } = series.standing()
+  if (rate.hits === 0) {
+    throw new UsageError({
+      given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
+      expected: 'a reproducer with a measured rate, because that decides how many tries must pass',
+      type: `${commandOn('verify', given, root)}, with the code that has the bug`,
+    })
+  }
+  // Saving runs nothing, so this machine does not need to support the faults.
+  const plan = onMachine({}, () => runnablePlan(reproducer.plan, reproducer.mode, series.changes))
+  const text = reproducerText({ ...reproducer, plan, rate }, file)
+  wrapStoreError(file, () => {
+    mkdirSync(dirname(file), { recursive: true })
+    writeFileSync(file, text)
+  })
+  const needed = withMargin(passesNeeded(rate), reproducer.mode)
+  console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row
+  command  npx faultline verify ${quoted(file)}
+  test     const { answer, text } = await verify({ file: ${JSON.stringify(file)} })
+           expect(answer, text).toBe('fixed')`)
+}

@@ -1,0 +1,48 @@
+import { rmSync } from 'node:fs'
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { freshRoot, makeRun } from '../../../results/store/list/runs.fixture.ts'
+import { readWithoutHistory } from '../../../results/store/store.ts'
+import { reportCommand } from '../results/report.ts'
+import { shrinkCommand } from './shrink.ts'
+
+const root = freshRoot()
+const crash = { type: 'crash', outcome: 'node-crash', count: 1, timesUs: [1] } as const
+beforeAll(() => {
+  const stored = makeRun(root, { name: 'twice', outcome: 'node-crash' })
+  const problems = ['SIGSEGV', 'SIGABRT'].map((name) => ({ ...crash, name, cause: `n1 got ${name}` }))
+  stored.writeOutcome({ ...readWithoutHistory(stored.dir).outcome!, problems })
+})
+afterEach(() => vi.restoreAllMocks())
+afterAll(() => rmSync(root, { recursive: true }))
+
+/** No real try fits into one second. */
+function shrink(...words: string[]) {
+  return shrinkCommand().parseAsync(['twice', ...words, '--for', '1s', '--root', root], { from: 'user' })
+}
+
+test('--finding aims at a failure that is not in the headline, which is then stored as a finding', async () => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+  await shrink('--finding', 'raft-kv/node-crash/sigabrt')
+  expect(log.mock.lastCall?.[0]).toMatch(/^raft-kv\/node-crash\/sigabrt: .*\n {2}before .*\n {2}after +unchanged/)
+  expect(readFindings(root)).toMatchObject([
+    { signature: 'raft-kv/node-crash/sigabrt', example: { run: 'twice' }, sightings: [{ isFromCommand: true }] },
+  ])
+})
+
+test('the report of a finding is headed by its failure, and still lists the others', async () => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+  await shrink('--finding', 'raft-kv/node-crash/sigabrt')
+  await reportCommand().parseAsync(['raft-kv/node-crash/sigabrt', '--root', root], { from: 'user' })
+  process.exitCode = undefined
+  expect(log.mock.lastCall?.[0].match(/n1 got \w+/g)).toEqual(['n1 got SIGABRT', 'n1 got SIGSEGV'])
+})
+
+test('a name that is no failure of the run is refused with those that are', async () => {
+  await expect(shrink('--finding', 'raft-kv/stuck')).rejects.toSatisfy(
+    (error) =>
+      error instanceof UsageError &&
+      error.usage.expected === 'one of raft-kv/node-crash/sigsegv, raft-kv/node-crash/sigabrt',
+  )
+})

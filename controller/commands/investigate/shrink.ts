@@ -1,0 +1,174 @@
+/** `faultline shrink RUN`: searches for a small plan that quickly shows the failure of a stored run. */
+import { basename, join } from 'node:path'
+import { Command } from 'commander'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { causeOf } from '../../../results/findings/causes.ts'
+import { failuresOf } from '../../../results/findings/failures.ts'
+import type { Example, RunSize } from '../../../results/findings/finding.ts'
+import { findingCalled, rateText } from '../../../results/findings/findings.ts'
+import { findingOf } from '../../../results/findings/grouping.ts'
+import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { sizeOf } from '../../../results/findings/rows.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
+import { experimentSentences } from '../../../results/report/wording/experiments.ts'
+import { plural } from '../../../results/report/wording/figures.ts'
+import { commandOn } from '../../../results/report/wording/shell.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
+import { type RunWithoutHistory, versionText } from '../../../results/store/run.ts'
+import { defaultRoot, files, readWithoutHistory } from '../../../results/store/store.ts'
+import { finishedRun } from '../../batch/finished-run.ts'
+import type { Trials } from '../../batch/try-plans.ts'
+import { findingMs } from '../../campaign/work/budget.ts'
+import { requireObjects } from '../../plan/parts.ts'
+import { relocated } from '../../plan/relocate.ts'
+import { describeEnvironment } from '../../run/environment.ts'
+import { realExample, simulatedExample, soughtIn } from '../../shrink/example.ts'
+import { progressText, type Search } from '../../shrink/shrink.ts'
+import { isIsolated } from '../../simulate/simulate.ts'
+import { showProgress } from '../../terminal/display.ts'
+import { interruptSignal } from '../../terminal/interrupt.ts'
+import { runnablePlan } from '../../verify/options.ts'
+import { noteShrunk } from '../../verify/reproducer.ts'
+import { duration, jobsOption } from '../options.ts'
+import { OtherFindings, storeExample } from '../store-findings.ts'
+
+interface ShrinkOptions {
+  readonly finding?: string
+  readonly for?: number
+  readonly jobs?: number
+  readonly root: string
+}
+
+/** The longest time between two lines of progress, if the output is no terminal. */
+const progressMs = 30_000
+/** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
+const unknownRate = 'at an unknown rate. A proof needs it, so shrink with a longer --for before you fix the bug'
+
+export function shrinkCommand(): Command {
+  return new Command('shrink')
+    .description(
+      'Search for a plan that shows the failure of a run in fewer seconds, with fewer faults, nodes, clients and keys. Then test which faults the failure needs.',
+    )
+    .argument('[run]', runOrFinding, 'latest')
+    .option('--finding <name>', 'the failure to look for, if the run has several (default: that in its headline)')
+    .option(
+      '--for <duration>',
+      'time limit, such as 90s, 10m or 2h (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
+      duration,
+    )
+    .addOption(jobsOption())
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .action((given: string, options: ShrinkOptions) => shrinkRun(given, options))
+}
+
+async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
+  const startMs = performance.now()
+  const { root, jobs = 'auto' } = options
+  const { dir, finding: named } = resolveRunOrFinding(root, given)
+  const run = relocated(readWithoutHistory(dir))
+  const { plan, outcome, environment } = run
+  const { mode } = environment
+  requireObjects(plan, {}, join(run.dir, files.plan))
+  const headline = outcome && soughtIn(plan, outcome, root, named)
+  if (outcome === undefined || headline === undefined) {
+    throw new UsageError({
+      given: `${run.name}, which has the outcome ${outcome?.outcome ?? 'none'}`,
+      expected: 'a run that failed',
+      type: 'npx faultline runs --outcome illegal,stuck',
+    })
+  }
+  const sought = options.finding === undefined ? headline : soughtByName(options.finding, { ...run, outcome }, root)
+  if (mode === 'real') runnablePlan(plan, mode, {}, join(run.dir, files.plan)) // Refuses faults that this machine lacks.
+  let work = mode === 'sim' ? 'repeating the failed run' : 'starting'
+  const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
+  const others = new OtherFindings(root, sought.finding, progress.print)
+  const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept }
+  const search: Search = {
+    trials,
+    forMs: (options.for ?? findingMs(mode, plan.system.name)) - (performance.now() - startMs),
+    onProgress: (now) => {
+      work = progressText(now)
+    },
+  }
+  const example = await exampleFrom(run, sought, search).finally(progress.stop)
+  if (example === undefined) {
+    throw new UsageError({
+      given: `${run.name}, which no longer fails in the same way`,
+      expected: `a failure that still occurs. ${changeSince(run)}`,
+      type: commandOn('verify', given, root),
+    })
+  }
+  const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
+  const campaign = `shrink ${run.name}`
+  const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign })
+  noteShrunk(run.dir, sought.finding, example)
+  await others.store(campaign)
+  console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
+  if (kept.run !== undefined && kept.run !== example.run)
+    console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
+}
+
+/** Says what may have changed a simulated run. */
+function changeSince({ plan, environment }: RunWithoutHistory): string {
+  const recorded = versionText(environment)
+  const isSameVersion = recorded === versionText(describeEnvironment('sim'))
+  const changed = isIsolated(plan.system.name) ? 'The store or its definition' : 'The store'
+  return `${changed} may have changed since the run${isSameVersion ? '' : `, which was made by faultline ${recorded}`}`
+}
+
+function exampleFrom(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example | undefined> {
+  const { mode, repeat, repeatsPlanFile } = run.environment
+  if (mode === 'real') return realExample(run, sought, search)
+  return simulatedExample({ plan: run.plan, repeat: repeatsPlanFile ? undefined : repeat }, sought, search)
+}
+
+/** Throws a `UsageError` if the run has no failure with this name, or of the finding with this name. */
+function soughtByName(name: string, run: RunWithoutHistory & { outcome: Outcome }, root: string): Sought {
+  const findings = readFindings(root)
+  const failures = failuresOf(run.plan.system.name, run.outcome)
+  const finding = findingCalled(findings, name)
+  const failure =
+    failures.find(({ signature }) => causeOf(signature) === causeOf(name)) ??
+    failures.find((each) => finding !== undefined && findingOf(each, findings) === finding)
+  if (failure !== undefined) return soughtOf(failure, findings)
+  const names = failures.map(({ signature }) => signature)
+  throw new UsageError({
+    given: `--finding ${name}, which is no failure of ${run.name}`,
+    expected: `one of ${names.join(', ')}`,
+    type: `--finding ${names[0]}`,
+  })
+}
+
+function resultText(
+  { finding }: Sought,
+  example: Example,
+  { root, run, before }: { root: string; run: RunWithoutHistory; before: RunSize },
+): string {
+  const { branch, experiments = [], plan, rate, secondsPerFailure, size = before } = example
+  const speed = secondsPerFailure === undefined ? '' : `, once in ${secondsPerFailure} s`
+  const isUnchanged = plan === run.plan
+  const rows = [
+    ['before', sizeText(before)],
+    [
+      'after',
+      isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
+    ],
+    ['fails', rate === undefined ? unknownRate : `in ${rateText(rate)}${speed}`],
+    ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
+    ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),
+    ['reproducer', example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')],
+    ['repeat', example.repeat],
+  ]
+  const lines = rows.map(([name = '', text]) => `  ${name.padEnd(11)} ${text}`)
+  return [`${finding.signature}: ${example.cause}`, ...lines].join('\n')
+}
+
+function sizeText({ clients, faults, nodes, operations }: RunSize): string {
+  return [
+    plural(faults, 'fault'),
+    plural(operations, 'operation'),
+    plural(nodes, 'node'),
+    plural(clients, 'client'),
+  ].join(', ')
+}

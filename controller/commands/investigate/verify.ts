@@ -1,0 +1,107 @@
+/** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
+import { basename } from 'node:path'
+import { Command, Option } from 'commander'
+import pc from 'picocolors'
+import { storedOptions } from '../../../cluster/base/secrets.ts'
+import { runOrFinding } from '../../../results/findings/resolve.ts'
+import { plural } from '../../../results/report/wording/figures.ts'
+import { visible } from '../../../results/report/wording/html.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
+import { doRunsHere, type RunsOptions } from '../../batch/do-runs.ts'
+import { progressText } from '../../shrink/shrink.ts'
+import { showProgress, wrapped } from '../../terminal/display.ts'
+import { interruptSignal } from '../../terminal/interrupt.ts'
+import type { Assignments } from '../../verify/options.ts'
+import { reproducerNamed } from '../../verify/reproducer-file.ts'
+import { Series } from '../../verify/series.ts'
+import { openingText, passesText, storedText, tryText, verificationText } from '../../verify/text.ts'
+import { type Answer, usualVerifyMs, verify } from '../../verify/verify.ts'
+import { addYes, duration, jobsOption, setOption, timeLeft } from '../options.ts'
+import { OtherFindings, storeAnswer, storeExample } from '../store-findings.ts'
+
+interface VerifyCommandOptions {
+  readonly set: Assignments
+  readonly for: number
+  readonly jobs?: number
+  readonly yes: boolean
+  readonly root: string
+}
+
+/** The longest time between two lines of progress, if the output is no terminal. */
+const progressMs = 30_000
+
+const answers = {
+  fixed: { exitCode: 0, colour: pc.green },
+  'still failing': { exitCode: 1, colour: pc.red },
+  undecided: { exitCode: 2, colour: pc.yellow },
+} satisfies Record<Answer, unknown>
+
+export function verifyCommand(): Command {
+  const command = new Command('verify')
+    .description(
+      'Repeat a reproducer with the current code, until its bug is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count.',
+    )
+    .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
+    .addOption(setOption())
+    .addOption(
+      new Option('--for <duration>', 'time limit, such as 90s, 10m or 2h')
+        .argParser(duration)
+        .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
+    )
+    .addOption(jobsOption())
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+  return addYes(command).action(async (given: string, options: VerifyCommandOptions) => {
+    process.exitCode = await verifyInTerminal(given, options)
+  })
+}
+
+async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
+  const { root, yes, jobs = 'auto' as const } = options
+  const reproducer = reproducerNamed(root, given)
+  const { finding, mode } = reproducer
+  const set = storedOptions(options.set)
+  console.log(visible(openingText(new Series(reproducer, root, set))))
+  let state = 'the first try is running'
+  let tries = 0
+  // A real try prints a line, so a log needs no others.
+  const isShown = mode === 'sim' || process.stdout.isTTY
+  const progress = isShown
+    ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`, progressMs)
+    : undefined
+  const print = progress?.print ?? console.log
+  const others = reproducer.isFromFile ? undefined : new OtherFindings(root, finding, print)
+  const trials = {
+    root,
+    jobs,
+    signal: interruptSignal().signal,
+    ...(others && { isKept: others.isKept }),
+    doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
+  }
+  const campaign = `verify ${basename(given)}`
+  const verification = await verify(reproducer, {
+    trials,
+    set,
+    forMs: timeLeft(options.for),
+    onStored(tried) {
+      state = 'the next try is running'
+      print(visible(storedText(tried)))
+    },
+    search: others && {
+      onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
+      onProgress(now) {
+        state = `searching for a better reproducer, ${progressText(now)}`
+      },
+    },
+    onTry(tried, standing) {
+      const goal = tried.purpose === 'test' ? passesText(standing) : 'measuring the rate with the old options'
+      state = `${plural(++tries, 'try', 'tries')}, ${goal}`
+      if (mode === 'real') print(visible(tryText(tried, standing)))
+    },
+  }).finally(progress?.stop)
+  storeAnswer(root, verification.used, verification)
+  await others?.store(campaign)
+  const { colour, exitCode } = answers[verification.answer]
+  const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
+  console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
+  return exitCode
+}

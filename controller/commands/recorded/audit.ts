@@ -1,0 +1,114 @@
+/** `faultline audit`: checks Raft's invariants in traces and logs of any system, and says what their lines show. */
+import { existsSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import pc from 'picocolors'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import {
+  auditOf,
+  type LineReader,
+  logEvent,
+  readTraceFiles,
+  readTraces,
+  type TracedEvent,
+  TraceError,
+} from '../../../cluster/raft-kv/index.ts'
+import type { AuditResult } from '../../../cluster/system/system.ts'
+import { nodeNames } from '../../../nemesis/plan/plan.ts'
+import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
+import { hintLines } from '../../../results/report/panels/audit.ts'
+import { moment } from '../../../results/report/wording/figures.ts'
+import { visible } from '../../../results/report/wording/html.ts'
+import { reasonOf } from '../../../results/store/disk.ts'
+import { readSmallFiles } from '../../../results/store/load.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { defaultRoot } from '../../../results/store/run.ts'
+
+interface AuditOptions {
+  readonly logEvent: readonly LineReader[]
+  readonly root: string
+}
+
+export function auditCommand(print: (text: string) => void = console.log): Command {
+  return new Command('audit')
+    .description(
+      "Check Raft's invariants in the traces or logs of any Raft implementation, and diagnose common mistakes.",
+    )
+    .argument('<file...>', 'one trace (docs/audit.md) or log of etcd or hashicorp/raft per node; or a run or a finding')
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .addOption(
+      new Option(
+        '--log-event <name=pattern>',
+        'regular expression that finds an event in your own log format; repeatable, see docs/audit.md',
+      )
+        .argParser(logEventOption)
+        .default([], 'none'),
+    )
+    .action((files: readonly string[], options: AuditOptions) => {
+      const events = read(files, options)
+      const result = auditOf(events).result(events[0]?.timeUs)
+      print(textOf(events, result))
+      process.exitCode = result.invariant ? outcomes.invariant.exitCode : 0
+    })
+}
+
+/** Adds `name=pattern` to the earlier ones. */
+function logEventOption(text: string, before: readonly LineReader[]): readonly LineReader[] {
+  const [name = ''] = text.split('=', 1)
+  try {
+    return [...before, logEvent(name, new RegExp(text.slice(name.length + 1)))]
+  } catch (error) {
+    throw new InvalidArgumentError(`${reasonOf(error)}.`)
+  }
+}
+
+function read(files: readonly string[], { logEvent: logEvents, root }: AuditOptions): readonly TracedEvent[] {
+  const usage = {
+    expected: 'traces, logs of etcd or hashicorp/raft, or patterns that find the events in other logs (docs/audit.md)',
+    type: "npx faultline audit --log-event 'leader-elected=became leader at term (?<term>\\d+)' n1.log n2.log n3.log",
+  }
+  let events: readonly TracedEvent[]
+  try {
+    const [first = ''] = files
+    const found = statSync(first, { throwIfNoEntry: false })
+    const isRun = files.length === 1 && (found?.isDirectory() ?? isRunOrFinding(root, first))
+    events = isRun
+      ? eventsOfRun(found ? first : resolveRunOrFinding(root, first).dir, logEvents)
+      : readTraceFiles(files, logEvents)
+  } catch (error) {
+    const isUsers = error instanceof TraceError || (error instanceof Error && 'code' in error)
+    if (isUsers) throw new UsageError({ given: reasonOf(error), ...usage })
+    throw error
+  }
+  if (events.length === 0) throw new UsageError({ given: `${files.join(' ')}, with no Raft events`, ...usage })
+  return events
+}
+
+/** Reads the traces of our own nodes, or else the log of each node. */
+function eventsOfRun(dir: string, logEvents: readonly LineReader[]): readonly TracedEvent[] {
+  const logs = join(dir, 'logs')
+  const traced = readTraces(logs)
+  if (traced.length > 0) return traced
+  const paths = nodeNames(readSmallFiles(dir).plan.system).map((node) => join(logs, `${node}.log`))
+  return readTraceFiles(paths.filter(existsSync), logEvents)
+}
+
+function textOf(events: readonly TracedEvent[], result: AuditResult): string {
+  const nodes = new Set(events.map(({ node }) => node))
+  const hasEntries = events.some(({ event }) => event.type === 'append')
+  const { invariant } = result
+  return [
+    ...(invariant === undefined
+      ? ['No Raft invariant was violated.']
+      : [
+          pc.red('INVARIANT'),
+          visible(`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`),
+        ]),
+    ...hintLines(result).map(visible),
+    '',
+    visible(`Read ${events.length} ${events.length === 1 ? 'event' : 'events'} from ${[...nodes].sort().join(', ')}.`),
+    ...(hasEntries
+      ? []
+      : ['These files do not show which entries the nodes have, so only terms, votes and elections were checked.']),
+  ].join('\n')
+}

@@ -1,0 +1,25 @@
+import { Command } from 'commander'
+import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { reportText } from '../../../results/report/text.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { defaultRoot } from '../../../results/store/store.ts'
+import { writeReport } from '../../../results/summaries/of-run.ts'
+import { readJudged } from '../../judge/judge-interrupted.ts'
+import { coloured } from '../../terminal/display.ts'
+
+export function reportCommand(): Command {
+  return new Command('report')
+    .description('Regenerate the report of a stored run. The exit code is that of its outcome.')
+    .argument('[run]', runOrFinding, 'latest')
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .action((given: string, { root }: { root: string }) => {
+      const { dir, finding } = resolveRunOrFinding(root, given)
+      const run = readJudged(dir)
+      const stored = writeReport(dir, run)
+      // The files keep the headline of the run, which may be that of another finding.
+      const shown = finding ? headedBy(finding, run) : run
+      const text = shown.outcome === run.outcome ? stored : reportText(shown)
+      console.log(shown.outcome === undefined ? text : coloured(text, shown.outcome.outcome))
+      process.exitCode = run.outcome ? outcomes[run.outcome.outcome].exitCode : outcomes.unknown.exitCode
+    })
+}

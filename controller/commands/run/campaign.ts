@@ -1,0 +1,148 @@
+import { Command } from 'commander'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import {
+  type CampaignDefinition,
+  planCampaign,
+  readDefinition,
+  realRuns,
+  seedOfNow,
+  writeDefinition,
+} from '../../batch/planned-runs.ts'
+import { Campaign } from '../../campaign/campaign.ts'
+import { inCampaign } from '../../campaign/campaign-directory.ts'
+import { defaults } from '../../plan/options.ts'
+import { usualWorkloads, workloadsWithOptions } from '../../plan/parts.ts'
+import { seedAfter, withVariation } from '../../plan/seed.ts'
+import { subjectOf, supportOf } from '../../plan/subject.ts'
+import { withFaults } from '../../planner/needs.ts'
+import { planOf } from '../../planner/planner.ts'
+import { scenarioNamed } from '../../planner/scenarios/scenarios.ts'
+import { switchesFor } from '../../planner/v1/planner.ts'
+import {
+  addCampaign,
+  addChanges,
+  type CampaignOptions,
+  jobsOption,
+  nameList,
+  planOptionsFrom,
+  scenarioOption,
+  timeLeft,
+  whole,
+  workloadsOption,
+} from '../options.ts'
+
+export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {
+  readonly workloads?: readonly string[]
+  readonly faults?: readonly (readonly string[])[]
+  readonly seeds?: number
+  readonly resume?: string
+}
+
+const defaultSeeds = 3
+/** So many varied plans are drawn at once, so that a wrong option is reported now and not after hours. */
+const trialPlans = 50
+
+export function campaignCommand(): Command {
+  const all = defaults.faults.join('+')
+  const command = new Command('campaign')
+    .description(
+      'Test a system many times, and group the failures into findings. With --for, it runs new seeds with random settings until the time is up. Otherwise it runs every combination of workloads, fault sets and seeds. The exit code is that of the worst outcome.',
+    )
+    .addOption(workloadsOption())
+    .option(
+      '--faults <sets>',
+      `comma-separated fault sets such as kill+pause, or none (default: set by the system, or ${defaults.faults.join(',')},${all}; with --for, all that the system supports)`,
+      faultSets,
+    )
+    .addOption(scenarioOption('with --for, all in most runs; otherwise none'))
+    .option(
+      '--seeds <n>',
+      `number of seeds per combination (default: ${defaultSeeds}; with --for, no limit)`,
+      whole(1, 10_000),
+    )
+    .option('--bug <name>', 'enable a known bug (default: none)')
+    .addOption(jobsOption())
+    .option('--resume <dir>', 'resume a campaign with its stored settings (default: a new campaign)')
+  return addCampaign(addChanges(command, 'with --for, in a third of the runs')).action(
+    async (options: CampaignCommandOptions) => {
+      const isNew = isOpenEnded(options) && command.getOptionValueSource('firstSeed') === 'default'
+      process.exitCode = await campaign(isNew ? { ...options, firstSeed: seedOfNow() } : options)
+    },
+  )
+}
+
+async function campaign(options: CampaignCommandOptions): Promise<number> {
+  const { resume } = options
+  const definition = resume === undefined ? campaignFrom(options) : definitionIn(resume)
+  const forMs = options.for ?? definition.open?.forMs
+  const planned = realRuns(definition)
+  const { system, bug, systemOptions } = planned
+  return inCampaign({ ...options, system }, async (place) => {
+    if (resume === undefined) writeDefinition(place.dir, definition)
+    const running = new Campaign({ ...place, system, bug, systemOptions, modes: ['real'] })
+    await running.run(planned, { forMs: forMs && timeLeft(forMs) })
+    return running.end(`--resume ${place.dir}`)
+  })
+}
+
+function isOpenEnded({ for: forMs, seeds }: CampaignCommandOptions): boolean {
+  return forMs !== undefined && seeds === undefined
+}
+
+/** Plans the runs. Throws a `UsageError` for invalid options. */
+export function campaignFrom(options: CampaignCommandOptions): CampaignDefinition {
+  const { faults: faultSets, firstSeed, ...setup } = options
+  const { seed: _seed, ...common } = planOptionsFrom(setup)
+  if (isOpenEnded(options)) {
+    const { for: forMs, workloads } = options
+    const switches = switchesFor(firstSeed, { hasChanges: faultSets === undefined })
+    const open: CampaignDefinition = {
+      campaign: 1,
+      runs: [],
+      open: { firstSeed, forMs, workloads, faultSets, common: { ...switches, ...common } },
+    }
+    const runs = realRuns(open)
+    for (let index = 0; index < trialPlans; index++) runs.at(index)
+    return open
+  }
+  const [workload] = options.workloads ?? []
+  const first = withVariation(firstSeed, false)
+  const { scenarios, ...settings } = common
+  const { system } = planOf({ ...settings, ...(workload && { workload }), seed: first, faults: [] })
+  const subject = subjectOf(common)
+  const { kind } = subject
+  const { defaults: usual } = kind
+  const supported = workloadsWithOptions(kind, usualWorkloads(kind), common.workloadOptions)
+  const whyNot = supportOf(subject, system)
+  const usualFaults = (usual?.faults?.length ? usual.faults : defaults.faults).filter(
+    (name) => whyNot(name) === undefined,
+  )
+  // A scenario needs several faults together.
+  const needed = scenarios?.flatMap((name) => scenarioNamed(name).needs)
+  const single = usualFaults.length > 1 ? usualFaults.map((name) => [name]) : []
+  const definition = planCampaign({
+    workloads: options.workloads ?? (usual?.workload === undefined ? supported : [usual.workload]),
+    faultSets: faultSets ?? (needed ? [withFaults(usualFaults, needed)] : [...single, usualFaults]),
+    seeds: Array.from({ length: options.seeds ?? defaultSeeds }, (_none, at) => seedAfter(first, at)),
+    common,
+  })
+  // Draws every plan once, so that a wrong option is reported now and not after hours.
+  for (const { asked: planOptions } of definition.runs) planOf(planOptions)
+  return faultSets === undefined ? { ...definition, hasDefaultFaults: true } : definition
+}
+
+/** A night is refused, as it also contains a simulation. */
+function definitionIn(dir: string): CampaignDefinition {
+  const definition = readDefinition(dir)
+  if (!definition.isNightly) return definition
+  throw new UsageError({
+    given: `--resume ${dir}, which is a nightly campaign`,
+    expected: 'a campaign that `campaign` has started',
+    type: 'npx faultline nightly, to start a new one',
+  })
+}
+
+/** `partition,kill+pause,none` → `[['partition'], ['kill', 'pause'], []]`. */
+function faultSets(text: string): string[][] {
+  return text.split(',').map((set) => nameList(set.replaceAll('+', ',').trim()))
+}

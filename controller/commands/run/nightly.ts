@@ -1,0 +1,198 @@
+/** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
+
+import { Command, Option } from 'commander'
+import { type Obstacle, obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Mode } from '../../../cluster/system/runtime.ts'
+import { canaryFor } from '../../../cluster/systems/index.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type Canary, onlySimulatedText } from '../../../results/summaries/of-campaign.ts'
+import {
+  type PlannedRuns,
+  realRuns,
+  seedOfNow,
+  simulatedRuns,
+  simulatedSeedOfNow,
+  writeDefinition,
+} from '../../batch/planned-runs.ts'
+import { endingAtViolation, type Trials, tryPlans } from '../../batch/try-plans.ts'
+import { Campaign } from '../../campaign/campaign.ts'
+import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
+import { defaults } from '../../plan/options.ts'
+import { NotSimulated, systemNamed } from '../../plan/parts.ts'
+import { seedText } from '../../plan/seed.ts'
+import { planOf } from '../../planner/planner.ts'
+import { isIsolated } from '../../simulate/simulate.ts'
+import { whyNotSimulated, withRemedy } from '../../simulate/trial.ts'
+import {
+  addChanges,
+  addDatabase,
+  addSetup,
+  type CampaignOptions,
+  duration,
+  jobsOption,
+  planOptionsFrom,
+  timeLeft,
+  workloadsOption,
+} from '../options.ts'
+import { limitOption } from '../results/prune.ts'
+import { campaignFrom } from './campaign.ts'
+
+interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
+  readonly for: number
+  readonly limit: number
+  readonly workloads?: readonly string[]
+}
+
+/** The simulation of a short night leaves time for a real run, which takes about this much beyond its main phase. */
+const realOverheadMs = 15_000
+
+export function nightlyCommand(): Command {
+  const command = new Command('nightly')
+    .description(
+      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome.',
+    )
+    .addOption(
+      new Option('--for <duration>', 'time limit, such as 10m or 8h; the canaries and the first run always finish')
+        .argParser(duration)
+        .default(28_800_000, '8h'),
+    )
+    .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
+    .option('--bug <name>', 'enable a known bug (default: none)')
+    .addOption(workloadsOption())
+    .addOption(limitOption('stored runs and nightly campaigns'))
+    .addOption(jobsOption(', and of threads that simulate'))
+  return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
+    const obstacle = obstacleToProcesses()
+    process.exitCode = await (obstacle ? simulatedNightly(options, obstacle) : nightly(options))
+  })
+}
+
+async function nightly(options: NightlyOptions): Promise<number> {
+  const { sim } = systemNamed(options.system ?? defaults.system).runtimes
+  // Reports invalid options now, and not after the simulation.
+  const definition = campaignFrom({ ...options, firstSeed: seedOfNow() })
+  return inCampaign(options, async (place) => {
+    const { dir, signal } = place
+    const leftMs = (): number => timeLeft(options.for)
+    const real = realRuns(definition)
+    const seeds = sim === undefined || sim.isImitation ? undefined : seedsOf(options)
+    const obstacle = seeds && sim?.isolation && (await obstacleTo(seeds))
+    const isSimulated = seeds !== undefined && obstacle === undefined
+    const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
+    const night = await beginNight(real, { ...place, modes, maxBytes: options.limit })
+    if (obstacle !== undefined) night.giveUpSimulation(withRemedy(obstacle))
+    if (isSimulated && !signal.aborted) {
+      const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
+      await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
+    }
+    try {
+      if (!signal.aborted) {
+        writeDefinition(dir, { ...definition, isNightly: true })
+        await night.run(real, { forMs: leftMs() })
+      }
+    } catch (error) {
+      night.fail(error)
+    }
+    return night.end()
+  })
+}
+
+/** The campaign of a machine that cannot test real processes. The simulation gets the whole time. */
+async function simulatedNightly(options: NightlyOptions, { why, remedy }: Obstacle): Promise<number> {
+  const seeds = newSeeds(options)
+  // Reports invalid options for each workload now, and not during the campaign.
+  for (const index of options.workloads?.keys() ?? []) seeds.at(index)
+  const { plan } = seeds.at(0)
+  const refusal = isIsolated(seeds.system) ? await whyNotSimulated(plan) : undefined
+  if (refusal !== undefined) throw new NotSimulated(seeds.system, refusal)
+  return inCampaign(options, async (place) => {
+    const night = await beginNight(seeds, { ...place, modes: ['sim'], maxBytes: options.limit })
+    night.results.onlySimulated = why
+    console.log(`${onlySimulatedText(why)}. For those, ${remedy}`)
+    if (!place.signal.aborted) await night.run(seeds, { forMs: timeLeft(options.for) })
+    return night.end()
+  })
+}
+
+/** Creates the campaign, makes room for it, and tries the canaries of each mode. */
+async function beginNight(
+  { system, bug, systemOptions }: PlannedRuns,
+  options: Place & { readonly modes: readonly Mode[]; readonly maxBytes: number },
+): Promise<Campaign> {
+  const { dir, modes, root, signal } = options
+  console.log(`the nightly campaign is in ${dir}; watch it with npx faultline serve`)
+  const night = new Campaign({ ...options, system, bug, systemOptions, keepsValid: false, canary: untried })
+  await night.makeRoom()
+  const tried: Canary[] = []
+  for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))
+  night.results.canary = {
+    isCaught: tried.every(({ isCaught }) => isCaught),
+    text: tried.map(({ text }) => text).join('; '),
+  }
+  return night
+}
+
+function newSeeds(options: NightlyOptions): PlannedRuns {
+  const first = planOptionsFrom({ ...options, seed: simulatedSeedOfNow() })
+  return simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
+}
+
+/** The options are valid for real processes, so only the simulation can be the reason if a plan is refused. */
+function seedsOf(options: NightlyOptions): PlannedRuns {
+  const seeds = newSeeds(options)
+  return {
+    ...seeds,
+    at(index, seen) {
+      try {
+        return seeds.at(index, seen)
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error
+        throw new NotSimulated(seeds.system, `the simulation refuses ${error.usage.given}`)
+      }
+    },
+  }
+}
+
+/** A store that does not even work without faults would otherwise fail each simulated run. */
+async function obstacleTo(seeds: PlannedRuns): Promise<string | undefined> {
+  try {
+    return await whyNotSimulated(seeds.at(0).plan)
+  } catch (error) {
+    if (error instanceof NotSimulated) return error.why
+    throw error
+  }
+}
+
+/** Runs with a known bug, which a night must catch. If it does not, its valid runs prove nothing. */
+function canaries(system: string, mode: Mode): Plan[] {
+  return [1, 2, 3, 4, 5].map((number) =>
+    planOf({
+      ...canaryFor(system),
+      seed: seedText({ number, isVaried: false }),
+      isSimulated: mode === 'sim',
+      hasScenarios: false,
+    }),
+  )
+}
+
+const untried: Canary = { isCaught: false, text: 'not tried yet' }
+
+/** Runs canaries until one of them is illegal. */
+async function tryCanaries(system: string, trials: Trials): Promise<Canary> {
+  const { mode, signal } = trials
+  const plans = canaries(system, mode)
+  const { bug, name } = plans[0]?.system ?? { name: 'none' }
+  const what = bug === undefined ? name : `${name} with the bug ${bug}`
+  const kind = mode === 'sim' ? 'simulated' : 'real'
+  const { hits, tries } = await tryPlans(plans.map(endingAtViolation), trials, {
+    isHit: ({ run }) => run.outcome === 'illegal',
+    isOver: ({ hits }) => hits.length > 0,
+  })
+  if (hits.length > 0) return { isCaught: true, text: `${what} was caught in ${kind} run ${tries}` }
+  if (signal.aborted) return untried
+  return {
+    isCaught: false,
+    text: `${what} was not caught in ${plans.length} ${kind} runs, so valid runs prove nothing`,
+  }
+}

@@ -1,0 +1,179 @@
+/** `faultline simulate`: runs the same nodes, workloads and faults on virtual time, on all cores. */
+import { Command, Option } from 'commander'
+import pc from 'picocolors'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { simulatedRuns } from '../../batch/planned-runs.ts'
+import { Campaign } from '../../campaign/campaign.ts'
+import { inCampaign } from '../../campaign/campaign-directory.ts'
+import { ResponseTests } from '../../campaign/first-anomaly.ts'
+import type { PlanOptions } from '../../plan/options.ts'
+import { readPlan } from '../../plan/read-plan.ts'
+import { repeatCommand, repeatPlan } from '../../plan/repeat.ts'
+import { seedAfter, withVariation } from '../../plan/seed.ts'
+import { planOf } from '../../planner/planner.ts'
+import { switchesFor } from '../../planner/v1/planner.ts'
+import { runSimulated } from '../../simulate/simulate.ts'
+import { storeSimulated } from '../../simulate/store-simulated.ts'
+import { traceTable } from '../../simulate/trace-table.ts'
+import { annotateRun, coloured } from '../../terminal/display.ts'
+import {
+  addCampaign,
+  addChanges,
+  type CampaignOptions,
+  finite,
+  jobCount,
+  nameList,
+  planOptionsFrom,
+  scenarioOption,
+  settings,
+  startWithOption,
+  superseded,
+  timeLeft,
+  whole,
+} from '../options.ts'
+
+interface SimulateOptions extends CampaignOptions {
+  readonly runs?: number
+  readonly plan?: string
+  readonly failFast: boolean
+  readonly plain: boolean
+  readonly world?: string
+  readonly keepGoing: boolean
+  readonly jobs?: number
+  readonly trace: boolean
+  readonly from?: number
+  readonly until?: number
+}
+
+/** Number of runs if neither --runs nor --for is given. */
+const defaultRuns = 100
+/** Options for many seeds, which cannot be combined with --seed or --plan. */
+const manySeeds = ['runs', 'for', 'firstSeed', 'keepGoing', 'jobs', 'name', 'database']
+
+export function simulateCommand(): Command {
+  const command = new Command('simulate')
+    .description(
+      'Run many seeds in a deterministic simulation. Each seed randomizes the settings that are not given. Every failure can be replayed exactly. It runs the built-in stores, and your own if its nodes are Node.js programs.',
+    )
+    .option('--runs <n>', `number of seeds (default: ${defaultRuns}, or no limit with --for)`, whole(1))
+    .addOption(
+      new Option(
+        '--seed <text>',
+        'run only this seed, store the run and print its report (default: many seeds)',
+      ).conflicts(manySeeds),
+    )
+    .addOption(
+      new Option(
+        '--plan <file>',
+        'run a stored plan; cannot be combined with options that the plan sets (default: none)',
+      ).conflicts([...manySeeds, ...settings, 'plain', 'world']),
+    )
+    .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
+    .addOption(scenarioOption('all in some runs, none in the others; with --plain, as for `run`'))
+    .addOption(superseded('--scenarios'))
+    .addOption(superseded('--no-scenarios'))
+    .addOption(startWithOption())
+    .option(
+      '--world <text>',
+      'seed for everything except operations and faults, such as latencies (default: the seed of the run)',
+    )
+    .option('--keep-going', 'continue after a failure, and report all failures at the end', false)
+    .addOption(
+      new Option('--jobs <n>', 'worker threads (default: one per core)').argParser(jobCount).conflicts('database'),
+    )
+    .option('--trace', 'print the events of all nodes as a table; needs --seed or --plan', false)
+    .option('--fail-fast', 'stop at the first violation; needs --seed or --plan', false)
+    .addOption(
+      new Option('--from <s>', 'start the trace at this second; nodes boot before second 0 (default: the beginning)')
+        .argParser(finite)
+        .implies({ trace: true }),
+    )
+    .addOption(
+      new Option('--until <s>', 'end the trace at this second (default: the end)')
+        .argParser(finite)
+        .implies({ trace: true }),
+    )
+    .option(
+      '--workload <name>',
+      'workload name or file (default: random; with --plain, register, unless set by the bug)',
+    )
+    .option(
+      '--faults <names>',
+      'comma-separated faults, or none (default: a random choice from all; with --plain, as for `run`)',
+      nameList,
+    )
+    .option(
+      '--bug <names>',
+      'enable a known bug, with the options that expose it; each seed picks one from a comma-separated list (default: none)',
+    )
+  addChanges(command, 'in some of the runs, unless --bug or --plain is given')
+  return addCampaign(command, { isSwarm: true }).action(async (options: SimulateOptions) => {
+    const isOne = options.seed !== undefined || options.plan !== undefined
+    if (!isOne && options.trace) throw needsOne('--trace, --from or --until', '--trace')
+    if (!isOne && options.failFast) throw needsOne('--fail-fast')
+    process.exitCode = await (isOne ? simulateOne(options) : simulateSeeds(options))
+  })
+}
+
+function needsOne(given: string, flag = given): UsageError {
+  return new UsageError({
+    given: `${given} with many seeds`,
+    expected: 'a single run, chosen by --seed or --plan',
+    type: `npx faultline simulate --seed 1 ${flag}`,
+  })
+}
+
+async function simulateSeeds(options: SimulateOptions): Promise<number> {
+  const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, keepGoing } = options
+  const first = simulatedOptionsFrom(options)
+  planOf(first) // Reports invalid options now, and not after hours.
+  const planned = simulatedRuns(first, runs)
+  return inCampaign(options, async (place) => {
+    const { system, bug, systemOptions } = planned
+    const campaign = new Campaign({ ...place, system, bug, systemOptions, modes: ['sim'], keepGoing })
+    await campaign.run(planned, { forMs: forMs && timeLeft(forMs) })
+    // Workers on other machines drop seeds that they have not simulated yet, so no seed separates old from new.
+    const next = seedAfter(first.seed, campaign.results.ended)
+    return campaign.end(options.database === undefined ? `--first-seed ${next}` : undefined)
+  })
+}
+
+/** The options of the planner for the only seed, or for the first one. */
+export function simulatedOptionsFrom(options: SimulateOptions): PlanOptions {
+  const { firstSeed, plain, world } = options
+  const seed = withVariation(options.seed ?? firstSeed, plain ? false : undefined)
+  return {
+    ...planOptionsFrom({ ...options, seed }),
+    ...switchesFor(seed, { isVaried: !plain }),
+    isSimulated: true,
+    ...(world === undefined ? {} : { worldSeed: world }),
+  }
+}
+
+async function simulateOne(options: SimulateOptions): Promise<number> {
+  const { plan: file, root, trace, from = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = options
+  const planOptions = simulatedOptionsFrom(options)
+  const plan = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim' })
+  if (trace) {
+    console.log(await traceTable(plan, { fromS: from, untilS: until }))
+    return 0
+  }
+  const run = await runSimulated(plan, { hashes: true, failFast: options.failFast })
+  const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
+  const { dir, text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
+  const tests = new ResponseTests()
+  if ((await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) && tests.mistake) {
+    console.log(`${pc.yellow(tests.mistake.text)}\nThe run is in ${dir}`)
+    return tests.mistake.exitCode
+  }
+  const { outcome } = run.outcome
+  console.log(
+    pc.dim(
+      `${run.seconds.toFixed(1)} simulated seconds, ${run.steps.toLocaleString('en-US')} events, fingerprint ${run.digest}\n`,
+    ),
+  )
+  console.log(coloured(text, outcome))
+  annotateRun(run.outcome)
+  return outcomes[outcome].exitCode
+}

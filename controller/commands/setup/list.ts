@@ -1,0 +1,60 @@
+/** `faultline list`: prints all registries, for example of systems, workloads and faults. */
+import { Command } from 'commander'
+import { formats } from 'porcupine-ts/formats'
+import { models, objects } from 'porcupine-ts/models'
+import type { OptionSpec } from '../../../cluster/base/settings.ts'
+import type { Fault } from '../../../cluster/system/fault.ts'
+import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import { systems } from '../../../cluster/systems/index.ts'
+import { builtInFaults } from '../../../nemesis/registry.ts'
+import { workloads } from '../../../workloads/index.ts'
+import { systemNamed } from '../../plan/parts.ts'
+
+export function listCommand(): Command {
+  return new Command('list')
+    .description('List systems, workloads, faults, known bugs, models and history formats, with their options.')
+    .argument('[system]', 'name or definition file of one system, to list only its options, faults and workloads')
+    .action((name: string | undefined) => console.log(name === undefined ? listText() : systemText(name)))
+}
+
+function systemText(name: string): string {
+  const lines: string[] = []
+  const system = systemNamed(name)
+  const listed = Object.fromEntries((system.listed ?? []).map((workload) => [workload.name, workload]))
+  section(lines, 'system (options with --set)', { [name]: system })
+  if (system.listed?.length) section(lines, 'its workloads (--workload NAME, options with --with)', listed)
+  return lines.join('\n')
+}
+
+/** The printed text. */
+function listText(): string {
+  const lines: string[] = []
+  section(lines, 'systems (--system NAME, options with --set)', systems)
+  section(lines, 'workloads (--workload NAME, options with --with)', workloads)
+  section(lines, 'faults (--faults NAME,NAME)', builtInFaults)
+  section(lines, 'bugs (--bug NAME)', Object.assign({}, ...Object.values<SystemKind>(systems).map(({ bugs }) => bugs)))
+  lines.push('models (--model NAME)', ...Object.keys(models).map((name) => `  ${name}`), '')
+  section(lines, 'objects (--model NAME, for histories that are not from a key-value store)', objects)
+  lines.push('history formats (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`))
+  return lines.join('\n')
+}
+
+interface Listed {
+  readonly summary: string
+  readonly options?: Readonly<Record<string, OptionSpec>>
+  /** The own faults of a system, or the names of the faults that suit a workload. */
+  readonly faults?: readonly (Fault | string)[]
+}
+
+function section(lines: string[], title: string, registry: Readonly<Record<string, Listed>>): void {
+  lines.push(title)
+  for (const [name, { summary, options, faults: own = [] }] of Object.entries(registry)) {
+    lines.push(`  ${name.padEnd(34)} ${summary}`)
+    for (const [option, spec] of Object.entries(options ?? {})) {
+      lines.push(`      ${`${option}=${spec.default}`.padEnd(30)} ${spec.summary}`)
+    }
+    for (const fault of own)
+      if (typeof fault !== 'string') lines.push(`      ${`--faults ${fault.name}`.padEnd(30)} ${fault.summary}`)
+  }
+  lines.push('')
+}

@@ -1,0 +1,195 @@
+/**
+ * The search for a reproducer, in simulation and on real processes. It has these phases:
+ *
+ * 1. `locate` loops the faults around the moment of the damage, until one loop fails quickly.
+ * 2. `reduce` removes steps, nodes, clients and keys.
+ * 3. New tries measure the rate of the result. The tries that chose it would overstate the rate.
+ * 4. `branchOf` raises the rate of a simulated failure that is still rare.
+ * 5. `experimentsOn` shows which faults the failure needs.
+ */
+import { faultsOf } from '../../nemesis/plan/plan.ts'
+import type { Rate } from '../../results/findings/finding.ts'
+import { isRare } from '../../results/findings/reproducers.ts'
+import type { Sought } from '../../results/findings/wanted.ts'
+import { plural } from '../../results/report/wording/figures.ts'
+import type { BranchFacts, Experiment, ReproducerFacts } from '../../results/store/experiments.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
+import type { Trials } from '../batch/try-plans.ts'
+import { Attempts, type Counting, type Measured, untried } from './attempts.ts'
+import { type Branched, branchOf } from './branch.ts'
+import { passesNeeded } from './chance.ts'
+import { experimentsOn } from './experiments.ts'
+import { aimsAtRule, type FailedRun, isAmbiguous } from './focus.ts'
+import { locate } from './locate.ts'
+import { changed, type Loop, roundedMs } from './loop.ts'
+import { reduce } from './reduce.ts'
+
+export interface Search {
+  readonly trials: Trials
+  /** A hard limit for all phases together. With 0, the plan stays as it is. */
+  readonly forMs: number
+  /** Called after each try, and when a phase begins. */
+  readonly onProgress?: (progress: Progress) => void
+  /** Ends the search once the rate is known. Default: false. */
+  readonly skipsExperiments?: boolean
+}
+
+export interface Progress {
+  readonly phase: keyof typeof phases
+  readonly tries: number
+  /** The smallest loop that is known to fail. */
+  readonly loop: Loop
+}
+
+export interface Shrunk {
+  /** The best run of the smallest plan. The files of a real one are kept. Absent if no try reproduced the failure. */
+  readonly hit?: FinishedRun
+  /** That of the plan of `hit`, or else of the original plan. Absent if no time was left to measure it. */
+  readonly rate?: Rate
+  readonly secondsPerFailure?: number
+  readonly branch?: BranchFacts
+  readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
+  readonly experiments: readonly Experiment[]
+}
+
+const phases = {
+  locate: 'looking for the faults that cause it',
+  reduce: 'making the plan smaller',
+  rate: 'measuring how often it fails',
+  branch: 'looking for a moment from which it fails often',
+  experiments: 'testing which faults it needs',
+}
+
+/** The shares of the time after which the first phase ends: with a loop that fails slowly, and without any. */
+const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
+/** The largest shares of the time that are set aside for the last two phases. */
+const lateShares = { rate: 0.4, experiments: 0.25, simulated: 0.3 }
+/** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
+const lateTries = { frequent: 12, rare: 30 }
+/** The share of the remaining time after which a low rate leads to a branch. */
+const firstRateShare = 0.4
+/** A simulated plan gets a branch if its proof would need more passes. */
+const affordablePasses = 20
+const rateTries = { sim: 20, real: 5 }
+/** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
+const rare = { hits: 3, tries: 500 }
+
+export async function shrink(run: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
+  const { trials, forMs, onProgress, skipsExperiments } = search
+  const { mode } = trials
+  let phase: Progress['phase'] = 'locate'
+  let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
+  const report = (): void => onProgress?.({ phase, tries: attempts.count, loop: smallest.loop })
+  const enter = (next: Progress['phase']): void => {
+    phase = next
+    report()
+  }
+  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, onTry: report })
+  const startMs = attempts.nowMs
+  let hit: FinishedRun | undefined
+  try {
+    enter('locate')
+    const { any, better } = locateShares[mode]
+    const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + any * forMs }
+    smallest = (await locate(run, attempts, limits)) ?? smallest
+
+    enter('reduce')
+    smallest = await reduce(smallest, attempts, {
+      untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
+      onSmaller: (smaller) => {
+        smallest = smaller
+        report()
+      },
+    })
+
+    enter('rate')
+    attempts.settle()
+    smallest = withinTime(smallest, attempts)
+    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter })
+    await measureRate(counting, attempts)
+    const { loop, tally } = counting
+    hit = branched?.hit ?? tally.best ?? smallest.tally.best
+    const found = {
+      ...(hit && { hit }),
+      ...(branched && { branch: branched.facts }),
+      ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
+    }
+    // An earlier hit may have had a shorter plan than the one that was measured.
+    const isOverstated = tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < loop.plan.durationMs
+    if (tally.tries === 0 || isOverstated) return { ...found, experiments: [] }
+    const rate = { hits: tally.hits, tries: tally.tries }
+
+    enter('experiments')
+    const experiments = skipsExperiments ? [] : await experimentsOn(loop, rate, attempts)
+    const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
+    return { ...found, rate, ...speed, experiments }
+  } finally {
+    attempts.finish(hit)
+  }
+}
+
+/** `making the plan smaller: 12 tries, 3 faults in the plan`. */
+export function progressText({ loop, phase, tries }: Progress): string {
+  return `${phases[phase]}: ${plural(tries, 'try', 'tries')}, ${plural(faultsOf(loop.plan).length, 'fault')} in the plan`
+}
+
+/** A search that aims at a broken rule accepts a reproducer in which clients notice nothing. */
+function aimOf(run: FailedRun, sought: Sought): Sought {
+  const outcome = aimsAtRule(run, sought) ? 'invariant' : sought.failure.outcome
+  return { ...sought, failure: { ...sought.failure, outcome }, isAmbiguous: isAmbiguous(run, sought) }
+}
+
+/** The share of the time that the rate and a few passes of experiments will take. */
+function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
+  if (attempts.mode === 'sim') {
+    const tries = isRare(tally) ? lateTries.rare : lateTries.frequent
+    return Math.max(lateShares.simulated, (tries * attempts.passMs(loop)) / forMs)
+  }
+  const jobs = attempts.jobs(loop)
+  const rateMs = (Math.ceil(rateTries.real / jobs) * tally.seconds * 1000) / Math.max(1, tally.tries)
+  const experimentsMs = (jobs === 1 ? 3 : 2) * attempts.passMs(loop)
+  return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
+}
+
+/** Takes back as much of a longer duration as would leave no time for two passes. */
+function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
+  if (attempts.mode === 'sim') return { loop, tally }
+  const triedMs = tally.last?.plan.durationMs ?? loop.plan.durationMs
+  const affordableMs = roundedMs((attempts.endMs - attempts.nowMs) / 2 - attempts.overheadMs)
+  return { tally, loop: changed(loop, { durationMs: Math.min(loop.plan.durationMs, Math.max(triedMs, affordableMs)) }) }
+}
+
+/** Begins to measure a simulated loop, and branches it if its rate is low. Returns the tries with new seeds so far. */
+async function branchIfRare(
+  { loop, tally }: Measured,
+  { run, attempts, enter }: { run: FailedRun; attempts: Attempts; enter: (phase: Progress['phase']) => void },
+): Promise<{ counting: Counting; branched?: Branched }> {
+  const counting: Counting = { loop, tally: untried }
+  if (attempts.mode === 'real') return { counting }
+  if (!isRare(tally)) {
+    await measureRate(counting, attempts, attempts.afterShare(firstRateShare))
+    const { hits, tries } = counting.tally
+    if (hits === tries || (hits > 0 && passesNeeded({ hits, tries }) <= affordablePasses)) return { counting }
+  }
+  const { best } = counting.tally
+  enter('branch')
+  const branched = await branchOf(best ?? tally.best ?? run, attempts)
+  enter('rate')
+  if (branched === undefined) return { counting }
+  // An earlier hit may have had another duration than the loop, and both rates must be those of one plan.
+  const isSamePlan = branched.hit.plan.durationMs === loop.plan.durationMs
+  return { branched, counting: isSamePlan ? counting : { loop: { plan: branched.hit.plan }, tally: untried } }
+}
+
+async function measureRate(counting: Counting, attempts: Attempts, untilMs = attempts.endMs): Promise<void> {
+  const { mode } = attempts
+  let hasTime = true
+  const add = async (): Promise<void> => {
+    if (!(await attempts.add(counting, { untilMs }))) hasTime = false
+  }
+  await attempts.sideBySide(counting.loop, (running) => {
+    const { hits, tries } = counting.tally
+    const isOver = tries + running >= rateTries[mode] && (mode === 'real' || hits >= rare.hits || tries >= rare.tries)
+    return hasTime && !isOver ? add() : undefined
+  })
+}

@@ -1,0 +1,262 @@
+/** The faults of nodes and their machines: processes, power, clocks and disks. */
+
+import { seededRandom } from '../../cluster/base/random.ts'
+import { defineFault } from '../../cluster/faults/define-fault.ts'
+import type { ClockError, CrashPoint } from '../../cluster/system/controls.ts'
+import { knownPick, resolveAt, resolveNodes } from '../../cluster/system/fault.ts'
+import type { Place, Target } from '../../cluster/system/fault-target.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { FaultEvidence, PowerCutLoss } from '../plan/plan.ts'
+
+export const kill = defineFault({
+  name: 'kill',
+  summary: 'kill nodes with SIGKILL, then restart them with the data on their disks',
+  picks: { leader: 50, one: 15, minority: 10, majority: 10, all: 15, follower: 0 },
+  takesNodes: true,
+  resolve: resolveNodes,
+  action: () => ({ control: 'crash' }),
+  effect: ({ nodes }, events) => proofOf(nodes, deathsIn(events), 'died'),
+})
+
+/** A frozen node keeps its connections and still believes that it leads, but runs no code. */
+export const pause = defineFault({
+  name: 'pause',
+  summary: 'pause nodes with SIGSTOP, then resume them',
+  picks: { leader: 55, one: 20, minority: 15, majority: 5, all: 5, follower: 0 },
+  takesNodes: true,
+  resolve: resolveNodes,
+  action: () => ({ control: 'pause' }),
+  effect({ nodes }, events) {
+    const frozen = events.filter((event) => event.type === 'node-paused')
+    return proofOf(nodes, frozen, 'froze')
+  },
+})
+
+export const power = defineFault({
+  name: 'power',
+  summary: 'cut the power of nodes, which may lose unsynced writes, then restart them',
+  // A lost write is noticed only if a majority of nodes has lost it, so most power cuts hit several nodes at once.
+  picks: { all: 25, majority: 25, leader: 25, minority: 10, one: 8, follower: 7 },
+  takesNodes: true,
+  resolve: resolveNodes,
+  action: () => ({ control: 'power' }),
+  effect({ nodes }, events) {
+    const deaths = deathsIn(events).filter(({ node }) => nodes.includes(node))
+    const died = proofOf(nodes, deaths, 'died')
+    if (died === undefined) return undefined
+    // The simulation does not count lost bytes.
+    const cuts = deaths.filter(({ lostBytes }) => lostBytes !== undefined)
+    const lost = cuts.flatMap(({ node, lostBytes }) =>
+      lostBytes ? `${node} lost ${lostBytes.toLocaleString('en-US')} unsynced bytes` : [],
+    )
+    const spared = cuts.flatMap(({ node, spared }) => (spared === undefined ? [] : `${node} ${keptAnyway} ${spared}`))
+    return [
+      died,
+      ...(cuts.length > 0 && lost.length === 0 ? ['the cut found no unsynced data'] : lost),
+      ...spared,
+    ].join('; ')
+  },
+})
+
+const keptAnyway = 'kept, whether synced or not,'
+
+/** `undefined` if no death of these nodes has a count of lost bytes. */
+export function powerLossOf(nodes: readonly NodeId[], events: readonly SystemEvent[]): PowerCutLoss | undefined {
+  const cuts = deathsIn(events).filter(({ node, lostBytes }) => nodes.includes(node) && lostBytes !== undefined)
+  if (cuts.length === 0) return undefined
+  return {
+    bytes: cuts.reduce((sum, { lostBytes = 0 }) => sum + lostBytes, 0),
+    hasSparedFiles: cuts.some(({ spared }) => spared !== undefined),
+  }
+}
+
+/**
+ * Says how many faults took effect. If no power cut found unsynced data, the cuts tested no more than kills do, so they are
+ * named apart: `2 power cuts that found no unsynced data`. `wording` gives the words for the other faults.
+ */
+export function effectsText(evidence: readonly FaultEvidence[], wording: (count: number) => string): string {
+  const proven = evidence.filter(({ effect }) => effect !== undefined)
+  const cuts = proven.flatMap(({ loss }) => loss ?? [])
+  const count = ({ length }: readonly unknown[]): string => `${length} power ${length === 1 ? 'cut' : 'cuts'}`
+  const blind = cuts.filter(({ hasSparedFiles }) => hasSparedFiles)
+  const doubt = blind.length === 0 ? '' : ` (in ${count(blind)}, it is unknown for some files what was synced)`
+  if (cuts.length === 0 || cuts.some(({ bytes }) => bytes > 0)) return wording(proven.length) + doubt
+  const others = proven.length === cuts.length ? '' : `${wording(proven.length - cuts.length)} and `
+  return `${others}${count(cuts)} that found no unsynced data${doubt}`
+}
+
+/** Notes for the outcome of a run: the files that power cuts have spared, once for each node. */
+export function sparedNotes(events: readonly SystemEvent[]): string[] {
+  const byNode = new Map(deathsIn(events).flatMap(({ node, spared }) => (spared === undefined ? [] : [[node, spared]])))
+  return Array.from(byNode, ([node, spared]) => `in a power cut, ${node} ${keptAnyway} ${spared}`)
+}
+
+/** No runtime has all of them. The built-in nodes mark theirs in the code, and a tracer finds those of other programs. */
+const crashPoints: Readonly<Record<CrashPoint, number>> = {
+  'before-sync': 26,
+  'after-sync': 18,
+  'before-send': 16,
+  'after-send': 26,
+  'before-snapshot': 7,
+  'after-snapshot': 7,
+  'before-write': 45,
+  'before-rename': 10,
+}
+
+const leaderOrOne: readonly Place[] = ['leader', 'one']
+
+/** A kill at a random time rarely hits such a moment. */
+export const crashPoint = defineFault({
+  name: 'crash-point',
+  summary: 'kill a node right before or after it writes, syncs, renames, sends or takes a snapshot, then restart it',
+  picks: crashPoints,
+  // Nodes take few snapshots and rename few files, so the fault often ends before the next time.
+  rarePicks: ['before-snapshot', 'after-snapshot', 'before-rename'],
+  places: leaderOrOne,
+  takesNodes: true,
+  resolve(target, view) {
+    const { nodes, links, text } = resolveAt(target, view, leaderOrOne)
+    return { nodes, links, text: `${text}, ${knownPick(crashPoints, target.pick).replace('-', ' its next ')}` }
+  },
+  action: ({ pick }) => ({ control: 'crashPoint', point: knownPick(crashPoints, pick) }),
+  effect({ nodes }, events, { pick }) {
+    const dead = deathsIn(events).filter((death) => death.crashPoint === pick)
+    return proofOf(nodes, dead, `died at ${pick}`)
+  },
+})
+
+/** `fast` and `slow` change the rate of all clocks of a node, including its timers; `ahead` and `back` its wall clock. */
+const clockPicks = { slow: 40, fast: 30, back: 15, ahead: 15 }
+
+export const clock = defineFault({
+  name: 'clock',
+  summary: "make a node's clock run fast or slow, or its wall clock jump ahead or back, then correct it",
+  picks: clockPicks,
+  places: leaderOrOne,
+  takesNodes: true,
+  resolve(target, view) {
+    const { nodes, links, text } = resolveAt(target, view, leaderOrOne)
+    const { offsetUs, ratePpm } = clockErrorOf(target)
+    const what =
+      ratePpm === 0
+        ? `jumps ${Math.abs(offsetUs) / 1_000_000} s ${offsetUs > 0 ? 'ahead' : 'back'}`
+        : `runs at ${(1_000_000 + ratePpm) / 10_000} % of its speed`
+    return { nodes, links, text: `the clock of ${text} ${what}` }
+  },
+  action: (target) => ({ control: 'clock', error: clockErrorOf(target) }),
+  effect({ nodes }, events) {
+    const set = events.filter((event) => event.type === 'clock-set')
+    const hit = nodes.filter((node) => set.some((event) => event.node === node))
+    return hit.length === 0 ? undefined : `the clock of ${hit.join(', ')} was wrong`
+  },
+})
+
+/** The clock error that a target stands for. */
+export function clockErrorOf({ pick, draw }: Target): ClockError {
+  const known = knownPick(clockPicks, pick)
+  const random = seededRandom(draw).fork('clock')
+  switch (known) {
+    case 'fast':
+      return { offsetUs: 0, ratePpm: random.between(1, 30) * 100_000 }
+    case 'slow':
+      return { offsetUs: 0, ratePpm: -random.between(2, 18) * 50_000 }
+    case 'ahead':
+      return { offsetUs: random.between(100, 3_600_000) * 1000, ratePpm: 0 }
+    case 'back':
+      return { offsetUs: -random.between(100, 3_600_000) * 1000, ratePpm: 0 }
+    default:
+      return known satisfies never
+  }
+}
+
+/**
+ * `full`: writes fail with ENOSPC. `error`: all operations fail with EIO. `flip`: one bit of the synced data changes.
+ * `truncate`: a file loses its end; never drawn, because our own nodes take that for a crash during a write.
+ */
+const diskPicks = { slow: 35, error: 25, full: 20, flip: 20, truncate: 0 }
+
+const diskPlaces: readonly Place[] = ['leader', 'one', 'leader', 'minority']
+
+/** A node may die of a broken disk. At the end, the disk is repaired, flipped bits included, and the node restarts. */
+export const disk = defineFault({
+  name: 'disk',
+  summary: 'make disks slow, full or failing, or flip a bit, then repair them and restart the nodes that died',
+  picks: diskPicks,
+  places: diskPlaces,
+  takesNodes: true,
+  resolve(target, view) {
+    const { nodes, links, text } = resolveAt(target, view, diskPlaces)
+    const what = {
+      slow: `each operation takes ${latencyUs(target) / 1000} ms longer`,
+      full: 'no space left',
+      error: 'every operation fails',
+      flip: 'one bit flipped',
+      truncate: 'one file truncated',
+    }[knownPick(diskPicks, target.pick)]
+    return { nodes, links, text: `the ${nodes.length === 1 ? 'disk' : 'disks'} of ${text}: ${what}` }
+  },
+  action(target) {
+    const damage = {
+      slow: { slowUs: latencyUs(target) },
+      full: { fails: 'enospc' },
+      error: { fails: 'eio' },
+      flip: 'flip',
+      truncate: 'truncate',
+    } as const
+    return { control: 'disk', damage: damage[knownPick(diskPicks, target.pick)] }
+  },
+  effect({ nodes }, events, target) {
+    const pick = knownPick(diskPicks, target.pick)
+    const proofs = nodes.flatMap((node) => {
+      const own = events.filter((event) => 'node' in event && event.node === node)
+      return (
+        (pick === 'flip' || pick === 'truncate'
+          ? proofOfDamage(node, own, pick)
+          : proofOfUse(node, own, pick === 'slow' ? 'slowed' : 'failed')) ?? []
+      )
+    })
+    return proofs.length === 0 ? undefined : proofs.join('; ')
+  },
+})
+
+function latencyUs({ draw }: Target): number {
+  return seededRandom(draw).fork('disk').between(2, 120) * 1000
+}
+
+/** The proof that a node used its disk while that was broken. `events` are those of this node. */
+function proofOfUse(node: NodeId, events: readonly SystemEvent[], how: 'slowed' | 'failed'): string | undefined {
+  const count = events.reduce((sum, event) => (event.type === 'disk-healed' ? sum + event[how] : sum), 0)
+  if (count === 0) return undefined
+  const operations = `${count} disk ${count === 1 ? 'operation' : 'operations'} of ${node}`
+  if (how === 'slowed') return `${operations} ${count === 1 ? 'was' : 'were'} slow`
+  return `${operations} failed${hasDiedOfDisk(events) ? ', and it died' : ''}`
+}
+
+function proofOfDamage(node: NodeId, events: readonly SystemEvent[], pick: 'flip' | 'truncate'): string | undefined {
+  const at = events.findIndex((event) => event.type === 'disk-broken' && event.how === pick)
+  const damage = events[at]
+  if (damage?.type !== 'disk-broken') return undefined
+  const what = `${pick === 'flip' ? 'a flipped bit at' : 'a file truncated at'} ${damage.where ?? 'an unknown position'}`
+  if (hasDiedOfDisk(events)) return `${node} refused to start because of ${what}`
+  return events.slice(at).some(({ type }) => type === 'node-ready') ? `${node} started with ${what}` : undefined
+}
+
+function hasDiedOfDisk(events: readonly SystemEvent[]): boolean {
+  return deathsIn(events).some(({ cause }) => cause === 'disk')
+}
+
+/** The deaths that the tester has caused. */
+function deathsIn(events: readonly SystemEvent[]) {
+  return events.filter((event) => event.type === 'node-dead').filter(({ wanted }) => wanted)
+}
+
+/** The proof that nodes were hit, such as `n1, n3 died`; `undefined` if no event is about one of them. */
+function proofOf(
+  nodes: readonly NodeId[],
+  events: readonly { readonly node: NodeId }[],
+  what: string,
+): string | undefined {
+  const hit = nodes.filter((node) => events.some((event) => event.node === node))
+  return hit.length === 0 ? undefined : `${hit.join(', ')} ${what}`
+}

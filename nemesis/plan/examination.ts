@@ -1,0 +1,151 @@
+/**
+ * Examinations as data: what a plan asks for, and what a run has seen. An examination silences the clients and arranges a
+ * situation in which a correct system certainly serves. The time of the plan stands still meanwhile.
+ */
+import type { NodeId, Refusal } from '../../cluster/system/operation.ts'
+
+/** The tasks of one examination, in order. It begins when all faults have ended. */
+export type Examination = readonly Task[]
+
+export type Task = CalmTask | FaultTask
+
+/**
+ * - `catch-up`: after one write to a new key, every member catches up. Each node is then read.
+ * - `idle`: without any request, the leader stays and every member catches up.
+ */
+export interface CalmTask {
+  readonly task: 'catch-up' | 'idle'
+}
+
+/**
+ * A task that makes a node matter which the last faults have hit.
+ *
+ * - `restart`: the node restarts.
+ * - `followers-away`: the largest minority stays away, so the leader needs the node for its majority.
+ * - `leader-away`: the same, but the leader is among the absent nodes.
+ * - `lead`: the node gets the longest log of a majority, so that it becomes the leader.
+ */
+export interface FaultTask {
+  readonly task: 'restart' | 'followers-away' | 'leader-away' | 'lead'
+  /** The name of the fault that takes nodes away. */
+  readonly fault: string
+  readonly draw: number
+  /** At most so many nodes stay away. Default: the largest minority. */
+  readonly most?: number
+  /** These nodes stay away, in place of chosen ones. */
+  readonly nodes?: readonly NodeId[]
+}
+
+/** The `composite` of the faults that an examination begins. */
+export const examinationName = 'examination'
+
+export function isOfExamination({ planned }: { readonly planned: { readonly composite?: string } }): boolean {
+  return planned.composite === examinationName
+}
+
+interface Period {
+  readonly fromUs: number
+  readonly toUs: number
+}
+
+/** What one examination has seen. Times are those of the history. */
+export interface Examined extends Period {
+  readonly absences: readonly Absence[]
+  readonly idle?: Idleness
+  /** The system failed it, or did not recover. The main phase ended with it. */
+  readonly isLast?: true
+  /** From its end on, each second of the plan lasts this many seconds. Default: as before. */
+  readonly pace?: number
+}
+
+/** The nodes that must serve, while the others are away. */
+export interface Majority {
+  readonly nodes: readonly NodeId[]
+  readonly absent: readonly NodeId[]
+  /** The faults that keep the others away, each with its target in words. */
+  readonly faults: readonly { readonly fault: string; readonly text: string }[]
+  /** The node that led when the others went away. Absent if it is unknown. */
+  readonly leader?: NodeId
+  /** Some of the nodes still have a link to or from an absent one. */
+  readonly isPartial?: boolean
+  /** The cluster was calm until then, so all nodes have the same log. */
+  readonly isCalm?: boolean
+}
+
+/** One wait for a majority. It ends when a write and a read have succeeded. */
+export interface Absence extends Majority, Period {
+  /** Absent if no node served. */
+  readonly servedBy?: NodeId
+  /** A write succeeded, but no read. */
+  readonly lacksOnlyReads?: true
+  readonly refusals: readonly Refusal[]
+  /** Why a wait in vain is no failure of the system. */
+  readonly excuse?: Excuse
+}
+
+export interface Excuse {
+  /** A clause. */
+  readonly text: string
+  /** The same absence on a calm cluster would decide it. */
+  readonly needsCalm?: boolean
+}
+
+/** A period without faults and requests. */
+export interface Idleness extends Period {
+  /** The nodes that had not caught up at its end, in words. */
+  readonly behind: readonly string[]
+  /** The node that had lost its disk when the period began. */
+  readonly wiped?: NodeId
+}
+
+/** Whether the majority has served without its leader. */
+export function isFailover({ absent, leader, servedBy }: Absence): boolean {
+  return servedBy !== undefined && leader !== undefined && absent.includes(leader)
+}
+
+/** Whether the wait proves that the system has broken its promise of progress. */
+export function hasFailed({ excuse, servedBy }: Absence): boolean {
+  return servedBy === undefined && excuse === undefined
+}
+
+/** The longest failover among these waits. Without a known leader, the calm cluster has lost each of its nodes in turn. */
+export function measuredFailoverUs(absences: readonly Absence[]): number | undefined {
+  const blind = absences.filter(({ isCalm, leader }) => isCalm && leader === undefined)
+  const served = [...absences.filter(isFailover), ...(blind.every(({ servedBy }) => servedBy) ? blind : [])]
+  return served.length === 0 ? undefined : Math.max(...served.map(({ fromUs, toUs }) => toUs - fromUs))
+}
+
+type Pause = Pick<Examined, 'fromUs' | 'toUs' | 'pace'>
+
+/** Converts a time of the history to one of the plan. */
+export function planTimeUs(timeUs: number, examinations: readonly Pause[] = []): number {
+  const { historyUs, pace, planUs, untilUs } =
+    stretchesOf(examinations).findLast((each) => each.historyUs <= timeUs) ?? start
+  return planUs + (Math.min(timeUs, untilUs) - historyUs) / pace
+}
+
+/** Converts a time of the plan to one of the history. */
+export function historyTimeUs(timeUs: number, examinations: readonly Pause[] = []): number {
+  const { historyUs, pace, planUs } = stretchesOf(examinations).findLast((each) => each.planUs < timeUs) ?? start
+  return historyUs + (timeUs - planUs) * pace
+}
+
+/** A time without examinations. It begins at `historyUs` and `planUs`, and lasts until `untilUs` of the history. */
+interface Stretch {
+  readonly historyUs: number
+  readonly planUs: number
+  readonly untilUs: number
+  readonly pace: number
+}
+
+const start: Stretch = { historyUs: 0, planUs: 0, untilUs: Infinity, pace: 1 }
+
+function stretchesOf(examinations: readonly Pause[]): Stretch[] {
+  const stretches: Stretch[] = []
+  let open = start
+  for (const { fromUs, pace = open.pace, toUs } of examinations) {
+    stretches.push({ ...open, untilUs: fromUs })
+    open = { historyUs: toUs, planUs: open.planUs + (fromUs - open.historyUs) / open.pace, untilUs: Infinity, pace }
+  }
+  return [...stretches, open]
+}

@@ -1,0 +1,198 @@
+/** Checks plans that were stored or written by hand. The names of systems, workloads and faults are looked up later. */
+
+import * as v from 'valibot'
+import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../../cluster/base/schema.ts'
+import { places } from '../../cluster/system/fault-target.ts'
+import { holdExtents } from '../../cluster/system/hold.ts'
+import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
+import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
+
+/** Upper bound on all times in a plan. Without it, a simulated run could take forever. */
+export const longestMs = 7 * 24 * 3600 * 1000
+
+/** Whether all fields have the right type. A stored run opens even if its plan is outside of the limits for a new run. */
+export function isPlan(value: unknown): value is Plan {
+  return v.safeParse(plan, value).typed
+}
+
+/** Returns why a plan cannot be run, or `undefined` if it can. */
+export function planProblem(value: unknown): string | undefined {
+  return problemOf(plan, value, 'the plan') ?? (isPlan(value) ? contradictionsOf(value).next().value : undefined)
+}
+
+const atLeast0 = v.pipe(v.number(), v.minValue(0, 'a number of at least 0'))
+const above0 = v.pipe(v.number('a number above 0'), v.gtValue(0, 'a number above 0'))
+const withinWeek = v.maxValue<number, number, string>(longestMs, `at most a week (${longestMs} ms)`)
+const within32Bits = v.maxValue<number, number, string>(2 ** 32, `at most ${2 ** 32}`)
+const amount = v.pipe(atLeast0, within32Bits)
+const names = v.array(v.string(), 'a list of names')
+const options = record(v.unknown())
+
+const target = object({
+  pick: v.string(),
+  draw: v.number(),
+  at: v.optional(oneOf(places)),
+  nodes: v.optional(names),
+  from: v.optional(names),
+  isLossy: v.optional(v.literal(true)),
+  extent: v.optional(oneOf(holdExtents)),
+  nth: v.optional(wholeAbove0),
+})
+
+const triggers = ['leader-elected', 'write-acknowledged', 'snapshot-taken'] satisfies TriggerEvent[]
+
+const atTime = v.object({ atMs: v.number() }, 'an object with atMs, or with on, notBeforeMs and afterMs')
+const afterEvent = v.object({
+  on: oneOf(triggers),
+  notBeforeMs: v.pipe(v.number(), withinWeek),
+  nth: v.optional(wholeAbove0),
+  afterMs: v.pipe(v.number(), withinWeek),
+})
+
+const calmTask = object({ task: oneOf(['catch-up', 'idle']) })
+const faultTask = object({
+  task: oneOf(['restart', 'followers-away', 'leader-away', 'lead']),
+  fault: oneOf(['partition', 'kill', 'pause', 'power']),
+  draw: amount,
+  most: v.optional(wholeAbove0),
+  nodes: v.optional(names),
+})
+const examination = v.optional(
+  v.array(
+    v.lazy((task) => (isObject(task) && ['catch-up', 'idle'].includes(String(task.task)) ? calmTask : faultTask)),
+  ),
+)
+
+const fault = object({
+  id: v.string(),
+  fault: v.string(),
+  target,
+  forMs: v.pipe(atLeast0, withinWeek),
+  begin: v.lazy((begin) => (isObject(begin) && 'on' in begin && typeof begin.atMs !== 'number' ? afterEvent : atTime)),
+  examination,
+})
+
+const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
+  choose: { as: v.string(), role: oneOf(['leader', 'follower']), count: amount, outside: names, draw: amount },
+  begin: { as: v.string(), fault: v.string(), target, on: v.optional(v.string()), from: v.optional(v.string()) },
+  end: { fault: v.string() },
+  finish: { fault: v.string(), failovers: amount },
+  wait: { failovers: amount, atLeastMs: v.optional(amount) },
+  writes: { count: amount, outside: names, failovers: amount },
+  election: { outside: names, failovers: amount },
+  failover: { outside: names },
+  held: { fault: v.string(), failovers: amount },
+  silence: {},
+  resume: {},
+  write: {
+    on: v.string(),
+    count: v.pipe(wholeAbove0, within32Bits),
+    timeoutMs: v.optional(v.pipe(above0, withinWeek)),
+  },
+  read: { on: v.string() },
+}
+
+const step = v.lazy((given) => {
+  const [, fields] = Object.entries(steps).find(([name]) => isObject(given) && given.step === name) ?? []
+  return object({ step: oneOf(Object.keys(steps)), ...fields })
+})
+
+const share = 'a share from 0 to 1'
+const optionalShare = v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share)))
+const probability = 'a probability from 0 to 1'
+
+const plan = object({
+  plan: v.literal(planVersion, `the version ${planVersion}`),
+  seed: v.string(),
+  system: object({
+    name: v.string(),
+    nodes: v.number(),
+    names: v.optional(names),
+    firstNumber: v.optional(amount),
+    options,
+    bug: v.optional(v.string()),
+  }),
+  workload: object({ name: v.string(), options, isOwn: v.optional(v.boolean()) }),
+  clients: wholeAbove0,
+  durationMs: v.pipe(above0, withinWeek),
+  opTimeoutMs: v.pipe(above0, withinWeek),
+  sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
+  patienceMs: v.optional(v.pipe(above0, withinWeek)),
+  readBackShare: optionalShare,
+  repeatShare: optionalShare,
+  availability: optionalShare,
+  prefersLeader: v.optional(v.boolean()),
+  recoveryMs: v.pipe(above0, withinWeek),
+  hasOpenRecovery: v.optional(v.boolean()),
+  hasOpenPace: v.optional(v.boolean()),
+  examination,
+  faults: v.array(fault),
+  scenarios: v.optional(
+    object({
+      failoverMs: v.pipe(above0, within32Bits),
+      calmMs: v.optional(amount),
+      healthyWrites: v.optional(wholeAbove0),
+      list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step), examination })),
+    }),
+  ),
+  hasDrawnFaults: v.optional(v.boolean()),
+  inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
+  sweep: v.optional(v.boolean()),
+  endsAtViolation: v.optional(v.boolean()),
+  endsAtBrokenRule: v.optional(v.boolean()),
+  isAudited: v.optional(v.boolean()),
+  world: v.optional(
+    object({
+      seed: v.optional(v.string()),
+      branches: v.optional(v.array(object({ atMs: v.pipe(v.number(), v.minValue(0)), seed: v.string() }))),
+      encodesMessages: v.optional(v.boolean()),
+      splitsSegments: v.optional(v.boolean()),
+      mergesSegments: v.optional(v.boolean()),
+      connectionDelayUs: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(60e6))),
+      crashPoints: v.optional(v.pipe(v.number(probability), v.minValue(0, probability), v.maxValue(1, probability))),
+    }),
+  ),
+})
+
+/** The mistakes that involve several fields. */
+function* contradictionsOf({ durationMs, faults, scenarios }: Plan): Generator<string, undefined> {
+  // Two faults with the same id would end each other.
+  yield* repeatedIds('faults', faults)
+  for (const [at, { begin }] of faults.entries()) {
+    // Such a fault would never begin, and the run would seem to have passed under it.
+    if ('atMs' in begin && (begin.atMs < 0 || begin.atMs >= durationMs)) {
+      yield `faults[${at}].begin.atMs is ${begin.atMs}; expected a time within the main phase of ${durationMs} ms`
+    }
+  }
+  const list = scenarios?.list ?? []
+  yield* repeatedIds('scenarios.list', list)
+  for (const scenario of list) yield* wrongNames(scenario)
+}
+
+function* repeatedIds(path: string, list: readonly { readonly id: string }[]): Generator<string> {
+  const ids = new Set<string>()
+  for (const [at, { id }] of list.entries()) {
+    if (ids.has(id)) yield `${path}[${at}].id is '${id}'; expected an id that no other entry has`
+    ids.add(id)
+  }
+}
+
+/** Steps refer to the nodes and faults of earlier steps by name. With a wrong name, a fault would last too long. */
+function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
+  const chosen = new Set<string>()
+  const begun = new Set<string>()
+  for (const [at, step] of steps.entries()) {
+    const place = `scenario ${id}, step ${at + 1}`
+    for (const label of labelsOf(step)) {
+      if (chosen.has(label)) continue
+      yield `${place} names '${label}'; expected nodes that an earlier step has chosen`
+    }
+    if (step.step === 'choose') chosen.add(step.as)
+    if ('fault' in step && step.step !== 'begin' && !begun.has(step.fault)) {
+      yield `${place}: no earlier step has begun a fault as '${step.fault}'`
+    }
+    if (step.step !== 'begin') continue
+    if (begun.has(step.as)) yield `${place}: an earlier step has already begun a fault as '${step.as}'`
+    begun.add(step.as)
+  }
+}

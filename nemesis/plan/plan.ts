@@ -1,0 +1,237 @@
+/**
+ * The plan, and the evidence for each of its faults: versioned plain data. A plan fully describes a run, on real
+ * processes or in simulation.
+ */
+
+import type { Options } from '../../cluster/base/settings.ts'
+import type { ResolvedTarget, Target } from '../../cluster/system/fault-target.ts'
+import type { Refusal } from '../../cluster/system/operation.ts'
+import type { Setup, World } from '../../cluster/system/runtime.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { WorkloadSpec } from '../../cluster/system/workload-spec.ts'
+import type { Examination } from './examination.ts'
+import type { Scenarios } from './scenario.ts'
+
+export type { ResolvedTarget }
+
+export const planVersion = 1
+
+/** The events that a fault can wait for. A compare-and-set that did not match does not count as an acknowledged write. */
+export type TriggerEvent = 'leader-elected' | 'write-acknowledged' | 'snapshot-taken'
+
+/** When a fault begins: at a time of the main phase, or `afterMs` after an event. */
+export type Trigger =
+  | { readonly atMs: number }
+  | {
+      readonly on: TriggerEvent
+      /** Events before this time of the main phase are ignored. */
+      readonly notBeforeMs: number
+      /** Wait for the nth such event, counted from 1. Default: 1. */
+      readonly nth?: number
+      readonly afterMs: number
+    }
+
+export interface PlannedFault {
+  /** `f1`, `f2` …; unique in the plan. Faults that belong together are `f3.1`, `f3.2` … */
+  readonly id: string
+  /** The name of the scenario or group that the fault is a part of. */
+  readonly composite?: string
+  /** The name of a built-in fault, or of one of the user's. */
+  readonly fault: string
+  readonly target: Target
+  readonly begin: Trigger
+  /** Duration of the fault. Faults may overlap. */
+  readonly forMs: number
+  /** Follows as soon as it and all overlapping faults have ended. Default: none. */
+  readonly examination?: Examination
+}
+
+export interface Plan {
+  readonly plan: typeof planVersion
+  readonly seed: string
+  readonly system: {
+    readonly name: string
+    readonly nodes: number
+    /** Their names. Default: `n1`, `n2` … */
+    readonly names?: readonly NodeId[]
+    /** The number in the default name of the first node. Default: 1. */
+    readonly firstNumber?: number
+    /** All options of the system. */
+    readonly options: Options
+    /** The name of a known bug that the nodes have. */
+    readonly bug?: string
+  }
+  readonly workload: {
+    readonly name: string
+    readonly options: Options
+    /** It is code of the user, even if a built-in workload has the same name. Default: false. */
+    readonly isOwn?: boolean
+  }
+  readonly clients: number
+  /** Length of the main phase. */
+  readonly durationMs: number
+  /** An op without an answer after this time is indeterminate. */
+  readonly opTimeoutMs: number
+  /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
+  readonly patienceMs?: number
+  /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
+  readonly readBackShare?: number
+  /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
+  readonly repeatShare?: number
+  /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
+  readonly sessionTtl?: number
+  /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */
+  readonly availability?: number
+  /** Clients send most requests to the leader instead of a node that has refused their last one. Default: false. */
+  readonly prefersLeader?: boolean
+  /** A system that has not recovered this long after the last heal counts as stuck. */
+  readonly recoveryMs: number
+  /** The system's timeouts are unknown, so it may take as long to recover as to fail over. Default: false. */
+  readonly hasOpenRecovery?: boolean
+  /** The times of the plan stretch if the calm cluster fails over slowly, and a broken rule ends it early. Default: false. */
+  readonly hasOpenPace?: boolean
+  /** Takes place on the calm cluster, before the first fault. Default: none. */
+  readonly examination?: Examination
+  /** The faults that begin at fixed times or events. */
+  readonly faults: readonly PlannedFault[]
+  /** Faults that react to the system. */
+  readonly scenarios?: Scenarios
+  /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
+  readonly hasDrawnFaults?: boolean
+  /** The default faults that are not in the plan because the system does not support them, with the reasons. */
+  readonly leftOut?: Readonly<Record<string, string>>
+  /**
+   * After the final ops, kill each leader in turn and read every key from the next one. This finds wrong data on nodes
+   * that did not lead during the final ops.
+   */
+  readonly sweep?: boolean
+  /**
+   * The main phase ends at the first crash, or as soon as the monitor of the workload finds the history illegal. The
+   * recovery and the final reads still follow, because only they tell a lost write from a stale read.
+   */
+  readonly endsAtViolation?: boolean
+  /** The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it only later. */
+  readonly endsAtBrokenRule?: boolean
+  /** Whether the messages between the nodes are audited. Default: as the system says. */
+  readonly isAudited?: boolean
+  /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
+  readonly inline?: readonly ('system' | 'workload' | 'faults')[]
+  /** Settings of the simulation; ignored on real processes. */
+  readonly world?: World
+}
+
+/** All faults that a plan may begin, also those of its scenarios and examinations. */
+export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
+  const { faults, scenarios: { list = [] } = {} } = plan
+  const steps = list.flatMap((scenario) => scenario.steps)
+  const tasks = [plan, ...faults, ...list].flatMap(({ examination = [] }) => examination)
+  return [
+    ...faults,
+    ...steps.filter((step) => step.step === 'begin'),
+    ...tasks.flatMap((task) =>
+      'fault' in task ? { fault: task.fault, target: { pick: 'these', draw: task.draw } } : [],
+    ),
+  ]
+}
+
+/** The examination of the calm cluster, and its latest time. The clients first work for a second, if the plan has room. */
+export function openingOf({
+  durationMs,
+  examination,
+  faults,
+}: Plan): { examination: Examination; atMs: number } | undefined {
+  const timesMs = faults.flatMap(({ begin }) => ('atMs' in begin ? begin.atMs : begin.notBeforeMs))
+  return examination && { examination, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
+}
+
+/** What a runtime needs to create the system of a plan. */
+export function setupOf(plan: Plan, workload: WorkloadSpec): Setup {
+  const { opTimeoutMs, seed, sessionTtl, system } = plan
+  return {
+    nodes: nodeNames(system),
+    options: { ...system.options, ...(system.bug !== undefined && { bug: system.bug }) },
+    seed,
+    workload,
+    faults: faultsOf(plan).map(({ fault }) => fault),
+    sessions: sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs },
+  }
+}
+
+export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {
+  const { names, nodes, firstNumber = 1 } = system
+  return names ?? Array.from({ length: nodes }, (_none, at) => `n${firstNumber + at}`)
+}
+
+/** What became of a planned fault. */
+export interface FaultEvidence {
+  readonly planned: PlannedFault
+  /** On the history's clock; absent if the fault never began. A command counts when it has finished. */
+  readonly beganUs?: number
+  readonly endedUs?: number
+  readonly resolved?: ResolvedTarget
+  /** The fault has code of a user or a definition, so the events of the system do not show it. */
+  readonly isOwn?: true
+  /** The proof that the fault took effect; absent if there is no proof. */
+  readonly effect?: string
+  /** What a power cut removed from the files of its nodes. Absent if the runtime does not count that. */
+  readonly loss?: PowerCutLoss
+  /** The distinct steps of disk work that `disk-step` has seen, and those at which a node died. */
+  readonly diskSteps?: { readonly seen: readonly string[]; readonly hit: readonly string[] }
+  /** What shows that the fault did not happen, although its commands succeeded. */
+  readonly refuted?: string
+  /** Why it is not known whether the fault happened: its commands showed no effect, or an attempt of its code failed. */
+  readonly unconfirmed?: string
+  /** Its code does something that the simulation lacks, so the run did without it. */
+  readonly isUnsimulated?: true
+  /** How its code threw or hung. It may have left any damage, so the run cannot blame the system. */
+  readonly mistake?: string
+  /** Why the fault never began, for example because the system has no such control or its trigger never came. */
+  readonly skipped?: string
+}
+
+/** The kinds of those faults that took effect, sorted. */
+export function effectiveKinds(evidence: readonly FaultEvidence[]): string[] {
+  return [...new Set(evidence.flatMap(({ effect, planned }) => (effect === undefined ? [] : planned.fault)))].sort()
+}
+
+export interface PowerCutLoss {
+  readonly bytes: number
+  /** Whether the power cut left some files unchanged, because it could not tell which of their data was synced. */
+  readonly hasSparedFiles: boolean
+}
+
+/** How the system recovered after the last heal. Times are in ms since the heal, and absent if it did not recover. */
+export interface Recovery {
+  /** When a write and a read of the recovery check had been answered `ok`. */
+  readonly servedMs?: number
+  /** When every node had applied all entries that were committed at `servedMs`. */
+  readonly caughtUpMs?: number
+  /** The nodes that had not caught up within `boundMs`, each with its last status. */
+  readonly behind: readonly string[]
+  readonly boundMs: number
+  /** The nodes that were not back from their faults within `boundMs`. Absent if all were. */
+  readonly absent?: {
+    readonly nodes: readonly NodeId[]
+    /** Commands of the definition had to bring them back, so the system may not be to blame. */
+    readonly isByCommand: boolean
+  }
+  /** Absent if no node of a black box has stopped responding. */
+  readonly hung?: HungNodes
+  /** The clients' operations that succeeded after the heal although the check failed. Absent if there were none. */
+  readonly stillServed?: {
+    readonly nodes: readonly NodeId[]
+    readonly functions: readonly string[]
+    /** The nodes at which none succeeded. Absent in runs of older versions. */
+    readonly others?: readonly NodeId[]
+  }
+}
+
+/** Nodes that had responded earlier in the run, and failed all requests after the final reads. */
+export interface HungNodes {
+  readonly nodes: readonly NodeId[]
+  readonly forMs: number
+  /** The run does not show that healthy followers of this system respond. */
+  readonly mayBeNormal: boolean
+  /** The nodes whose last error was no timeout. Absent if there were none. */
+  readonly refusals?: readonly Refusal[]
+}

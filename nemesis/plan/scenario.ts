@@ -1,0 +1,136 @@
+/**
+ * Scenarios as data in a plan: lists of steps that choose nodes, begin and end faults, and wait for what the system does.
+ * Times are multiples of the measured failover time, so one scenario fits fast and slow systems.
+ */
+import type { Target } from '../../cluster/system/fault-target.ts'
+import type { Examination } from './examination.ts'
+
+export interface PlannedScenario {
+  /** `s1`, `s2` …; unique in the plan. */
+  readonly id: string
+  /** What it was drawn from, such as `sleeper`. Only reports use it. */
+  readonly name: string
+  /** All faults that are still active end after the last step. */
+  readonly steps: readonly Step[]
+  /** Follows each play. Default: none. */
+  readonly examination?: Examination
+}
+
+/** The name that a step `choose` has given to some nodes, such as `old`. */
+export type Label = string
+
+export type Step =
+  | ChooseStep
+  | BeginStep
+  | EndStep
+  | FinishStep
+  | WaitStep
+  | WritesStep
+  | ElectionStep
+  | FailoverStep
+  | HeldStep
+  | ClientsStep
+  | CueStep
+
+export interface ChooseStep {
+  readonly step: 'choose'
+  readonly as: Label
+  /** `leader`: the leader, and followers if `count` is above 1. */
+  readonly role: 'leader' | 'follower'
+  readonly count: number
+  /** Nodes that are not chosen. */
+  readonly outside: readonly Label[]
+  readonly draw: number
+}
+
+export interface BeginStep {
+  readonly step: 'begin'
+  /** The name by which a step `end` refers to the fault. */
+  readonly as: string
+  readonly fault: string
+  readonly target: Target
+  /** The nodes to hit, in place of those that the target would choose. For `membership`: the node that gets the requests. */
+  readonly on?: Label
+  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `hold`: the receivers. For `membership`: the nodes to remove or add. */
+  readonly from?: Label
+}
+
+export interface EndStep {
+  readonly step: 'end'
+  readonly fault: string
+}
+
+/** Waits until a change of members is complete, but at most `failovers`, and then ends its fault. */
+export interface FinishStep {
+  readonly step: 'finish'
+  readonly fault: string
+  readonly failovers: number
+}
+
+export interface WaitStep {
+  readonly step: 'wait'
+  readonly failovers: number
+  readonly atLeastMs?: number
+}
+
+/** Waits until the nodes have acknowledged `count` writes, but at most `failovers`. */
+export interface WritesStep {
+  readonly step: 'writes'
+  readonly count: number
+  readonly outside: readonly Label[]
+  readonly failovers: number
+}
+
+/** Waits until a node outside says that it leads, but at most `failovers`. */
+export interface ElectionStep {
+  readonly step: 'election'
+  readonly outside: readonly Label[]
+  readonly failovers: number
+}
+
+/**
+ * Waits until the nodes acknowledge a write without the old leader, and measures how long that takes. If they do not, the scenario ends.
+ * This wait and the two above last at most one failover if the nodes are no majority of the current voters.
+ */
+export interface FailoverStep {
+  readonly step: 'failover'
+  readonly outside: readonly Label[]
+}
+
+/** Waits until a hold has caught a message, but at most `failovers`. */
+export interface HeldStep {
+  readonly step: 'held'
+  readonly fault: string
+  readonly failovers: number
+}
+
+/** After `silence`, the ordinary clients begin no operation until `resume`, or until the scenario ends. */
+export interface ClientsStep {
+  readonly step: 'silence' | 'resume'
+}
+
+/**
+ * Sends `count` writes at once to each node, or a read of the key that was written last. It waits for no response. If the
+ * workload has no such operations, the ordinary clients are never silenced.
+ */
+export type CueStep =
+  | { readonly step: 'write'; readonly on: Label; readonly count: number; readonly timeoutMs?: number }
+  | { readonly step: 'read'; readonly on: Label }
+
+export interface Scenarios {
+  /** The failover time until one has been measured. */
+  readonly failoverMs: number
+  /** Time without faults after each scenario. Default: until the system has acknowledged some writes. */
+  readonly calmMs?: number
+  /** The next scenario begins when the system has acknowledged this many writes. Default: 15. */
+  readonly healthyWrites?: number
+  /** They run one after the other, and start over until the main phase ends. */
+  readonly list: readonly PlannedScenario[]
+}
+
+/** The chosen nodes that a step refers to. */
+export function labelsOf(step: Step): readonly Label[] {
+  if (step.step === 'begin') return [step.on, step.from].filter((label) => label !== undefined)
+  if ('on' in step) return [step.on]
+  return 'outside' in step ? step.outside : []
+}

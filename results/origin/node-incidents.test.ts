@@ -1,0 +1,261 @@
+import type { Matched } from 'porcupine-ts/formats'
+import { expect, test } from 'vitest'
+import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
+import type { EventWithoutTime } from '../../cluster/system/events.ts'
+import type { ReportedEvent, SystemEvent } from '../../cluster/system/system-event.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { explain } from '../report/headline/why.ts'
+import { shownOperation } from '../store/operations.ts'
+import type { Observed, Symptom } from './observed.ts'
+import { originOf } from './origin.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const node = 'n1'
+const link = { from: node, to: 'n2' }
+const links = [link, { from: node, to: 'n3' }]
+const killed = { type: 'node-dead', node, wanted: true, how: 'SIGKILL' } as const
+const snapshot: Sighting = { type: 'snapshot-received', node, peer: 'n2', timeUs: 19e6, delayUs: 900, isPart: false }
+const lateReply: Sighting = { type: 'late-reply', node, peer: 'n2', timeUs: 19e6, term: 1 }
+const hold: FaultEvidence = {
+  planned: {
+    id: 'f1',
+    fault: 'hold',
+    target: { pick: 'any', draw: 0, extent: 'onward' },
+    begin: { atMs: 0 },
+    forMs: 1,
+  },
+  resolved: { nodes: [node], links, text: node },
+  beganUs: 0,
+  effect: 'one message was held',
+}
+
+test.each<[string, Partial<Observed>]>([
+  ['was paused from 10.000 s to 19.000 s', { events: pause(10, 19) }],
+  ['was paused from 19.000 s to 19.500 s', { events: [...pause(18, 18.5), ...pause(19, 19.5)] }],
+  [
+    'had its clock set back by 3 s from 5.000 s on',
+    {
+      events: [
+        at(5, { type: 'clock-set', node, offsetUs: -3e6, ratePpm: 0 }),
+        at(25, { type: 'clock-reset', node, jumpedUs: 3e6 }),
+      ],
+    },
+  ],
+  ['had a full disk from 12.000 s to 13.000 s', { events: fullDisk(1) }],
+  [
+    'lost power at 12.000 s and lost 34 unsynced bytes, which undid the rename of a, and restarted at 13.000 s',
+    {
+      events: [
+        at(12, { ...killed, how: 'power cut', cause: 'power-cut', lostBytes: 34, undoneNames: ['rename of a'] }),
+        at(13, { type: 'node-started', node }),
+      ],
+    },
+  ],
+  [
+    'received a snapshot from n2 at 19.000 s, which had been sent 2 s earlier',
+    { sightings: [{ ...snapshot, delayUs: 2e6 }] },
+  ],
+  [
+    'installed a snapshot at 19.100 s',
+    { sightings: [snapshot], events: [report(19.1, { type: 'snapshot-installed', index: 5 })] },
+  ],
+  [
+    'became leader of term 3 at 18.500 s. It received a reply of the old term 1 from n2 at 19.000 s',
+    { sightings: [lateReply], events: [role(18.5, 'leader')] },
+  ],
+  ['logged "TypeError: x" at 15.000 s', { logErrors: [{ node, timeUs: 15e6, text: 'TypeError: x' }] }],
+])('before a node broke a rule, it %s', (text, observed) => {
+  expect(ruleCause(observed)).toBe(`n1 broke the invariant at 20.000 s. Before that, it ${text}.`)
+})
+
+test.each<[string, Partial<Observed>]>([
+  ['other nodes', { events: [at(19, { ...killed, node: 'n2' })], sightings: [{ ...snapshot, node: 'n3' }] }],
+  ['a pause long ago', { events: pause(10, 15) }],
+  ['a fault in reaction to the failure', { events: pause(20, 21) }],
+  ['a disk fault that hit no call', { events: fullDisk(0) }],
+  ['its own snapshot without a restart', { events: [report(19, { type: 'snapshot-taken', index: 5 })] }],
+  ['a late reply to a follower', { sightings: [lateReply] }],
+])('the cause leaves out %s', (_title, observed) => {
+  expect(ruleCause(observed)).toBeUndefined()
+})
+
+test('a node that crashes at each start shows the incidents before its first crash', () => {
+  const crash = (s: number) => [at(s, { type: 'node-started', node }), at(s + 1, { ...killed, wanted: false })]
+  expect(
+    explained({ type: 'crash', timesUs: [4e6, 6e6] }, { events: [at(2, killed), ...crash(3), ...crash(5)] }).why,
+  ).toBe('n1 crashed at 4.000 s. Before that, it died (SIGKILL) at 2.000 s, and restarted at 3.000 s.')
+})
+
+test.each([
+  [4.999, 'Before that, it stepped down at 4.999 s.'],
+  [5.1, 'It was first seen as a follower just afterwards, at 5.100 s.'],
+])('the read of a failed write points to the node that refused, which stepped down at %d s', (s, text) => {
+  const operations = [op(5, 'write', node, 'fail'), op(9, 'read', 'n2')]
+  const { why } = explained(anomaly('value of a failed write', operations.slice(1)), {
+    operations,
+    events: [role(1, 'leader'), role(s, 'follower')],
+  })
+  expect(why).toBe(`n1 refused the write at 5.000 s. ${text}`)
+})
+
+test.each([
+  ['n1 was isolated just as it responded.', []],
+  ['n1 had been isolated for 2 s.', [at(3, { type: 'message-held', id: 1, link, message: 'any' })]],
+])('a partition begins with the response: %s', (why, held) => {
+  const operations = [op(5, 'read', node)]
+  const events = [...held, ...links.map((each) => at(5, { type: 'link-cut', link: each }))]
+  expect(explained(anomaly('stale read', operations), { operations, events })).toMatchObject({
+    why,
+    traits: ['partitioned'],
+  })
+})
+
+test('a leader that steps down during a write is a suspect, although another node showed the anomaly', () => {
+  const operations = [op(5, 'write', node), op(9, 'read', 'n2')]
+  const events = [role(1, 'leader'), role(5, 'follower')]
+  expect(explained(anomaly('no order', operations), { operations, events }).why).toBe(
+    'n1 acknowledged the write at 5.000 s. Before that, it stepped down at 5.000 s.',
+  )
+})
+
+test('diverged replicas point to the node of an indeterminate write', () => {
+  const { invocation } = op(41, 'read', 'n3')
+  const absent: Matched = { invocation, completion: { ...invocation, type: 'ok', output: { value: null } } }
+  const operations = [op(12.5, 'write', node, 'info'), op(40, 'read', 'n2'), absent]
+  expect(
+    explained(anomaly('replicas that differ', operations.slice(1)), { operations, events: fullDisk(1) }).why,
+  ).toContain('n1 gave no result for the write at 12.500 s. Before that, it had a full disk from 12.000 s on.')
+})
+
+test('a stuck run without a leader says so, and quotes no refusal', () => {
+  const operations = nodes.map((each) => op(9, 'write', each, 'fail'))
+  const statuses = nodes.map((each) => ({
+    node: each,
+    role: 'candidate',
+    term: 8,
+    leader: undefined,
+    commit: 5,
+    applied: 5,
+    counters: {},
+  }))
+  const { why } = explained(
+    { type: 'recovery', timesUs: [] },
+    { operations, statuses, events: [role(1, 'leader'), role(2, 'follower')] },
+  )
+  expect(why).toContain('There was no leader after 2.000 s. n1, n2, n3 reported candidate in term 8')
+  expect(why).not.toContain('409')
+})
+
+test.each<[string, EventWithoutTime]>([
+  ['lost all its data', { type: 'node-wiped', node }],
+  ['became a learner', { type: 'member', node, state: 'learner', why: '' }],
+  ['transferred its leadership to n2', { type: 'leadership-transferred', node, to: 'n2' }],
+])('the cause says that a node %s', (text, event) => {
+  const operations = [op(20, 'read', node)]
+  const { why } = explained(anomaly('stale read', operations), { operations, events: [at(19, event)] })
+  expect(why).toContain(`n1 served the read at 20.000 s. Before that, it ${text} at 19.000 s.`)
+})
+
+test('a late message of a deposed leader points to the partition that ended its reign, and to no logged error', () => {
+  const cut = (fromS: number, toS: number): SystemEvent[] => [
+    ...links.map((each) => at(fromS, { type: 'link-cut', link: each })),
+    ...links.map((each) => at(toS, { type: 'link-healed', link: each, held: 1, destroyed: 0 })),
+  ]
+  const why = ruleCause({
+    invariant: { name: 'leader-append-only', node, timeUs: 20e6, term: 3, sentence: '' },
+    events: [role(1, 'leader'), ...cut(4, 9), role(9.2, 'follower'), ...cut(19, 19.5)],
+    logErrors: [{ node, timeUs: 19.9e6, text: 'http: request failed' }],
+  })
+  expect(why).toBe(
+    'n1 broke the invariant at 20.000 s. Before that, it was isolated from 4.000 s to 9.000 s. It stepped down at 9.200 s. It was isolated from 19.000 s to 19.500 s.',
+  )
+})
+
+test('a node that its log calls a follower may still claim to lead', () => {
+  const operations = [op(9, 'read', node)]
+  const events = [
+    role(1, 'leader'),
+    at(3, { type: 'trace', node: 'n2', event: { type: 'role', role: 'leader', term: 4 } }),
+    report(4, { type: 'role', role: 'follower', term: 0, isLogged: true }),
+  ]
+  const whyWith = (more: SystemEvent[]) =>
+    explained(anomaly('stale read', operations), { operations, events: [...events, ...more] }).why
+  expect(whyWith([])).toBe('n1 was not the leader. n2 had been leader for 6 s. n1 and n2 both claimed to lead.')
+  expect(whyWith([role(4.1, 'follower')])).toBe('n1 was not the leader. n2 had been leader for 6 s.')
+})
+
+test.each([
+  [[undefined, undefined], true],
+  [['a', 'b'], false],
+])('two leaders of the groups %j at the end of a stuck run are rivals: %s', (groups, areRivals) => {
+  const statuses = groups.map((group, place) => ({
+    ...{ node: `n${place + 1}`, role: 'leader', term: 0, leader: undefined, commit: 5, applied: 5, counters: {} },
+    ...(group && { group }),
+  }))
+  const { why = '' } = explained({ type: 'recovery', timesUs: [] }, { statuses })
+  expect(why.includes('n1 and n2 both claimed to lead.')).toBe(areRivals)
+})
+
+test('a stall names the changes of members just before it, and no earlier ones', () => {
+  const change = (s: number, member: string, state: 'removed' | 'member') =>
+    at(s, { type: 'member', node: member, state, why: '' })
+  const { why } = explained(
+    { type: 'recovery', timesUs: [] },
+    {
+      operations: [op(20, 'write', node), op(25, 'read', node), op(30, 'write', node, 'info')],
+      events: [change(2, 'n3', 'member'), change(19.3, 'n2', 'removed'), change(19.5, 'n2', 'member')],
+    },
+  )
+  expect(why).toContain(
+    'The members were changing when the writes stopped: n2 was removed at 19.300 s, n2 became a voter at 19.500 s.',
+  )
+})
+
+function explained(symptom: Symptom, { events = [], ...observed }: Partial<Observed>) {
+  const started = nodes.map((each) => at(-1, { type: 'node-started', node: each }))
+  const origin = originOf(symptom, { operations: [], faults: [hold], events: [...started, ...events], ...observed })
+  return explain({ type: symptom.type, origin })
+}
+
+function ruleCause(observed: Partial<Observed>): string | undefined {
+  const invariant = { name: 'log-matching', node, timeUs: 20e6, term: 1, sentence: '' }
+  return explained({ type: 'rule', timesUs: [20e6] }, { invariant, ...observed }).why
+}
+
+function anomaly(kind: string, operations: readonly Matched[]): Symptom {
+  return { type: 'anomaly', timesUs: [], anomaly: { class: kind, core: operations.map(shownOperation) } }
+}
+
+function op(s: number, f: string, to: string, type: 'ok' | 'fail' | 'info' = 'ok'): Matched {
+  const common = { index: 0, process: 1, f, key: 'k', node: to }
+  const completion = {
+    ...common,
+    type,
+    timeUs: s * 1e6,
+    ...(type === 'fail' ? { error: '409' } : { output: { value: 7 } }),
+  }
+  return { invocation: { ...common, type: 'invoke', value: 7, timeUs: s * 1e6 - 1000 }, completion }
+}
+
+function at(s: number, event: EventWithoutTime): SystemEvent {
+  return { ...event, timeUs: s * 1e6 }
+}
+
+function report(s: number, event: ReportedEvent): SystemEvent {
+  return at(s, { type: 'trace', node, event })
+}
+
+function role(s: number, name: 'leader' | 'follower'): SystemEvent {
+  return report(s, { type: 'role', role: name, term: 3 })
+}
+
+function pause(fromS: number, toS: number): SystemEvent[] {
+  return [at(fromS, { type: 'node-paused', node }), at(toS, { type: 'node-resumed', node })]
+}
+
+function fullDisk(failed: number): SystemEvent[] {
+  return [
+    at(12, { type: 'disk-broken', node, how: 'enospc' }),
+    at(13, { type: 'disk-healed', node, slowed: 0, failed }),
+  ]
+}

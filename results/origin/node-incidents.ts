@@ -1,0 +1,114 @@
+/**
+ * Chooses the last relevant incidents of the nodes that a failure points to.
+ *
+ * 1. Only the last incident of each kind counts.
+ * 2. An incident that changes a node's data stays relevant for longer than one that only delays the node.
+ * 3. A routine incident, such as taking a snapshot, is listed only if another one makes it relevant, such as a crash.
+ */
+import { type Incident, lateUs, type NodeIncidents } from '../store/origin.ts'
+import { lagOf } from '../timeline/reigns.ts'
+import { incidentsOf, type Records } from './incidents.ts'
+import { nearUs } from './nodes.ts'
+
+/** A node, and the moment up to which its incidents are listed. */
+export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
+  /** When its trouble may have begun. Default: at `timeUs`. */
+  readonly sinceUs?: number
+  /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
+  readonly deposedUs?: number
+}
+
+const nodesAtMost = 2
+const incidentsAtMost = 5
+const passingUs = 2_000_000
+const lastingUs = 10_000_000
+
+/** The incidents of the first suspects to which anything happened. */
+export function nodeIncidentsOf(suspects: readonly Suspect[], records: Records): NodeIncidents[] {
+  const listed: NodeIncidents[] = []
+  for (const suspect of suspects) {
+    if (listed.length === nodesAtMost || listed.some(({ node }) => node === suspect.node)) continue
+    const { sinceUs: _sinceUs, deposedUs: _deposedUs, ...subject } = suspect
+    const incidents = relevant(knownAt(suspect, records), suspect)
+    if (incidents.length > 0) listed.push({ ...subject, incidents })
+  }
+  return listed
+}
+
+/** The incidents since the clients began, as they stood at the suspect's moment. */
+function knownAt({ node, timeUs, act }: Suspect, records: Records): Incident[] {
+  // A leader responds to its waiting writers as it steps down, which a poll shows only later.
+  const lagUs = act === 'refused' ? lagOf(records.events) : 0
+  const isKnown = (each: Incident): boolean => {
+    if (each.type === 'deposed') return each.timeUs <= timeUs + lagUs
+    // A fault that begins at the same instant is a scenario's reaction, or the crash itself.
+    return each.timeUs < timeUs || (each.timeUs === timeUs && !faults.includes(each.type))
+  }
+  return incidentsOf(node, records)
+    .filter((each) => each.timeUs >= 0 && isKnown(each))
+    .map(({ endedUs = Infinity, ...each }) => (endedUs <= timeUs ? { ...each, endedUs } : each))
+}
+
+const faults: readonly Incident['type'][] = ['died', 'paused', 'cut', 'held', 'weather', 'disk', 'clock']
+
+function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
+  const { timeUs, sinceUs = timeUs, deposedUs = -Infinity } = suspect
+  const endOf = (each: Incident): number => each.endedUs ?? (faults.includes(each.type) ? timeUs : each.timeUs)
+  const rankOf = (each: Incident): number => endOf(each) + (isLasting(each) ? passingUs : 0)
+  const recent = all.filter(
+    (each) => endOf(each) > Math.min(sinceUs, timeUs - (isLasting(each) ? lastingUs : passingUs)),
+  )
+  const lastOfKinds = [...new Map(recent.map((each) => [kindOf(each), each])).values()]
+  const chosen = lastOfKinds
+    .filter((each) => !isRoutine(each, lastOfKinds, suspect))
+    .sort((a, b) => rankOf(a) - rankOf(b))
+    .slice(-incidentsAtMost)
+  const endsReign = (each: Incident): boolean =>
+    ['cut', 'held', 'paused', 'deposed'].includes(each.type) &&
+    each.timeUs <= deposedUs &&
+    deposedUs <= endOf(each) + nearUs
+  return all.filter((each) => chosen.includes(each) || endsReign(each))
+}
+
+/** A harmless incident must not hide a harmful one of the same type. */
+function kindOf(incident: Incident): string {
+  if (incident.type === 'disk') return incident.how
+  if (incident.type !== 'died') return incident.type
+  const { hadUnsyncedData, isPowerCut, undoneNames } = incident.deaths
+  if (!isPowerCut) return 'died'
+  return hadUnsyncedData || undoneNames ? 'lost data' : 'lost power'
+}
+
+function isLasting(incident: Incident): boolean {
+  if (incident.type === 'disk') return incident.how !== 'slow'
+  return (
+    ['died', 'wiped', 'member', 'log-truncated', 'wal-repaired', 'error'].includes(incident.type) ||
+    incident.type.startsWith('snapshot')
+  )
+}
+
+function isRoutine(incident: Incident, others: readonly Incident[], { act, timeUs }: Suspect): boolean {
+  const follows = (type: Incident['type'], withinUs = Infinity): boolean =>
+    others.some(
+      (each) => each.type === type && each.timeUs >= incident.timeUs && each.timeUs - incident.timeUs <= withinUs,
+    )
+  switch (incident.type) {
+    case 'snapshot-taken': // A node reads its own snapshot only when it restarts.
+      return !follows('died')
+    case 'snapshot-unanswered': // This can only explain why a node stays behind.
+      return act !== undefined
+    case 'error': // The report of a crash quotes the end of the log.
+      // Any fault makes nodes log errors, so beside it they say nothing about a rule.
+      if (act === 'broke-rule') return others.some((each) => faults.includes(each.type) && each.type !== 'disk')
+      return act === 'crashed' && timeUs - incident.timeUs < nearUs
+    case 'snapshot-received':
+      return incident.delayUs < lateUs && follows('snapshot-installed', nearUs)
+    case 'late-reply': // Every deposed leader gets such replies. They can mislead it only if it leads again.
+      return !others.some(
+        (each) =>
+          each.type === 'elected' && (each.term ?? 0) > incident.term && each.timeUs <= incident.timeUs + nearUs,
+      )
+    default:
+      return false
+  }
+}

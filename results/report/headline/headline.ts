@@ -1,0 +1,183 @@
+/**
+ * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
+ * the terminal, the pages and all summaries agree.
+ */
+import { isOnlyStale } from '../../store/origin.ts'
+import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../../store/outcome.ts'
+import { isMembershipRule } from '../../store/problems.ts'
+import { count, moment, plural, shortened } from '../wording/figures.ts'
+
+export interface Headline {
+  /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
+  readonly title: string
+  /** What the clients saw, or what else decided the outcome, in whole sentences. May be empty. */
+  readonly example: string
+  /** Lines that a program printed, such as the end of a crashed node's log. They belong to the example. */
+  readonly output: readonly string[]
+  /** What had happened to the nodes. Empty if nothing is known. */
+  readonly cause: string
+}
+
+/** The fields of an outcome that a headline needs. */
+export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
+  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings' | 'problems'>>
+
+export function headlineOf(judged: Judged | undefined): Headline {
+  if (judged === undefined)
+    return { title: 'Unfinished run', example: 'The run ended before its history was checked.', output: [], cause: '' }
+  const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
+  const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
+  const [first = '', ...output] = (isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)).split('\n')
+  return {
+    title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
+    example: asSentence(first),
+    output,
+    cause: why,
+  }
+}
+
+const warningTitles: Readonly<Record<Warning['kind'], string>> = {
+  'few-successes': 'few operations succeeded',
+  'no-failover': 'no failover was tested',
+  'no-progress': 'a majority made no progress',
+  'needless-election': 'no fault explains an election',
+  'idle-lag': 'an idle node did not catch up',
+}
+
+export function warningText(warning: Warning): string {
+  if ('excuse' in warning) return `${warning.sentence} This is no failure, because ${warning.excuse}.`
+  if (warning.kind === 'few-successes')
+    return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
+  const { elected, longestFaultUs, measuredUs, waited } = warning
+  const seconds = (us: number): string => `${(us / 1e6).toFixed(1)} s`
+  if (waited) {
+    return (
+      `No other node acknowledged a write in the ${seconds(waited.forUs)} without ${waited.absent.join(', ')}. ` +
+      'If the system should fail over, add `promises: { progress: clean-partitions }`, which makes that a failure.'
+    )
+  }
+  const outage = `Faults of up to ${seconds(longestFaultUs)} stopped all writes`
+  if (measuredUs !== undefined)
+    return `${outage}, because a failover takes ${seconds(measuredUs)}. Use longer faults, as with \`--fault-length ${Math.ceil((2 * measuredUs) / 1e6)}\`.`
+  const successor =
+    elected === undefined
+      ? 'and no other node was seen to take over while they lasted'
+      : `although ${elected} became leader during one`
+  return `${outage}, ${successor}. \`check-system\` shows whether the system fails over, and how long that takes.`
+}
+
+/** The lines of a headline below its title. */
+export function linesBelowTitle({ example, output, cause }: Headline): string[] {
+  return [example, ...output, cause].filter((line) => line !== '')
+}
+
+/** The whole headline as one paragraph. */
+export function explanationOf(judged: Judged): string {
+  const { title, example, output, cause } = headlineOf(judged)
+  return `${[`${title}. ${example}`.trimEnd(), ...output].join('\n')} ${cause}`.trimEnd()
+}
+
+/** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
+export function anomalyTitle(anomaly: Anomaly, { counts, problems }: Partial<Judged> = {}): string {
+  const { class: kind = 'anomaly', core, damage, key } = anomaly
+  if (problems?.some(({ name, origin }) => name === kind && isOnlyStale(origin)))
+    return `Stale read or lost write on key ${shortened(key, 40)}`
+  if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
+  const transactions = core.filter(({ transaction }) => transaction !== undefined).length
+  // The key of a transaction is that of its whole store. The core is only one example, and others were not counted.
+  if (transactions > 0) return `${nameOf(kind)} in at least ${plural(transactions, 'transaction')}`
+  // Workloads about one object, such as a bank, give all their operations one key.
+  return key === '' || counts?.keys === 1 ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
+}
+
+/** The sentences of an anomaly without its name, which the title has. */
+export function exampleOf({ class: kind, sentence }: Anomaly): string {
+  return kind !== undefined && sentence.startsWith(`${kind}: `) ? sentence.slice(kind.length + 2) : sentence
+}
+
+/** `Broken Raft invariant: election safety`, `Broken membership invariant: member vanished`. */
+export function ruleTitle(name: string): string {
+  return `${isMembershipRule(name) ? 'Broken membership invariant' : outcomeTitles.invariant}: ${name.replaceAll('-', ' ')}`
+}
+
+/** The name of a kind of anomaly at the start of a title. */
+export function nameOf(kind: string): string {
+  return names.get(kind) ?? `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`
+}
+
+/** Adds a full stop. Only English words get a capital letter, so names such as `n3` and `etcd` stay as they are. */
+export function asSentence(text: string): string {
+  const capital = text.replace(firstWords, (word) => `${word.charAt(0).toUpperCase()}${word.slice(1)}`)
+  return text === '' || /[.?!:…]$/.test(text) ? capital : `${capital}.`
+}
+
+const firstWords =
+  /^(an?|after|all|another|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
+
+/** Kinds whose own name would be a poor title. */
+const names = new Map([
+  ['no order', 'No valid order'],
+  ['lost acknowledged write', 'Lost write'],
+  ['replicas that differ', 'Diverged replicas'],
+  ['value of a failed write', 'Read of a failed write'],
+  ['phantom', 'Phantom value'],
+  ['unavailable', 'Unavailable'],
+])
+
+/** The names of kinds before a number of cases. */
+const plurals = new Map([
+  ['lost acknowledged write', 'Lost writes'],
+  ['lost write', 'Lost writes'],
+  ['lost element', 'Lost elements'],
+  ['lost item', 'Lost items'],
+  ['duplicate id', 'Duplicate ids'],
+  ['wrong total', 'Wrong totals'],
+  ['phantom entry', 'Phantom entries'],
+  ['aborted read', 'Aborted reads'],
+  ['garbage read', 'Garbage reads'],
+  ['intermediate read', 'Intermediate reads'],
+  ['non-repeatable read', 'Non-repeatable reads'],
+  ['internal inconsistency', 'Internal inconsistencies'],
+  ['incompatible order', 'Incompatible orders'],
+  ['duplicate item', 'Duplicate items'],
+  ['wrong echo', 'Wrong echoes'],
+  ['duplicate entry', 'Duplicate entries'],
+  ['skipped entry', 'Skipped entries'],
+])
+
+/** The titles of outcomes about which nothing more is known. */
+export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
+  valid: 'No anomaly found',
+  illegal: 'Anomaly',
+  stuck: 'No recovery',
+  invariant: 'Broken Raft invariant',
+  'node-crash': 'Node crash',
+  unknown: 'No verdict',
+  vacuous: 'Inconclusive',
+  harness: 'The test could not be completed',
+}
+
+/** The title names the part that the user has to fix. */
+const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
+  trial: 'The nodes started, but their operations failed',
+  start: 'The system did not start',
+  definition: 'Error in the system definition',
+  workload: 'Error in the workload',
+  fault: 'Error in a custom fault',
+}
+
+function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): string {
+  if (warnings) return `${outcomeTitles[outcome]}, but ${warnings.map(({ kind }) => warningTitles[kind]).join(' and ')}`
+  if (outcome === 'invariant' && invariant) return ruleTitle(invariant.name)
+  return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
+}
+
+function reasonOf({ outcome, cause, invariant, setupError, why }: Judged): string {
+  if (outcome === 'invariant' && invariant) {
+    const when = `at ${moment(invariant.timeUs)}`
+    return why?.includes(`broke the invariant ${when}`)
+      ? asSentence(cause)
+      : `${asSentence(cause)} The invariant broke ${when}.`
+  }
+  return setupError?.message ?? cause
+}

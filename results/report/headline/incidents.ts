@@ -1,0 +1,128 @@
+/** Writes what had happened to a node, one sentence for each incident. */
+
+import type { DiskFault } from '../../../cluster/system/controls.ts'
+import { heldMessages } from '../../../cluster/system/hold.ts'
+import type { MemberState } from '../../../cluster/system/members.ts'
+import { type Deaths, type Incident, lateUs, type NodeIncidents } from '../../store/origin.ts'
+import { count, duration, moment, shortened } from '../wording/figures.ts'
+
+/** `isTimeKnown`: an earlier sentence has said when the node acted. */
+export function incidentSentences({ node, timeUs, act, f, incidents }: NodeIncidents, isTimeKnown = false): string[] {
+  const sentences = incidents.map((incident, at) => {
+    if (incident.timeUs > timeUs)
+      return `it was first seen as a follower just afterwards, at ${moment(incident.timeUs)}`
+    const subject = at > 0 ? 'it' : act === undefined ? node : `before that, ${isTimeKnown ? node : 'it'}`
+    return `${subject} ${predicateOf(incident, node, incidents[at + 1])}`
+  })
+  if (act === undefined || isTimeKnown || sentences.length === 0) return sentences
+  const what = f === undefined ? actTexts[act] : `${actTexts[act]} the ${operationName(f)}`
+  return [`${node} ${what} at ${moment(timeUs)}`, ...sentences]
+}
+
+const actTexts = {
+  served: 'served',
+  acknowledged: 'acknowledged',
+  refused: 'refused',
+  'left-open': 'gave no result for',
+  crashed: 'crashed',
+  'broke-rule': 'broke the invariant',
+} as const
+
+export function operationName(f: string): string {
+  return f === 'cas' ? 'compare-and-set' : f
+}
+
+export function ofTerm(term: number | undefined): string {
+  return term === undefined ? '' : ` of term ${term}`
+}
+
+/** `lost power`, `died (SIGKILL)`. */
+export function deathText({ how, isPowerCut, isShutdown }: Deaths): string {
+  if (isPowerCut) return 'lost power'
+  return `${isShutdown ? 'shut down' : 'died'} (${how})`
+}
+
+export function lostText({ lostBytes, hadUnsyncedData, undoneNames }: Deaths): string {
+  const data = lostBytes === undefined ? ' with unsynced data' : ` and lost ${count(lostBytes)} unsynced bytes`
+  return `${hadUnsyncedData ? data : ''}${undoneNames ? `, which undid the ${undoneNames.slice(0, 3).join(' and the ')}` : ''}`
+}
+
+function predicateOf(incident: Incident, node: string, next: Incident | undefined): string {
+  const { timeUs, endedUs } = incident
+  const at = `at ${moment(timeUs)}`
+  const during = `from ${moment(timeUs)} ${endedUs === undefined ? 'on' : `to ${moment(endedUs)}`}`
+  switch (incident.type) {
+    case 'died': {
+      // A power cut can hit a node that is already dead.
+      const isStillDead = endedUs === undefined || (next?.type === 'died' && next.endedUs === endedUs)
+      const restart = isStillDead ? '' : `, and restarted at ${moment(endedUs)}`
+      return `${deathText(incident.deaths)} ${at}${lostText(incident.deaths)}${restart}`
+    }
+    case 'paused':
+      return `was paused ${during}`
+    case 'cut':
+      return `was ${incident.isIsolated ? 'isolated' : 'partitioned from the majority'} ${during}`
+    case 'weather':
+      return `had slow or lossy links ${during}`
+    case 'held': {
+      const { from, to } = incident.link
+      return `had one ${heldMessages[incident.message]} ${to === node ? `from ${from}` : `to ${to}`} held back ${during}`
+    }
+    case 'disk':
+      return `had ${diskTexts[incident.how]} ${during}`
+    case 'clock':
+      return `had its clock ${clockText(incident)} ${during}`
+    case 'member':
+      return `${memberTexts[incident.state]} ${at}`
+    case 'transferred':
+      return `transferred its leadership to ${incident.to} ${at}`
+    case 'elected':
+      return `became leader${ofTerm(incident.term)} ${at}`
+    case 'snapshot-received': {
+      const { delayUs, isPart, peer } = incident
+      const sent = delayUs < lateUs ? '' : `, which had been sent ${duration(delayUs)} earlier`
+      return `received ${isPart ? 'part of ' : ''}a snapshot from ${peer} ${at}${sent}`
+    }
+    case 'snapshot-unanswered':
+      return `was last sent a snapshot ${at}, to which ${incident.peer} got no reply`
+    case 'late-reply':
+      return `received a reply of the old term ${incident.term} from ${incident.peer} ${at}`
+    case 'error':
+      return `logged "${shortened(incident.error, 160)}" ${at}`
+    default:
+      return `${plainTexts[incident.type]} ${at}`
+  }
+}
+
+export const memberTexts: Readonly<Record<MemberState, string>> = {
+  leaving: 'was asked to leave',
+  removed: 'was removed',
+  wiped: 'lost all its data',
+  joining: 'began to join',
+  learner: 'became a learner',
+  member: 'became a voter',
+}
+
+const plainTexts = {
+  deposed: 'stepped down',
+  wiped: 'lost all its data',
+  'snapshot-taken': 'took a snapshot',
+  'snapshot-installed': 'installed a snapshot',
+  'log-truncated': 'truncated its log',
+  'wal-repaired': 'repaired its torn log',
+} as const
+
+const diskTexts: Readonly<Record<DiskFault, string>> = {
+  slow: 'a slow disk',
+  eio: 'disk errors (EIO)',
+  enospc: 'a full disk',
+  flip: 'a flipped bit in a file',
+  truncate: 'a truncated file',
+}
+
+function clockText({ offsetUs, ratePpm }: { readonly offsetUs: number; readonly ratePpm: number }): string {
+  const jump = `set ${offsetUs < 0 ? 'back' : 'forward'} by ${duration(Math.abs(offsetUs))}`
+  const drift = `running ${Math.abs(ratePpm) / 10_000} % ${ratePpm < 0 ? 'slow' : 'fast'}`
+  if (ratePpm === 0) return jump
+  return offsetUs === 0 ? drift : `${jump} and ${drift}`
+}

@@ -1,0 +1,125 @@
+/** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
+import type { Row } from 'porcupine-ts/visualize'
+import type { LoadedRun } from '../../store/run.ts'
+import { hasTerms, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
+import { endedAt, type Period } from '../../timeline/timeline.ts'
+import { moment } from '../wording/figures.ts'
+import { type Band, bandsOf } from './bands.ts'
+
+/** An operation or event of the failure. */
+export interface Step {
+  readonly row: Row
+  readonly node?: string | undefined
+  readonly fromUs: number
+  readonly toUs: number
+}
+
+export interface Picture {
+  readonly steps: readonly Step[]
+  /** The moments whose faults and leaders matter. */
+  readonly focus: readonly number[]
+  /** The time in which a value was lost. Its faults and leaders matter, too. */
+  readonly period?: Period | undefined
+  /** Formats the time at which a row begins. */
+  at(us: number): string
+}
+
+/** Of more faults or leaders, those nearest to the focus are drawn. */
+const rowsAtMost = 3
+const rowsOfLoss = 5
+/** A fault that has just ended still has effects, and a fault or election soon after a write may have undone it. */
+const nearUs = 1_000_000
+/** An election is related to a fault that ended at most this long before it. */
+const electionUs = 2_000_000
+
+/** All rows in the order of their beginnings, and the time of the first one. */
+export function withContext(
+  { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
+  { steps, focus, period, at }: Picture,
+  endUs: number,
+): { readonly rows: Row[]; readonly from: number } {
+  const lastUs = Math.max(...steps.map(({ toUs }) => toUs), ...focus)
+  const away = ({ fromUs, toUs }: Period) => Math.min(...focus.map((us) => Math.max(0, fromUs - us, us - toUs)))
+  const isInPeriod = ({ fromUs, toUs }: Period) => period && fromUs <= period.toUs && toUs >= period.fromUs
+  const nearest = <T extends Period>(all: readonly T[]) =>
+    all
+      .filter((each) => each.fromUs <= lastUs && (away(each) <= nearUs || isInPeriod(each)))
+      .toSorted((a, b) => away(a) - away(b) || b.fromUs - a.fromUs)
+      .slice(0, period === undefined ? rowsAtMost : rowsOfLoss)
+  const bands = bandsOf({ events, evidence }, endUs)
+  const effective = bands.filter(({ effect }) => effect !== undefined)
+  const near = nearest(period === undefined ? bands : effective)
+  const leaders = nearest(endedAt(reignsOf(events), endUs))
+  const successors = leaders.filter((leader) => leaders.some((other) => replaces(leader, other)))
+  // The fault that led to an election may have ended long before the failure.
+  const causes = successors.flatMap(
+    ({ fromUs }) => effective.findLast((band) => band.fromUs <= fromUs && band.toUs >= fromUs - electionUs) ?? [],
+  )
+  const faults = [...new Set([...causes, ...near])]
+  const from = Math.min(...[...steps, ...faults, ...successors].map(({ fromUs }) => fromUs))
+  // Without faults, a single leader that served all operations explains nothing, unless it was just elected.
+  const isQuiet = ({ node, fromUs }: Reign) =>
+    faults.length === 0 &&
+    leaders.length === 1 &&
+    fromUs < Math.max(0, from - nearUs) &&
+    steps.every((step) => step.node === node)
+  // Releases up to 0.2.0 stored no problems, and did not mark the terms that only count the leaders.
+  const marksTerms = outcome?.problems !== undefined
+  const context = { steps, leaders, from, endUs, hasTerms: hasTerms(events) || marksTerms, at }
+  const all = [
+    ...faults.map((fault) => faultStep(fault, context)),
+    ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, context)),
+    ...steps,
+  ]
+  return { rows: all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row), from }
+}
+
+interface RowContext extends Pick<Picture, 'steps' | 'at'> {
+  readonly leaders: readonly Reign[]
+  /** Where the picture begins. */
+  readonly from: number
+  readonly endUs: number
+  readonly hasTerms: boolean
+}
+
+function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, { endUs, at }: RowContext): Step {
+  const facts = [`fault ${id}`, toUs > fromUs && until(toUs, endUs), effect === undefined && 'no effect observed']
+  const bars = [{ start: fromUs, end: toUs, text: fault, title: `${fault}: ${target}` }]
+  const detail = facts.filter(Boolean).join(', ')
+  return { fromUs, toUs, row: { kind: 'fault', when: at(fromUs), name: fault, text: target, detail, bars } }
+}
+
+/** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
+function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, at }: RowContext): Step {
+  const { node, fromUs, toUs } = leader
+  const { term } = leader.election
+  const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
+  const late = served.find((step) =>
+    leaders.some((other) => replaces(other, leader) && other.fromUs < Math.min(step.toUs, toUs)),
+  )
+  const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
+  const look = late === undefined ? { text: `leader ${node}` } : { text: `old leader ${node}`, ground: 'var(--stale)' }
+  const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${until(toUs, endUs)}`
+  const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
+  if (fromUs < from) {
+    const text = late === undefined ? 'was the leader' : 'still acted as leader'
+    return { fromUs: (late ?? served[0])?.fromUs ?? from, toUs, row: { ...row, text } }
+  }
+  const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other))
+  const began = leader.election.timeUs < fromUs ? 'led again in the same term' : 'became leader'
+  const text = isOutdated ? 'also acted as leader' : began
+  return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
+}
+
+function follows(later: Reign, earlier: Reign): boolean {
+  return later.node !== earlier.node && later.shard === earlier.shard && later.fromUs > earlier.fromUs
+}
+
+/** A former leader may come back from a restart with its old term. Two leaders of one term are rivals. Term 0 is unknown. */
+function replaces(later: Reign, earlier: Reign): boolean {
+  return follows(later, earlier) && !shareTerm(later, earlier) && (later.term === 0 || later.term >= earlier.term)
+}
+
+function until(toUs: number, endUs: number): string {
+  return toUs < endUs ? `until ${moment(toUs)}` : 'until the end'
+}
