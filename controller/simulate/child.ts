@@ -10,8 +10,11 @@ import { SimulationRefused } from '../../cluster/system/runtime.ts'
 import { frameOf, frameReader, isLast, type Job, type Observed, type Request, type Response } from './frames.ts'
 
 const channel = 3
-/** Programs leak memory into the objects that they share, and V8 returns little of it. */
-const maxBytes = 315e6
+/**
+ * Programs leak memory into the objects that they share, and V8 returns little of it. Without a leak, the process stays at
+ * 280 to 330 MB. A new one needs several runs to regain its speed.
+ */
+const maxBytes = 360e6
 const defaultLoopLimitS = 10
 
 // A terminal signals the whole process group, but the tester decides which runs end.

@@ -1,15 +1,16 @@
 /**
- * Compares simulated Node.js programs with real processes: `npm run bench:node -- [--seeds N] [--real N] [--first-seed N]
- * [--time S] [--set NAME=VALUE] [--rate N] [--once] [SYSTEM…]`. Both run the plans of a campaign. Unless `--once` is
- * given, a new process simulates each batch of seeds again in reverse order, and must send the same bytes.
+ * Compares simulated Node.js programs with real processes: `npm run bench:node -- [--seeds N] [--real N]
+ * [--first-seed SEED] [--time S] [--set NAME=VALUE] [--rate N] [--once] [--beside FOLDER] [SYSTEM…]`. Both run the plans of
+ * a campaign. Unless `--once` is given, a new process simulates each batch of seeds again in reverse order, and must send
+ * the same bytes. `--beside` instead compares the simulation with that of another checkout, which takes turns with this one.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
-import { seedText } from '../../controller/plan/seed.ts'
+import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
 import { planOf } from '../../controller/planner/planner.ts'
 import { closeIdleProcesses, runSimulated } from '../../controller/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
@@ -30,21 +31,26 @@ const { positionals, values } = parseArgs({
   options: {
     seeds: { type: 'string', default: '20' },
     real: { type: 'string', default: '2' },
-    'first-seed': { type: 'string', default: '1' },
+    'first-seed': { type: 'string', default: firstSeed },
     time: { type: 'string' },
     set: { type: 'string', multiple: true, default: [] },
     rate: { type: 'string' },
+    beside: { type: 'string' },
     once: { type: 'boolean', default: false },
   },
 })
 const batchSize = 50
+const thisCheckout = { planOf, runSimulated, closeIdleProcesses }
+type Checkout = typeof thisCheckout
 
 for (const system of positionals.length > 0 ? positionals : ['antietcd', join(import.meta.dirname, 'own-store.ts')]) {
   const seeds = (count: string) =>
-    Array.from({ length: Number(count) }, (_none, at) =>
-      seedText({ number: Number(values['first-seed']) + at, isVaried: true }),
-    )
+    Array.from({ length: Number(count) }, (_none, at) => seedAfter(values['first-seed'], at))
   console.log(system)
+  if (values.beside !== undefined) {
+    await compare(system, seeds(values.seeds), values.beside)
+    continue
+  }
   const all: Measured[] = []
   const differing: string[] = []
   for (const left = seeds(values.seeds); left.length > 0; ) {
@@ -60,25 +66,54 @@ for (const system of positionals.length > 0 ? positionals : ['antietcd', join(im
   if (values.real !== '0') print('real', await real(system, seeds(values.real)))
 }
 
-/** Begins with a new simulating process. The time and the memory include this process, which plays the tester. */
+/** Begins with a new simulating process. */
 async function simulated(system: string, seeds: readonly string[]): Promise<Measured[]> {
+  const all: Measured[] = []
+  for (const seed of seeds) all.push(await simulateIn(thisCheckout, { system, seed }))
+  await close([thisCheckout])
+  return all
+}
+
+/** The ratio counts only if both checkouts did the same work, so a difference in any byte sets the exit code. */
+async function compare(system: string, seeds: readonly string[], folder: string): Promise<void> {
+  const other: Checkout = {
+    ...(await import(resolve(folder, 'controller/planner/planner.ts'))),
+    ...(await import(resolve(folder, 'controller/simulate/simulate.ts'))),
+  }
+  const own: Measured[] = []
+  const others: Measured[] = []
+  for (const seed of seeds) {
+    own.push(await simulateIn(thisCheckout, { system, seed }))
+    others.push(await simulateIn(other, { system, seed }))
+  }
+  await close([thisCheckout, other])
+  print('this', own)
+  print('beside', others)
+  const same = own.filter(({ digest }, at) => digest === others[at]?.digest).length
+  const ratio = sumOf(others, 'cpuS') / sumOf(own, 'cpuS')
+  console.log(
+    `  ${ratio.toFixed(2)} times the runs per CPU second of ${folder}; ${same} of ${seeds.length} runs identical`,
+  )
+  if (same < seeds.length) process.exitCode = 1
+}
+
+/** The time and the memory include this process, which plays the tester. */
+async function simulateIn(checkout: Checkout, { system, seed }: { system: string; seed: string }): Promise<Measured> {
   const systemOptions = Object.fromEntries(values.set.map((each) => each.split('=')))
   const workloadOptions = values.rate === undefined ? {} : { rate: Number(values.rate) }
   const duration = values.time === undefined ? {} : { durationMs: 1000 * Number(values.time) }
-  const all: Measured[] = []
-  let beforeS = usage().cpuS
-  for (const seed of seeds) {
-    const plan = planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions, ...duration })
-    const { digest, outcome, seconds } = await runSimulated(plan, { repeats: 'never', isDiscarded: true })
-    const failures = failuresOf(system, outcome).map(({ signature }) => signature)
-    const { cpuS, megabytes } = usage()
-    const results = failures.length > 0 ? failures : [outcome.outcome]
-    all.push({ seed, digest, results, testedS: seconds, cpuS: cpuS - beforeS, megabytes })
-    beforeS = cpuS
-  }
-  closeIdleProcesses()
+  const beforeS = cpuSeconds()
+  const plan = checkout.planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions, ...duration })
+  const { digest, outcome, seconds } = await checkout.runSimulated(plan, { repeats: 'never', isDiscarded: true })
+  const failures = failuresOf(system, outcome).map(({ signature }) => signature)
+  const { cpuS, megabytes } = usage()
+  const results = failures.length > 0 ? failures : [outcome.outcome]
+  return { seed, digest, results, testedS: seconds, cpuS: cpuS - beforeS, megabytes }
+}
+
+async function close(checkouts: readonly Checkout[]): Promise<void> {
+  for (const checkout of checkouts) checkout.closeIdleProcesses()
   while (children().length > 0) await sleep(10)
-  return all
 }
 
 async function real(system: string, seeds: readonly string[]): Promise<Measured[]> {
@@ -110,8 +145,11 @@ function usage(): { cpuS: number; megabytes: number } {
   return { cpuS: cpuSeconds(), megabytes }
 }
 
+function sumOf(runs: readonly Measured[], field: 'testedS' | 'cpuS'): number {
+  return runs.reduce((total, run) => total + run[field], 0)
+}
+
 function print(runtime: string, runs: readonly Measured[]): void {
-  const sum = (field: 'testedS' | 'cpuS'): number => runs.reduce((total, run) => total + run[field], 0)
   const megabytes = Math.max(...runs.map((run) => run.megabytes ?? 0))
   const results = runs.flatMap(({ results, seed }) => results.map((result) => ({ result, seed })))
   const outcomes = [...Map.groupBy(results, ({ result }) => result)].map(([outcome, same]) =>
@@ -119,7 +157,7 @@ function print(runtime: string, runs: readonly Measured[]): void {
       ? `${same.length} ${outcome}`
       : `${outcome} in ${same.map(({ seed }) => seed)}`,
   )
-  const speed = `${(sum('testedS') / sum('cpuS')).toFixed(1)} s per CPU s, ${(sum('cpuS') / runs.length).toFixed(2)} CPU s per run`
+  const speed = `${(sumOf(runs, 'testedS') / sumOf(runs, 'cpuS')).toFixed(1)} s per CPU s, ${(sumOf(runs, 'cpuS') / runs.length).toFixed(2)} CPU s per run`
   console.log(
     `  ${runtime.padEnd(10)} ${speed}${megabytes > 0 ? `, ${megabytes.toFixed(0)} MB` : ''}; ${outcomes.join(', ')}`,
   )

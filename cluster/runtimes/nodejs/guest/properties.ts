@@ -18,6 +18,8 @@ const holderOf = (self: Process | undefined): object => (self?.options.program ?
 const added: Added[] = []
 const exitCodes = new WeakMap<object, typeof process.exitCode>()
 let shown = tester
+/** Most programs never set one, which saves time at each switch. */
+let hasExitCodes = false
 
 /** Catches each way to add a property to `globalThis` or `process`. */
 export function separateProperties(): void {
@@ -42,8 +44,12 @@ export function separateProperties(): void {
 export function showPropertiesOf(self: Process | undefined): void {
   const holder = holderOf(self)
   if (holder === shown) return
-  exitCodes.set(shown, process.exitCode)
-  process.exitCode = exitCodes.get(holder)
+  const { exitCode } = process
+  hasExitCodes ||= exitCode !== undefined
+  if (hasExitCodes) {
+    exitCodes.set(shown, exitCode)
+    process.exitCode = exitCodes.get(holder)
+  }
   for (const { owner, key, accessor, byHolder } of added) {
     if (!Object.hasOwn(owner, key)) {
       byHolder.delete(shown) // That program may have deleted it.
@@ -136,11 +142,15 @@ export class SharedObjects {
 
   /** New properties do not count. Those of `globalThis` and `process` are caught at once, and the others are mostly polyfills. */
   #changes(): { name: string; owner: object; key: string; before: unknown; value: unknown }[] {
-    return [...this.#values].flatMap(([owner, { name, values }]) =>
-      [...valuesOf(owner)]
-        .filter(([key, value]) => values.has(key) && !Object.is(values.get(key), value))
-        .map(([key, value]) => ({ name: `${name}.${key}`, owner, key, before: values.get(key), value })),
-    )
+    const changes = []
+    for (const [owner, { name, values }] of this.#values) {
+      for (const [key, before] of values) {
+        const value: unknown = Object.getOwnPropertyDescriptor(owner, key)?.value
+        if (value !== before && typeof value === 'function')
+          changes.push({ name: `${name}.${key}`, owner, key, before, value })
+      }
+    }
+    return changes
   }
 }
 
