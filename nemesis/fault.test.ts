@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type ClusterView, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
+import type { Direction } from '../cluster/system/fault-target.ts'
 import { resolveCut, resolveLinks } from './faults/link-faults.ts'
 import { builtInFaults, faults } from './registry.ts'
 
@@ -225,6 +226,12 @@ test.each(Object.values(builtInFaults))('each pick of $name hits the node that i
       for (const { from, to } of links) expect([from, to].includes('n4'), pick).toBe(pick !== 'bridge')
     }
   }
+})
+
+test.each([0, 1])('the direction of a one-way cut counts more than its draw of %i', (draw) => {
+  const cut = (direction: Direction) => resolveCut({ pick: 'one-way', draw, direction, nodes: ['n1'] }, peers(2, 'n2'))
+  expect(cut('outgoing')?.links).toEqual([{ from: 'n1', to: 'n2' }])
+  expect(cut('incoming')?.links).toEqual([{ from: 'n2', to: 'n1' }])
 })
 
 test('a one-way cut and weather reach only from the named nodes to those of `from`', () => {

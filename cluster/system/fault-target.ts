@@ -9,6 +9,9 @@ export const places = ['leader', 'one', 'minority', 'all', 'follower'] as const
 
 export type Place = (typeof places)[number]
 
+export const directions = ['outgoing', 'incoming'] as const
+export type Direction = (typeof directions)[number]
+
 /** The symbolic target of a fault. It becomes nodes and links only when the fault begins. */
 export interface Target {
   /** The nodes to hit or the kind of damage: `leader`, `halves`, `slow` … `Fault.picks` lists the possible values. */
@@ -21,13 +24,14 @@ export interface Target {
    */
   readonly draw: number
   /**
-   * Nodes by name, in place of those that `pick` or `at` would choose. The pick `these` needs them. `one-way` cuts their
-   * outgoing links if `draw` is even, and otherwise their incoming links. `bridge` makes them the bridge,
-   * `majorities-ring` begins its ring with them, and `weather` acts on their links.
+   * Nodes by name, in place of those that `pick` or `at` would choose. The pick `these` needs them. `bridge` makes them
+   * the bridge, `majorities-ring` begins its ring with them, and `weather` acts on their links.
    */
   readonly nodes?: readonly NodeId[]
   /** The nodes from which a partition separates `nodes`, or from which a hold keeps their messages. Default: all others. */
   readonly from?: readonly NodeId[]
+  /** Only for `partition:one-way`: the links of the nodes that are cut. Default: `outgoing` if `draw` is even. */
+  readonly direction?: Direction
   /** Only for `partition`: the heal resets the connections, so the blocked data is lost. Default: it arrives late. */
   readonly isLossy?: true
   /** Only for `hold`. Default: `first`. */

@@ -4,7 +4,7 @@ import { isExcluded, keepsToDefaults } from './candidates.ts'
 import { supportAtLargest } from './emphasize.ts'
 import { addable, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
-import { allScenarios, generalScenarios } from './scenarios/scenarios.ts'
+import { generalScenarios, scenariosOfV4 } from './scenarios/scenarios.ts'
 
 export function withAskedScenarios(ranges: Ranges): Ranges {
   const open = withAllScenarios(ranges)
@@ -22,7 +22,7 @@ function withAllScenarios(ranges: Ranges): Ranges {
   const whyNot = supportAtLargest(ranges)
   const mayChange = given.hasChanges !== false
   // Only some runs change their members, because those runs play little else.
-  const needs = Object.values(allScenarios)
+  const needs = Object.values(scenariosOfV4)
     .flatMap(({ needs }) => needs)
     .filter((fault) => !Object.hasOwn(changes, nameIn(fault)) && (mayChange || fault !== 'restart') && !whyNot(fault))
   const isOpen = (given.hasChanges ?? given.faults ?? vary.faults) === undefined && !keepsToDefaults(subject)
@@ -31,7 +31,7 @@ function withAllScenarios(ranges: Ranges): Ranges {
     ...excluding,
     ...(isOpen && { changes: [false, true] }),
     scenarios: [true],
-    among: Object.keys(allScenarios),
+    among: Object.keys(scenariosOfV4),
     faults(workload) {
       const wanted = ranges.faults(workload)
       return { ...wanted, names: withFaults(wanted.names, addable(needs, excluding, workload)) }

@@ -59,7 +59,7 @@ export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
   followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
 }
 
-/** `docs/nightly.md` describes each row. A system without the faults of a row leaves its runs to the others. */
+/** Released like those of `v3`. `ARCHITECTURE.md` describes each row. A system without the faults of a row leaves its runs to the others. */
 export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   mixed: { weight: 4, ...mixed },
   rounds: { weight: 7, ...ofRounds('rounds') },

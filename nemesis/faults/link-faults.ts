@@ -243,15 +243,16 @@ function namedCut(nodes: readonly NodeId[], target: Target, view: ClusterView, h
   return { nodes, text: `${names} from ${others.toSorted().join(', ')}`, isCut }
 }
 
-/** Cuts the links from these nodes to the others if the draw is even, and otherwise the links to them. */
-function oneWay(nodes: readonly NodeId[], names: string, { draw, from }: Target, hasPeers: boolean): Cut {
+/** Cuts either the links from these nodes to the others, or the links to them. */
+function oneWay(nodes: readonly NodeId[], names: string, target: Target, hasPeers: boolean): Cut {
+  const { draw, from, direction = draw % 2 === 0 ? 'outgoing' : 'incoming' } = target
   const others = hasPeers ? from?.join(', ') : 'the clients'
   const [mute, deaf] =
     others === undefined
       ? ['can receive but not send', 'can send but not receive']
       : [`cannot send to ${others}`, `cannot receive from ${others}`]
   const leaves = (link: Link): boolean => connects(link, nodes, from) && !nodes.includes(link.to)
-  return draw % 2 === 0
+  return direction === 'outgoing'
     ? { nodes, text: `${names} ${mute}`, isCut: leaves }
     : { nodes, text: `${names} ${deaf}`, isCut: (link) => leaves(reversed(link)) }
 }

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../../cluster/base/schema.ts'
-import { places } from '../../cluster/system/fault-target.ts'
+import { directions, places } from '../../cluster/system/fault-target.ts'
 import { holdExtents } from '../../cluster/system/hold.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
@@ -34,6 +34,7 @@ const target = object({
   at: v.optional(oneOf(places)),
   nodes: v.optional(names),
   from: v.optional(names),
+  direction: v.optional(oneOf(directions)),
   isLossy: v.optional(v.literal(true)),
   extent: v.optional(oneOf(holdExtents)),
   nth: v.optional(wholeAbove0),

@@ -54,7 +54,7 @@ export function campaignCommand(): Command {
       `comma-separated fault sets such as kill+pause, or none (default: set by the system, or ${defaults.faults.join(',')},${all}; with --for, all that the system supports)`,
       faultSets,
     )
-    .addOption(scenarioOption('with --for, all in most runs; otherwise none'))
+    .addOption(scenarioOption('with --for, some in most runs; otherwise none'))
     .option(
       '--seeds <n>',
       `number of seeds per combination (default: ${defaultSeeds}; with --for, no limit)`,

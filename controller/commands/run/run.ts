@@ -55,7 +55,9 @@ export function runCommand(): Command {
       'seed for the faults and operations, such as v4-plain-7; one such as v4-7 also draws the settings, as a campaign does (default: a random plain seed)',
     )
     .addOption(
-      scenarioOption('all, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given'),
+      scenarioOption(
+        'the general ones, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given',
+      ),
     )
     .addOption(superseded('--scenarios'))
     .addOption(superseded('--no-scenarios'))

@@ -70,7 +70,7 @@ export function simulateCommand(): Command {
       ).conflicts([...manySeeds, ...settings, 'plain', 'world']),
     )
     .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
-    .addOption(scenarioOption('all in some runs, none in the others; with --plain, as for `run`'))
+    .addOption(scenarioOption('some in most runs; with --plain, as for `run`'))
     .addOption(superseded('--scenarios'))
     .addOption(superseded('--no-scenarios'))
     .addOption(startWithOption())

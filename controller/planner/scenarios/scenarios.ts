@@ -231,7 +231,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   },
 }
 
-export const allScenarios: Readonly<Record<string, Scenario>> = {
+/** `--scenario all` draws these with `v4` seeds. They are released, so a new scenario needs a new table. */
+export const scenariosOfV4: Readonly<Record<string, Scenario>> = {
   ...scenarios,
   ...changeScenarios,
   ...diskScenarios,
@@ -243,6 +244,8 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...lifeScenarios,
   ...roundScenarios,
 }
+
+export const allScenarios: Readonly<Record<string, Scenario>> = { ...scenariosOfV4 }
 
 /** The scenarios of a run that names none, and has no emphasis. */
 export const generalScenarios: readonly string[] = Object.keys({ ...scenarios, ...changeScenarios })
