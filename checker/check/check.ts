@@ -80,7 +80,10 @@ function decided<S, I, O, Op extends Operation<I, O>>(
 
 const defaultConfigurations = 5_000_000
 const firstBudget = 1000
+/** A procedure starts again in each turn. Fast growth keeps the repeated work small. */
 const budgetGrowth = 8
+/** Paused searches repeat no work. With slow growth, the others get little more time than the one that is illegal. */
+const sharedBudgetGrowth = 1.25
 
 const endings = {
   work: { undecided: budgetExhausted, unattempted: `${budgetExhausted} before its turn` },
@@ -108,7 +111,7 @@ function schedule<S, I, O, Op extends Operation<I, O>>(
     partitions.length < 2 ? partitions : partitions.toSorted((a, b) => a.operations.length - b.operations.length)
   let explored = 0
   let done = 0
-  for (let attempt = 0, budget = firstBudget; open.length > 0; attempt++, budget *= budgetGrowth) {
+  for (let attempt = 0, budget = firstBudget; open.length > 0; attempt++) {
     const left: Partition<S, I, O, Op>[] = []
     for (const each of open) {
       if (explored >= maximum) return { explored, ended: endings.work }
@@ -133,6 +136,8 @@ function schedule<S, I, O, Op extends Operation<I, O>>(
     // The largest budget was not enough for these partitions, and another turn would end the same way.
     if (budget >= maximum) break
     open = left
+    const isShared = open.length > 1 && open.every((each) => each.isPaused)
+    budget = Math.ceil(budget * (isShared ? sharedBudgetGrowth : budgetGrowth))
   }
   return { explored, ended: endings.work }
 }

@@ -48,6 +48,11 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
     return this.#decision?.verdict ?? 'unknown'
   }
 
+  /** Whether the next turn continues the search of the last one. */
+  get isPaused(): boolean {
+    return this.#paused !== undefined
+  }
+
   /** Tries to reach a verdict. Returns the number of configurations expanded. */
   attempt(turn: Turn): number {
     const decision = this.#decide(turn)
