@@ -43,7 +43,7 @@ export function mixed(hash: number, value: number): number {
   return product ^ (product >>> 15)
 }
 
-function isPlainObject(value: object): value is Readonly<Record<string, unknown>> {
+export function isPlainObject(value: object): value is Readonly<Record<string, unknown>> {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === Object.prototype || prototype === null
 }

@@ -2,6 +2,7 @@
 import type { Model, StepContext } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
 import { Machine, refused } from './machine.ts'
+import { type Reads, readsOf } from './reads.ts'
 
 /** An operation as the search needs it. */
 export interface Item {
@@ -27,6 +28,8 @@ export interface History {
   readonly hasScopes: boolean
   /** Whether the model says which operations are read-only. */
   readonly knowsReads: boolean
+  /** The outputs that show the order of appends, if there are any. */
+  readonly reads: Reads | undefined
   /** Room for `afterMove`. */
   readonly scratch: Item[]
 }
@@ -64,6 +67,7 @@ export function historyOf<S, I, O>(
     size: operations.length,
     hasScopes,
     knowsReads: model.readOnly !== undefined,
+    reads: readsOf(operations, byCall),
     scratch: [],
   }
 }

@@ -81,6 +81,11 @@ export class Machine<S, I, O> {
     return this.#membersOf(set).every((state) => model.lost?.(this.#states.values[state] as S, input, output) === true)
   }
 
+  /** One of the states of a set. */
+  stateIn(set: number): S {
+    return this.#states.values[(set & 1) === 0 ? set >> 1 : (this.#membersOf(set)[0] ?? 0)] as S
+  }
+
   /** The set of states after an operation of this class; `refused` if it is empty. */
   successor(set: number, operationClass: number): number {
     const steps = this.#steps

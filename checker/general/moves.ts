@@ -20,6 +20,7 @@
 import { afterMove, type Configuration, type History, type Item } from './configuration.ts'
 import { refused } from './machine.ts'
 import type { Pending } from './pending.ts'
+import { type Reads, type Sequence, sequenceIn, startsWith } from './reads.ts'
 
 /** What all configurations of a walk share. */
 export interface Rules {
@@ -38,8 +39,8 @@ export class Moves {
   readonly #due: Item
   /** The scopes connected to the due operation; `undefined` if the model has none. */
   readonly #scopes: ReadonlySet<string> | undefined
-  /** The operation that `afterIdle` has tried. */
-  #idle: Item | undefined
+  /** The operation that `afterIdle` or `afterGuess` has tried. */
+  #triedFirst: Item | undefined
   #nextOpen = 0
   #nextPending = 0
 
@@ -66,10 +67,21 @@ export class Moves {
     for (const item of open) {
       if (history.machine.hasChanged(item.class)) continue
       if (this.#stateAfter(item) !== state) continue
-      this.#idle = item
+      this.#triedFirst = item
       return afterMove(history, this.from, item, state)
     }
     return undefined
+  }
+
+  /** The result of the move that the outputs of later reads suggest. */
+  afterGuess(): Configuration | undefined {
+    const { history } = this.#rules
+    const { machine, reads } = history
+    if (reads === undefined) return undefined
+    const current = sequenceIn(machine.stateIn(this.from.state))
+    const item = this.#nextAppend(reads, current) ?? this.#unreadWrite(reads, current)
+    this.#triedFirst = item
+    return item && afterMove(history, this.from, item, machine.successor(this.from.state, item.class))
   }
 
   /** The result of the next move of an open operation. */
@@ -78,7 +90,7 @@ export class Moves {
     while (this.#nextOpen < open.length) {
       const item = open[this.#nextOpen++] as Item
       const state = this.#stateAfter(item)
-      if (state === refused || item === this.#idle) continue
+      if (state === refused || item === this.#triedFirst) continue
       return afterMove(this.#rules.history, this.from, item, state)
     }
     return undefined
@@ -93,6 +105,34 @@ export class Moves {
     return afterMove(history, this.from, item, history.machine.successor(this.from.state, item.class))
   }
 
+  /** An operation that brings the state closer to the output of a read. */
+  #nextAppend(reads: Reads, current: Sequence): Item | undefined {
+    const goal = reads.goalOf(this.from, this.#due, current)
+    if (goal === undefined) return undefined
+    const isCloser = (item: Item) => {
+      const next = this.#sequenceAfter(item)
+      return next.length > current.length && startsWith(goal, next)
+    }
+    return this.from.open.find(isCloser) ?? this.#offeredPending().findLast(isCloser)
+  }
+
+  /**
+   * An open operation whose value no read shows, so a later write must replace it. If no append fits, such a write
+   * probably comes next, and this is the last chance to take effect unseen.
+   */
+  #unreadWrite(reads: Reads, current: Sequence): Item | undefined {
+    return this.from.open.find((item) => {
+      const next = this.#sequenceAfter(item)
+      return next.length > 0 && reads.isUnread(this.from, item, current, next)
+    })
+  }
+
+  /** Empty if the move is refused or left out. */
+  #sequenceAfter(item: Item): Sequence {
+    const state = this.#stateAfter(item)
+    return state === refused ? '' : sequenceIn(this.#rules.history.machine.stateIn(state))
+  }
+
   /** The pending operation that is tried next. */
   #peekPending(): Item | undefined {
     const { pending, triesOldestFirst } = this.#rules
@@ -101,7 +141,7 @@ export class Moves {
     for (; this.#nextPending < called; this.#nextPending++) {
       const item = pending.offerAt(triesOldestFirst ? this.#nextPending : called - 1 - this.#nextPending, called)
       const state = item === undefined ? refused : this.#stateAfter(item)
-      if (state !== refused && state !== this.from.state) return item
+      if (state !== refused && state !== this.from.state && item !== this.#triedFirst) return item
     }
     return undefined
   }
@@ -120,17 +160,22 @@ export class Moves {
     return state
   }
 
-  #connectedScopes(): ReadonlySet<string> {
+  /** The pending operations that can take effect next. */
+  #offeredPending(): readonly Item[] {
     const { pending } = this.#rules
-    const due = this.#due
-    const others = [...this.from.open]
+    const offered: Item[] = []
     pending.select(this.from.used)
     const called = pending.calledAt(this.from.passed)
     for (let place = 0; place < called; place++) {
       const item = pending.offerAt(place, called)
-      if (item !== undefined) others.push(item)
+      if (item !== undefined) offered.push(item)
     }
-    const connected = new Set(due.scopes)
+    return offered
+  }
+
+  #connectedScopes(): ReadonlySet<string> {
+    const others = [...this.from.open, ...this.#offeredPending()]
+    const connected = new Set(this.#due.scopes)
     for (let size = 0; size < connected.size; ) {
       size = connected.size
       for (const item of others) if (isIn(connected, item)) for (const scope of item.scopes) connected.add(scope)

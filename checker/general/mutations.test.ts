@@ -23,6 +23,7 @@ import {
   rowObject,
   separateListsSubject,
   type TestObject,
+  textObject,
   tossObject,
 } from './test-objects.fixture.ts'
 
@@ -137,8 +138,8 @@ const mutations: readonly Mutation[] = [
   {
     name: 'pending operations connect no scopes',
     file: 'moves.ts',
-    from: 'others.push(item)',
-    to: 'continue',
+    from: ', ...this.#offeredPending()]',
+    to: ']',
     testObject: listsSubject,
     history: joined,
   },
@@ -179,6 +180,13 @@ const mutations: readonly Mutation[] = [
     testObject: plainRegisterObject,
   },
   {
+    name: 'the alternatives to a guessed append are dropped',
+    file: 'walk.ts',
+    from: 'this.#agenda.add(moves, costs.insteadOfGuess)',
+    to: '',
+    testObject: textObject,
+  },
+  {
     name: 'a set of states is reduced to one state',
     file: 'machine.ts',
     from: '[...new Set(states)]',
@@ -192,7 +200,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 test('an unchanged copy of the search decides all these histories correctly', async () => {
   const copy = await searchWith(undefined)
-  const testObjects = [registerObject, plainRegisterObject, listsSubject, separateListsSubject, tossObject]
+  const testObjects = [registerObject, plainRegisterObject, listsSubject, separateListsSubject, textObject, tossObject]
   for (const subject of testObjects) expect(firstWrong(copy, subject, caseCount(1000))).toBe(-1)
   expect(firstWrong(copy, rowObject, caseCount(1000), { history: chain })).toBe(-1)
   expect(firstWrong(copy, registerObject, 1, { history: pendingWrites })).toBe(-1)

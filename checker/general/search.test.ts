@@ -16,7 +16,9 @@ import {
   registerObject,
   rowObject,
   separateListsSubject,
+  stackObject,
   type TestObject,
+  textObject,
   tossObject,
 } from './test-objects.fixture.ts'
 import { Walk } from './walk.ts'
@@ -30,6 +32,8 @@ const testObjects: Record<string, TestObject<any, any, any>> = {
   'lists and transactions': listsSubject,
   'lists of separate keys': separateListsSubject,
   'a row of registers': rowObject,
+  'a string with appends': textObject,
+  'a stack': stackObject,
   'a nondeterministic object': tossObject,
 }
 
@@ -177,8 +181,10 @@ describe('many pending operations', () => {
   })
 
   test('they may all take effect in the order of their calls', () => {
-    const read = append(20, '', letters.join(''), 30, 31)
-    expect(search(text, [...pending, read], { ...unlimited, budget: 20_000 }).verdict).toBe('valid')
+    // The output hides the order, so that the search cannot guess it.
+    const hidden: typeof text = { ...text, step: (state, input, output) => text.step(state, input, output?.slice(1)) }
+    const read = append(20, '', `?${letters.join('')}`, 30, 31)
+    expect(search(hidden, [...pending, read], { ...unlimited, budget: 20_000 }).verdict).toBe('valid')
   })
 })
 

@@ -172,6 +172,48 @@ export const rowObject = txnSubject((below) => {
   return below(3) === 0 ? [pick<TxnPart>(below, [read, write(read.key)])] : [read, write(`k${at + 1}`)]
 })
 
+export interface TextInput {
+  readonly f: 'read' | 'append' | 'write'
+  readonly value: string
+}
+
+/** A string without hints. Its few values repeat and overlap, so the guesses of `reads.ts` are often wrong. */
+export const textObject: TestObject<string, TextInput, string> = {
+  model: {
+    init: () => '',
+    step(state, { f, value }, output) {
+      if (f === 'read') return output === undefined || output === state ? [state] : []
+      return [f === 'write' ? value : state + value]
+    },
+  },
+  input(below) {
+    const f = pick(below, ['read', 'read', 'read', 'append', 'append', 'append', 'append', 'write'] as const)
+    return { f, value: f === 'read' ? '' : pick(below, ['a', 'b', 'ab', '']) }
+  },
+  answer({ f, value }, _before, after, isDamaged, below) {
+    if (f !== 'read') return value
+    return isDamaged ? pick(below, [after.slice(1), `${after}a`]) : after
+  },
+}
+
+type Items = { readonly items: readonly number[] }
+
+/** A stack without hints that can be read as a whole. A number as input is pushed. */
+export const stackObject: TestObject<Items, number | 'pop' | 'read', Items> = {
+  model: {
+    init: () => ({ items: [] }),
+    step(state, input, output) {
+      if (input === 'read') return output === undefined || `${output.items}` === `${state.items}` ? [state] : []
+      return [{ items: input === 'pop' ? state.items.slice(0, -1) : [...state.items, input] }]
+    },
+  },
+  input: (below) => pick(below, ['read', 'read', 'pop', 0, 1, 1]),
+  answer(input, _before, after, isDamaged) {
+    if (input !== 'read') return { items: [] }
+    return isDamaged ? { items: [...after.items.slice(1), 0] } : after
+  },
+}
+
 export type TossInput = 'toss' | 'look' | 'half' | 'step'
 
 /**

@@ -25,9 +25,17 @@ const costs = {
   nextOpen: 4 * scale,
   /** An operation that leaves the state as it is, such as a read, is hardly ever a wrong move. */
   insteadOfIdle: 128 * scale,
+  /** The outputs of later reads suggest a move (`reads.ts`). */
+  insteadOfGuess: 16 * scale,
   /** The first pending operation costs this much, and the nth further one a share of 1/n. */
   pending: 8 * scale,
 } as const
+
+/**
+ * The walk stops guessing after this many configurations without progress. A guess can triple the time of a
+ * configuration, and it saves nothing in an illegal history, where all moves are tried.
+ */
+const maxGuesses = 65_536
 
 /** The approximate memory of a postponed configuration. */
 const bytesPerPostponed = 400
@@ -43,6 +51,8 @@ export class Walk {
   /** The configuration to visit next, and the costs on the way to it. */
   #next: Configuration | undefined
   #cost = 0
+  /** The value of `explored` when the walk last passed a new return. */
+  #exploredAtProgress = 0
   /** If a pending operation led to it: the moves that this was one of. They are not on the agenda yet. */
   #parent: Moves | undefined
 
@@ -70,7 +80,10 @@ export class Walk {
         this.#next = this.#tryNext(earlier)
         continue
       }
-      if (configuration.passed > this.farthest.passed) this.#cost = 0
+      if (configuration.passed > this.farthest.passed) {
+        this.#cost = 0
+        this.#exploredAtProgress = this.explored
+      }
       if (isFarther(configuration, this.farthest)) this.farthest = configuration
       const due = byReturn[configuration.passed]
       if (due === undefined) return 'valid'
@@ -101,9 +114,14 @@ export class Walk {
   #tryFirst(moves: Moves): Configuration | undefined {
     moves.priority = scale * moves.from.passed - this.#cost
     const idle = this.#rules.history.knowsReads ? undefined : moves.afterIdle()
-    if (idle === undefined) return this.#tryNext(moves)
-    this.#agenda.add(moves, costs.insteadOfIdle)
-    return idle
+    if (idle !== undefined) {
+      this.#agenda.add(moves, costs.insteadOfIdle)
+      return idle
+    }
+    const guess = this.explored - this.#exploredAtProgress < maxGuesses ? moves.afterGuess() : undefined
+    if (guess === undefined) return this.#tryNext(moves)
+    this.#agenda.add(moves, costs.insteadOfGuess)
+    return guess
   }
 
   /** Makes the next move, and keeps the remaining ones for later. */
