@@ -93,6 +93,25 @@ describe('a budget that runs out', () => {
   })
 })
 
+test('keys that are hard to decide get about as much work as the illegal key', () => {
+  const sum: Model<number, { key: string; amount: number }, number> = {
+    init: () => 0,
+    key: ({ key }) => key,
+    step: (state, { amount }, output) => (output === undefined || output === state ? [state + amount] : []),
+  }
+  // The search tries each subset of the additions before the last one, which never fits.
+  const additions = (key: string, count: number) =>
+    Array.from({ length: count + 1 }, (_, amount) => {
+      const id = nextId++
+      return { id, process: id, input: { key, amount }, output: amount === count ? -1 : undefined, call: 0, return: 1 }
+    })
+  const { verdict, partitions } = check(sum, [...additions('illegal', 14), ...additions('hard', 30)])
+  const [illegal = 0, hard] = partitions.map(({ explored }) => explored)
+  expect(verdict).toBe('illegal')
+  expect(hard).toBeGreaterThan(0.7 * illegal)
+  expect(hard).toBeLessThan(1.3 * illegal)
+})
+
 test('an operation that returns before its call is an error', () => {
   expect(() => check(register, [write(1, 5, 4)])).toThrow('before its call')
 })
