@@ -27,13 +27,17 @@ export function hashOfData(value: unknown): number {
   if (typeof value !== 'object') return hashOfString(String(value))
   if (Array.isArray(value)) {
     let hash = value.length
-    for (let i = 0; i < value.length; i++) hash = mixed(hash, hashOfData(value[i]))
+    for (let i = 0; i < value.length; i++) {
+      const item: unknown = value[i]
+      // Fast path: V8 needs long to compile the recursive call, and most lists hold small integers.
+      hash = mixed(hash, typeof item === 'number' && (item | 0) === item ? item | 0 : hashOfData(item))
+    }
     return hash
   }
   if (!isPlainObject(value)) return identityOf(value)
   // A sum does not depend on the order of the fields.
   let sum = 0
-  for (const name of Object.keys(value)) sum = (sum + mixed(hashOfString(name), hashOfData(value[name]))) | 0
+  for (const name in value) sum = (sum + mixed(hashOfString(name), hashOfData(value[name]))) | 0
   return sum
 }
 

@@ -133,7 +133,8 @@ export function afterMove(
   if (item !== undefined) trail = extended(trail, item)
   // The list of open operations is built in `scratch` and then copied, because a list that grows reserves spare room.
   let count = 0
-  for (const each of before.open) {
+  for (let place = 0; place < before.open.length; place++) {
+    const each = before.open[place] as Item
     if (each === item) continue
     if (each.isReadOnly && machine.successor(state, each.class) === state) trail = extended(trail, each)
     else scratch[count++] = each

@@ -190,8 +190,8 @@ const shapes: readonly ((next: readonly unknown[]) => boolean)[] = [
 
 /** Both values of a boolean state do not count, because they are the usual result of a nondeterministic step. */
 function isPairWithBoolean(next: readonly unknown[]): boolean {
-  const [first, second] = next
   if (next.length !== 2) return false
+  const [first, second] = next
   return typeof first === 'boolean' ? second !== !first : typeof second === 'boolean'
 }
 

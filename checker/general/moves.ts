@@ -64,7 +64,8 @@ export class Moves {
   afterIdle(): Configuration | undefined {
     const { history } = this.#rules
     const { open, state } = this.from
-    for (const item of open) {
+    for (let place = 0; place < open.length; place++) {
+      const item = open[place] as Item
       if (history.machine.hasChanged(item.class)) continue
       if (this.#stateAfter(item) !== state) continue
       this.#triedFirst = item
@@ -156,7 +157,10 @@ export class Moves {
     if (from.stateBeforePending !== refused && machine.successor(from.stateBeforePending, item.class) === state) {
       return refused
     }
-    for (const other of from.open) if (other.class === item.class && returnsBefore(other, item)) return refused
+    for (let place = 0; place < from.open.length; place++) {
+      const other = from.open[place] as Item
+      if (other.class === item.class && returnsBefore(other, item)) return refused
+    }
     return state
   }
 

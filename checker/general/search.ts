@@ -7,7 +7,8 @@
  * this operation has taken effect. Until then, any operation that was called before that return can take effect next. A
  * *configuration* consists of the returns passed, the state, the operations that were called and have no effect yet
  * (*open*), and the pending operations that took effect. `moves.ts` has the rules that leave out moves, and `walk.ts`
- * chooses among the others.
+ * chooses among the others. Loops that run for each configuration use indexes, because most searches end before V8 has
+ * optimized `for…of`.
  *
  * A configuration is given up if a visited one *covers* it, that is, can be completed if this one can. This is sound,
  * although the visited configuration may not have failed yet. Suppose that a visited configuration can be completed,

@@ -1,6 +1,6 @@
 /** The memory of the general search. If it exceeds its limit, it forgets all configurations. */
 import { mixed } from '../plain-data.ts'
-import type { Configuration, Trail } from './configuration.ts'
+import type { Configuration, Item, Trail } from './configuration.ts'
 import { doubled, HashIndex, noEntry } from './hash-index.ts'
 import type { Pending } from './pending.ts'
 
@@ -48,7 +48,7 @@ export class Visited {
     const words = this.#words
     words[at++] = passed
     words[at++] = state
-    for (const { index } of open) words[at++] = index
+    for (let place = 0; place < open.length; place++) words[at++] = (open[place] as Item).index
     this.#starts[entry + 1] = at
     this.#used.push(used)
     return true
@@ -64,7 +64,8 @@ export class Visited {
     const end = this.#starts[entry + 1] ?? 0
     let at = this.#starts[entry] ?? 0
     if (words[at++] !== other.passed || words[at++] !== other.state) return false
-    for (const item of other.open) {
+    for (let place = 0; place < other.open.length; place++) {
+      const item = other.open[place] as Item
       if (at < end && words[at] === item.index) at++
       else if (!item.isReadOnly) return false
     }
@@ -77,6 +78,9 @@ export class Visited {
 /** Returns the same hash for two configurations if one can cover the other. */
 function hashOf({ passed, state, open }: Configuration): number {
   let hash = mixed(passed, state)
-  for (const { index, isReadOnly } of open) if (!isReadOnly) hash = mixed(hash, index)
+  for (let place = 0; place < open.length; place++) {
+    const { index, isReadOnly } = open[place] as Item
+    if (!isReadOnly) hash = mixed(hash, index)
+  }
   return hash
 }
