@@ -1,8 +1,6 @@
 /** Reads the bytes of a file, a pipe or a gzip archive in chunks, and refuses a line that no string could hold. */
 import { constants } from 'node:buffer'
 import { fstatSync, readSync } from 'node:fs'
-import { Readable } from 'node:stream'
-import { createGunzip } from 'node:zlib'
 import { FormatError, tooLong } from '../formats/text/text.ts'
 
 /** Small enough for the young generation of the heap, where a piece costs nothing to free. */
@@ -44,6 +42,8 @@ function lineLimit(): (chunk: Buffer) => Buffer {
 }
 
 async function unpacked(archive: Iterable<Buffer>): Promise<readonly Buffer[]> {
+  // Few files are compressed, so the start of the command does not wait for these modules.
+  const [{ Readable }, { createGunzip }] = await Promise.all([import('node:stream'), import('node:zlib')])
   const measure = lineLimit()
   const chunks: Buffer[] = []
   try {

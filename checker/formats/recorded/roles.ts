@@ -253,7 +253,9 @@ function unitIn(role: Role, written = ''): number | undefined {
 const lastWord = /(?:_|(?<=[a-z\d])(?=[A-Z]))([A-Z]*[a-z]*)$/
 
 function isKnownAs(role: Role, known: string, name: string): boolean {
-  return timeRoles.includes(role) ? new RegExp(`^${known}${timeSuffix}$`).test(name) : known === name
+  if (!timeRoles.includes(role)) return known === name
+  // The first test saves compiling a regular expression for each known name.
+  return name.startsWith(known) && new RegExp(`^${known}${timeSuffix}$`).test(name)
 }
 
 /** Some names have several roles, so their values decide: a `response` can be a time, an answer or a word such as ok. */
