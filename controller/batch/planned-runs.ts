@@ -18,6 +18,7 @@ import { planOf, repeatablePlan } from '../planner/planner.ts'
 import { longestTimeoutMs } from '../planner/ranges.ts'
 import { repertoireOf } from '../planner/repertoire.ts'
 import { switchesFor, withCampaignChoices } from '../planner/v1/planner.ts'
+import { generalRunsFirst } from './opening.ts'
 import { Steering } from './steering.ts'
 
 /** One run, ready to be done on any machine. */
@@ -163,8 +164,9 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
   /** The longest drawn timeout that the system did not meet. */
   let unmetMs = 0
   const steering = new Steering()
-  const idAt = (index: number): string => `run ${seedAfter(String(firstSeed), index)}`
   const switches = switchesFor(String(firstSeed), { isVaried: true, hasScenarios: true })
+  const seedAt = generalRunsFirst({ ...common, ...switches, seed: String(firstSeed) })
+  const idAt = (index: number): string => `run ${seedAt(index)}`
   return {
     mode: 'real',
     system: common.system ?? defaults.system,
@@ -173,7 +175,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     count: Number.POSITIVE_INFINITY,
     idAt,
     at(index, seen) {
-      const seed = seedAfter(String(firstSeed), index)
+      const seed = seedAt(index)
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults && { faults }), ...(workload && { workload }) }

@@ -1,0 +1,30 @@
+/**
+ * The order of the seeds in a campaign on real processes. Five minutes hold only about seven runs, and most seeds
+ * concentrate on a few special scenarios. So the campaign begins with some seeds that play the general ones.
+ */
+import type { PlanOptions } from '../plan/options.ts'
+import { parseSeed, seedAfter } from '../plan/seed.ts'
+import { hasOwnScenarios } from '../planner/planner.ts'
+
+const generalRuns = 4
+/** More than one turn of all emphases. */
+const seedsSearched = 50
+
+/** Returns the seed of each run. `options` has the first seed. No seed is left out, and those before `v4` keep their order. */
+export function generalRunsFirst(options: PlanOptions): (index: number) => string {
+  let opening: readonly number[] | undefined
+  return (index) => {
+    opening ??= openingOf(options)
+    const later = opening.reduce((offset, taken) => (taken <= offset ? offset + 1 : offset), index - opening.length)
+    return seedAfter(options.seed, opening[index] ?? later)
+  }
+}
+
+/** The distances from the first seed, in ascending order. */
+function openingOf(options: PlanOptions): number[] {
+  if ((parseSeed(options.seed)?.version ?? 0) < 4) return []
+  const offsets: number[] = []
+  for (let offset = 0; offset < seedsSearched && offsets.length < generalRuns; offset++)
+    if (!hasOwnScenarios({ ...options, seed: seedAfter(options.seed, offset) })) offsets.push(offset)
+  return offsets
+}
