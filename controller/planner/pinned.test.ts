@@ -1,4 +1,4 @@
-/** Seeds of versions 2 and 3 give the plans of their first release, which computed the stored hashes. Never edit them. */
+/** Seeds of versions 2 to 4 give the plans of their first release, which computed the stored hashes. Never edit them. */
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
@@ -18,7 +18,7 @@ interface Pinned {
 
 beforeAll(() => assumeMachine({}))
 
-for (const release of ['cef6248', '0.3.0', '934e25d']) {
+for (const release of ['cef6248', '0.3.0', '934e25d', '0.4.0']) {
   const {
     hashes,
     optionNames,
@@ -27,7 +27,7 @@ for (const release of ['cef6248', '0.3.0', '934e25d']) {
   }: Pinned = JSON.parse(readFileSync(new URL(`../fixtures/released/plans-${release}.json`, import.meta.url), 'utf8'))
   for (const [system, expected] of Object.entries(hashes)) {
     test(`the plans of ${system} are those of ${release}`, {
-      tags: release !== '934e25d' && system.endsWith('raft.yaml') ? [] : ['slow'],
+      tags: ['cef6248', '0.3.0'].includes(release) && system.endsWith('raft.yaml') ? [] : ['slow'],
     }, () => {
       const now = Object.keys(expected).map((command) => {
         const words = command.split(' ')

@@ -2,7 +2,7 @@
  * Guards the tuned constants of detection, grouping, shrinking and `verify`: `npm run bench:floors -- --help`. Each
  * benchmark ends after a number of runs or of simulated seconds, so its figures do not depend on the machine's speed.
  *
- * A harmless change can give a seed another run. Most floors therefore lie a little below the figures in the manual.
+ * A harmless change can give a seed another run. Most floors therefore lie a little below the measured figures.
  * False alarms and wrong proofs get no such margin.
  */
 import { join } from 'node:path'

@@ -111,7 +111,12 @@ export async function lateTable(parent: string, chosen: readonly string[]): Prom
     ([edit, same]) =>
       `| ${[edit, ...answers.map((each) => same.filter((row) => row[1] === each).length)].join(' | ')} |`,
   )
-  return [`| edit | ${answers.join(' | ')} |`, '|---|---|---|---|', ...lines].join('\n')
+  const fixedAmong = (isTrue: boolean): string => {
+    const same = rows.filter(([edit]) => (edit === 'fixes the bug') === isTrue)
+    return `${same.filter(([, answer]) => answer === 'fixed').length} of ${same.length}`
+  }
+  const total = `true fixes confirmed: ${fixedAmong(true)}; false fixes called fixed: ${fixedAmong(false)}`
+  return [`| edit | ${answers.join(' | ')} |`, '|---|---|---|---|', ...lines, '', total].join('\n')
 }
 
 /** Makes a copy of a project the current directory, and returns it. */
