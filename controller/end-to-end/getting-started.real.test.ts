@@ -21,7 +21,7 @@ const tags = ['long']
 const passes: readonly OutcomeName[] = ['valid', 'vacuous']
 
 // `controller/simulate/readme-loop.real.test.ts` runs the loop on the user's own store.
-const [install, start = '', withBug = '', ownTests, ...moreInReadme] = commandsOf('README.md').filter(
+const [install, withBug = '', start = '', ownTests, ...moreInReadme] = commandsOf('README.md').filter(
   (command) => !/ my-store\/| \.\/my-store\.yaml| serve$/.test(command),
 )
 const [check = '', broken = '', fixed = '', init = '', ...moreInTutorial] = commandsOf('docs/your-system.md')
@@ -34,14 +34,8 @@ test.concurrent('README: the correct store passes', { timeout, tags }, async () 
   await expectRun(start, passes)
 })
 
-// About one seed in ten misses the bug, so the README says to repeat the command. Four misses in a row are no chance.
-test.concurrent('README: the store with a bug is illegal within four runs', {
-  timeout: 2 * timeout,
-  tags,
-}, async () => {
-  const seen: OutcomeName[] = []
-  while (seen.length < 4 && !seen.includes('illegal')) seen.push(await expectRun(withBug, ['illegal', ...passes]))
-  expect(seen).toContain('illegal')
+test.concurrent('README: the store with a bug is illegal', { timeout, tags }, async () => {
+  await expectRun(withBug, ['illegal'])
 })
 
 test.concurrent('tutorial: the definition works, the store is illegal, and its fix passes (needs python3)', {
@@ -70,14 +64,13 @@ function commandsOf(page: string): string[] {
   return shellCommands(readFileSync(join(root, page), 'utf8')).map(({ command }) => command)
 }
 
-async function expectRun(command: string, allowed: readonly OutcomeName[]): Promise<OutcomeName> {
+async function expectRun(command: string, allowed: readonly OutcomeName[]): Promise<void> {
   const { all, cwd, exitCode } = await typed(command)
   const latest = join(cwd, 'results/runs/latest')
   expect(existsSync(join(latest, 'report.html')), all).toBe(true)
   const { outcome }: { outcome: OutcomeName } = JSON.parse(readFileSync(join(latest, 'summary.json'), 'utf8'))
   expect(allowed, all).toContain(outcome)
   expect(exitCode, all).toBe(outcomes[outcome].exitCode)
-  return outcome
 }
 
 /** Runs a command in a new directory that stands in for the clone, so that the clone stays as it is. */
