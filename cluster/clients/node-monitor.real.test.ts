@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { definedNodes, type Roster } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
 import type { NodeStatus } from '../system/system.ts'
@@ -26,41 +25,6 @@ test('after a connection has failed, the next question about a node opens anothe
   monitor.follow(node!, () => undefined)
   const status = () => new Promise<NodeStatus | undefined>((done) => monitor.status(node!, 600_000, done))
   expect(await status()).toBeUndefined()
-  expect(await status()).toMatchObject({ applied: 7 })
-})
-
-function monitorOf(functions: object) {
-  const definition = { nodes: 1, ports: {}, start: () => [], connect: () => undefined, operations: {}, ...functions }
-  const [node] = definedNodes({ definition, directory: '/', ports: { n1: {} }, shared: {}, options: {} })
-  const monitor = new NodeMonitor(definition, [node!], realClock())
-  monitor.follow(node!, () => undefined)
-  onTestFinished(() => monitor.close())
-  return () => new Promise<NodeStatus | undefined>((done) => monitor.status(node!, 600_000, done))
-}
-
-test('a node is not asked for its progress while it is still asked whether it leads', async () => {
-  const calls: string[] = []
-  let asked = (): void => undefined
-  const isAsked = new Promise<void>((resolve) => {
-    asked = resolve
-  })
-  const status = monitorOf({
-    async leads() {
-      asked()
-      await sleep(20)
-      return calls.push('leads') > 0
-    },
-    applied: () => calls.push('applied'),
-  })
-  await isAsked
-  await status()
-  expect(calls.slice(0, 2)).toEqual(['leads', 'applied'])
-})
-
-test('a question that never gets a response does not block the next one for good', { tags: ['slow'] }, async () => {
-  let count = 0
-  const status = monitorOf({ applied: () => (++count === 1 ? new Promise(() => undefined) : 7) })
-  void status()
   expect(await status()).toMatchObject({ applied: 7 })
 })
 

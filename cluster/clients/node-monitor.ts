@@ -13,15 +13,11 @@ import type { ReportedEvent } from '../system/system-event.ts'
 import { closeClient } from './client-connection.ts'
 
 const pollUs = 200_000
-/** A question waits this long for the one before it, so that a lost response does not block all later ones. */
-const maxQueuedUs = 1_000_000
 
 interface Followed {
   readonly trace: (event: ReportedEvent) => void
   client: Promise<unknown> | undefined
   isOpen: boolean
-  /** The last question, while it has no response. */
-  asking?: Promise<unknown> | undefined
   /** `undefined` until the node has answered. */
   leads: boolean | undefined
   /** `undefined` if the definition has no groups, or the node has named none. */
@@ -120,46 +116,23 @@ export class NodeMonitor {
     return (await this.#definition.group?.(client, node))?.toString()
   }
 
-  /**
-   * Asks one question at a time, because a simple client would confuse the responses to `leads` and `applied`. After an
-   * error, the next question connects again.
-   */
+  /** After an error, the next question connects again. */
   async #ask<Answer>(
     node: DefinedNode,
     followed: Followed,
     question: (client: unknown) => Answer | Promise<Answer>,
   ): Promise<Answer> {
     followed.client ??= Promise.resolve(this.#definition.connect(node))
-    const { asking: earlier, client } = followed
-    const ask = async (): Promise<Answer> => {
-      if (earlier) await this.#endOf(earlier)
-      if (followed.client !== client) throw new Error('the connection has failed')
-      return question(await client)
-    }
-    const asking = ask()
-    followed.asking = asking
+    const { client } = followed
     try {
-      return await asking
+      return await question(await client)
     } catch (error) {
       if (followed.client === client) {
         closeClient(this.#definition, client)
         followed.client = undefined
       }
       throw error
-    } finally {
-      if (followed.asking === asking) followed.asking = undefined
     }
-  }
-
-  #endOf(question: Promise<unknown>): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#clock.after(maxQueuedUs, resolve)
-      const end = (): void => {
-        cancel()
-        resolve()
-      }
-      question.then(end, end)
-    })
   }
 
   #poll(): void {

@@ -184,7 +184,10 @@ export interface SystemDefinition<Client = unknown> {
   prepare?(nodes: readonly DefinedNode[], workload?: Pick<WorkloadSpec, 'name' | 'operations'>): unknown
   /** Whether clients send requests to this node. Default: to all. Faults also hit the others, such as an arbiter. */
   servesClients?(node: DefinedNode): boolean
-  /** Connects a client to a node. Its own retries and offline queues must be switched off. */
+  /**
+   * Connects a client to a node. Its own retries and offline queues must be switched off. `leads` and `applied` share one
+   * client, and may overlap. If it loses a response then, the node looks silent, and the run is `stuck`.
+   */
   connect(node: DefinedNode): Client | Promise<Client>
   readonly operations: Partial<Operations<Client>> | AnyOperations<Client>
   /** Your own workloads, as objects or paths of files. `--workload NAME` finds them, and the first one is the default. */
