@@ -18,6 +18,13 @@ test.each([1, 1001])('from v4-%i, a real campaign begins with four general runs,
   expect(campaignFrom(`v4-${first}`).at(1, undefined).plan.seed).toBe(seeds[1])
 })
 
+test.each(['v4-1', 'v4-1001'])('from %s, the first runs are also general with named faults', (firstSeed) => {
+  const faults = ['partition', 'kill']
+  const { at } = realRuns({ campaign: 1, runs: [], open: { firstSeed, faultSets: [faults], common: { system } } })
+  const seeds = [0, 1, 2, 3].map((index) => at(index, undefined).plan.seed)
+  expect(seeds.filter((seed) => hasOwnScenarios({ system, faults, seed }))).toEqual([])
+})
+
 test('released seeds keep their order', () => {
   expect(seedsFrom('v3-1', 4)).toEqual(['v3-1', 'v3-2', 'v3-3', 'v3-4'])
 })

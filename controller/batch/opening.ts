@@ -10,21 +10,24 @@ const generalRuns = 4
 /** More than one turn of all emphases. */
 const seedsSearched = 50
 
-/** Returns the seed of each run. `options` has the first seed. No seed is left out, and those before `v4` keep their order. */
-export function generalRunsFirst(options: PlanOptions): (index: number) => string {
+/** The options of the run with this index, if it gets this seed. Its faults decide which emphases it can have. */
+type OptionsOf = (index: number, seed: string) => PlanOptions
+
+/** Returns the seed of each run. No seed is left out, and those before `v4` keep their order. */
+export function generalRunsFirst(firstSeed: string, optionsOf: OptionsOf): (index: number) => string {
   let opening: readonly number[] | undefined
   return (index) => {
-    opening ??= openingOf(options)
+    opening ??= openingOf(firstSeed, optionsOf)
     const later = opening.reduce((offset, taken) => (taken <= offset ? offset + 1 : offset), index - opening.length)
-    return seedAfter(options.seed, opening[index] ?? later)
+    return seedAfter(firstSeed, opening[index] ?? later)
   }
 }
 
 /** The distances from the first seed, in ascending order. */
-function openingOf(options: PlanOptions): number[] {
-  if ((parseSeed(options.seed)?.version ?? 0) < 4) return []
+function openingOf(firstSeed: string, optionsOf: OptionsOf): number[] {
+  if ((parseSeed(firstSeed)?.version ?? 0) < 4) return []
   const offsets: number[] = []
   for (let offset = 0; offset < seedsSearched && offsets.length < generalRuns; offset++)
-    if (!hasOwnScenarios({ ...options, seed: seedAfter(options.seed, offset) })) offsets.push(offset)
+    if (!hasOwnScenarios(optionsOf(offsets.length, seedAfter(firstSeed, offset)))) offsets.push(offset)
   return offsets
 }

@@ -165,7 +165,18 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
   let unmetMs = 0
   const steering = new Steering()
   const switches = switchesFor(String(firstSeed), { isVaried: true, hasScenarios: true })
-  const seedAt = generalRunsFirst({ ...common, ...switches, seed: String(firstSeed) })
+  const optionsOf = (index: number, seed: string): PlanOptions => {
+    const faults = faultSets[index % faultSets.length]
+    const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
+    return withCampaignChoices({
+      ...common,
+      ...(faults && { faults }),
+      ...(workload && { workload }),
+      seed,
+      ...switches,
+    })
+  }
+  const seedAt = generalRunsFirst(String(firstSeed), optionsOf)
   const idAt = (index: number): string => `run ${seedAt(index)}`
   return {
     mode: 'real',
@@ -175,11 +186,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     count: Number.POSITIVE_INFINITY,
     idAt,
     at(index, seen) {
-      const seed = seedAt(index)
-      const faults = faultSets[index % faultSets.length]
-      const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
-      const named = { ...(faults && { faults }), ...(workload && { workload }) }
-      const drawn = withCampaignChoices({ ...common, ...named, seed, ...switches })
+      const drawn = optionsOf(index, seedAt(index))
       const open = seen ? steering.steered(drawn, seen) : drawn
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       return drawnRun(idAt(index), asked, asked !== drawn)

@@ -1,14 +1,19 @@
 /** Measures the tables of `docs/evidence.md` again, and prints them as Markdown: `npm run bench:evidence -- --help`. */
-import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Argument, Command } from 'commander'
 import { execa } from 'execa'
+
+const root = join(import.meta.dirname, '../..')
 
 interface Row {
   /** The cells before the figure, as the manual has them. */
   readonly title: string
-  /** The arguments of `node`, separated by spaces. `RELEASE` stands for the folder of `--beside`. */
+  /** The arguments of `node`, separated by spaces. `RELEASE` stands for a checkout of `release`. */
   readonly command: string
+  /** The commit to compare with. */
+  readonly release?: string
   /** Finds the figure in the command's output. The groups of the first match fill `$1` and `$2` of the text. */
   readonly figure: readonly [pattern: RegExp, text: string]
 }
@@ -29,15 +34,19 @@ function correctStore(set: string, runs: number): Row {
   return { title, command, figure: [/^\d+ runs without a bug: (.*)/m, '$1'] }
 }
 
-function simulationSpeed(title: string, options: string): Row {
+function simulationSpeed(title: string, { release, options }: { release: string; options: string }): Row {
   const command = `scripts/bench/node-simulation.ts --beside RELEASE ${options}`
-  return { title, command, figure: [/this +(\S+) s per CPU s.*?(\S+) times the runs/s, '$1 | $2'] }
+  return {
+    title: `${title} | ${release}`,
+    command,
+    release,
+    figure: [/this +(\S+) s per CPU s.*?(\S+) times the runs/s, '$1 | $2'],
+  }
 }
 
 export const tables = {
   bugs: [
     simulatedBugs('`pipelined` | for 3 of its bugs', 'pipelined'),
-    simulatedBugs('`library`, held-out bugs | **no**', 'held-out'),
     simulatedBugs('`library` | yes', 'tuned'),
     simulatedBugs('`streaming` | yes', 'streaming'),
     knownBugs('built-in, 20 simulated minutes | yes', '--real-for 0s --simulated-for 20m --first-seed v4-1'),
@@ -62,16 +71,17 @@ export const tables = {
     },
   ],
   speed: [
-    simulationSpeed(
-      '`library`: simulated seconds per CPU second',
-      '--first-seed v3-1 --seeds 40 RELEASE/calibration/library/kv.yaml',
-    ),
-    simulationSpeed(
-      'the built-in store as a Node.js program: the same',
-      '--first-seed v2-1 --seeds 20 scripts/bench/own-store.ts',
-    ),
+    simulationSpeed('`library`: simulated seconds per CPU second', {
+      release: '934e25d',
+      options: '--first-seed v3-1 --seeds 40 RELEASE/calibration/library/kv.yaml',
+    }),
+    simulationSpeed('the built-in store as a Node.js program: the same', {
+      release: 'cef6248',
+      options: '--first-seed v2-1 --seeds 20 RELEASE/scripts/bench/own-store.ts',
+    }),
     {
-      title: 'etcd 3.4.23: effective faults per minute of a campaign',
+      title: 'etcd 3.4.23: effective faults per minute of a campaign | cef6248',
+      release: 'cef6248',
       command: 'scripts/bench/faults.ts etcd --campaign 3m --beside RELEASE',
       figure: [/(\d+)\.\d+ faults per minute.*?(\S+) times the figure/s, '$1 | $2'],
     },
@@ -83,29 +93,36 @@ export function lineOf({ title, figure: [pattern, text] }: Row, output: string):
   return found && `| ${title} | ${found.replace(pattern, text)} |`
 }
 
-if (import.meta.main) {
-  const program = new Command('npm run bench:evidence --')
-    .description('Measures one table of docs/evidence.md. It takes up to two hours, and needs an idle machine.')
-    .addArgument(new Argument('<table>').choices(Object.keys(tables)))
-    .option('--beside <folder>', 'for the table speed: an installed checkout of the release to compare with')
-    .parse()
-  const name = program.args[0] as keyof typeof tables
-  const { beside = '' } = program.opts<{ beside?: string }>()
-  if (name === 'speed' && !(beside && existsSync(join(beside, 'node_modules'))))
-    program.error('speed needs --beside, with a checkout of faultline in which `npm ci` has run')
-  const lines: string[] = []
-  for (const row of tables[name]) {
+/** Shows the output of the row's command while it runs, and returns the row's line. */
+async function measure(row: Row): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'faultline-release-'))
+  try {
+    if (row.release !== undefined) {
+      await execa({ cwd: root, encoding: 'buffer' })`git archive ${row.release}`.pipe`tar -x -C ${folder}`
+      await execa({ cwd: folder })`npm ci --ignore-scripts`
+    }
     console.log(`\n$ node ${row.command}`)
-    const words = row.command.split(' ').map((word) => word.replace('RELEASE', () => resolve(beside)))
+    const words = row.command.split(' ').map((word) => word.replace('RELEASE', () => folder))
     const { failed, stdout } = await execa(process.execPath, words, {
-      cwd: join(import.meta.dirname, '../..'),
+      cwd: root,
       stdout: ['pipe', 'inherit'],
       stderr: 'inherit',
       reject: false,
     })
     const line = lineOf(row, stdout)
     if (failed || line === undefined) process.exitCode = 1
-    lines.push(line ?? `| ${row.title} | not in the output |`)
+    return line ?? `| ${row.title} | not in the output |`
+  } finally {
+    rmSync(folder, { recursive: true })
   }
+}
+
+if (import.meta.main) {
+  const { args } = new Command('npm run bench:evidence --')
+    .description('Measures one table of docs/evidence.md. It takes up to three hours, and needs an idle machine.')
+    .addArgument(new Argument('<table>').choices(Object.keys(tables)))
+    .parse()
+  const lines: string[] = []
+  for (const row of tables[args[0] as keyof typeof tables]) lines.push(await measure(row))
   console.log(`\n${lines.join('\n')}`)
 }

@@ -46,7 +46,7 @@ export function campaignCommand(): Command {
   const all = defaults.faults.join('+')
   const command = new Command('campaign')
     .description(
-      'Test a system many times, and group the failures into findings. With --for, it runs new seeds with random settings until the time is up. Otherwise it runs every combination of workloads, fault sets and seeds. The exit code is that of the worst outcome.',
+      'Test a system many times, and group the failures into findings. With --for, it runs new seeds with random settings until the time is up. Otherwise it runs every combination of workloads, fault sets and seeds. The exit code is that of the worst outcome, apart from known issues and, with --for, a few vacuous runs.',
     )
     .addOption(workloadsOption())
     .option(

@@ -50,7 +50,7 @@ const realOverheadMs = 15_000
 export function nightlyCommand(): Command {
   const command = new Command('nightly')
     .description(
-      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome.',
+      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome, apart from known issues and a few vacuous runs.',
     )
     .addOption(
       new Option('--for <duration>', 'time limit, such as 10m or 8h; the canaries and the first run always finish')
