@@ -1,20 +1,9 @@
 /** What the general search works on: the sorted history, and its configurations. A configuration is never modified. */
 import type { Model, StepContext } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
+import type { Item } from './item.ts'
 import { Machine, refused } from './machine.ts'
 import { type Reads, readsOf } from './reads.ts'
-
-/** An operation as the search needs it. */
-export interface Item {
-  /** Its index in the given list. */
-  readonly index: number
-  readonly call: number
-  readonly return: number
-  /** Equal for equal input and output. */
-  readonly class: number
-  readonly isReadOnly: boolean
-  readonly scopes: readonly string[]
-}
 
 export interface History {
   readonly machine: Machine<unknown, unknown, unknown>

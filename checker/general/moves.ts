@@ -17,7 +17,8 @@
  *   operation, a move is not tried if it leads to the same state without that operation. The previous configuration has
  *   this move too, and its result differs only in that the pending operation is still unused.
  */
-import { afterMove, type Configuration, type History, type Item } from './configuration.ts'
+import { afterMove, type Configuration, type History } from './configuration.ts'
+import type { Item } from './item.ts'
 import { refused } from './machine.ts'
 import type { Pending } from './pending.ts'
 import { type Reads, type Sequence, sequenceIn, startsWith } from './reads.ts'

@@ -1,5 +1,6 @@
 /** The pending operations of the general search: which ones a configuration has used, and which ones it can use. */
-import type { History, Item, Trail } from './configuration.ts'
+import type { History, Trail } from './configuration.ts'
+import type { Item } from './item.ts'
 
 /** Equal pending operations. They take effect in the order of their calls. */
 interface Group {

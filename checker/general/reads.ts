@@ -6,9 +6,15 @@
  */
 import type { Operation } from '../operation.ts'
 import { isPlainObject, isSameData } from '../plain-data.ts'
-import type { Configuration, Item } from './configuration.ts'
+import type { Item } from './item.ts'
 
 export type Sequence = string | readonly unknown[]
+
+/** The part of a configuration that says which operations are still to be linearized. */
+interface Position {
+  readonly open: readonly Item[]
+  readonly called: number
+}
 
 /** A completed operation that returned a string or a list. */
 interface Read {
@@ -59,7 +65,7 @@ export class Reads {
   }
 
   /** The shortest of the next outputs that appends can turn `current` into. */
-  goalOf(from: Configuration, due: Item, current: Sequence): Sequence | undefined {
+  goalOf(from: Position, due: Item, current: Sequence): Sequence | undefined {
     let goal: Sequence | undefined
     for (const output of this.#outputsAhead(from, due)) {
       if (output.length <= current.length || (goal !== undefined && goal.length <= output.length)) continue
@@ -69,7 +75,7 @@ export class Reads {
   }
 
   /** Whether none of the next outputs contains what an operation wrote. The first result for an operation is kept. */
-  isUnread(from: Configuration, item: Item, current: Sequence, next: Sequence): boolean {
+  isUnread(from: Position, item: Item, current: Sequence, next: Sequence): boolean {
     let isUnread = this.#isUnread.get(item)
     if (isUnread === undefined) {
       const written = startsWith(next, current) ? next.slice(current.length) : next
@@ -83,7 +89,7 @@ export class Reads {
    * The outputs that can be the first to show the effect of an operation. They belong to the open reads, and to the later
    * reads up to the first one that is called after the operation returned.
    */
-  #outputsAhead({ open, called }: Configuration, item: Item): readonly Sequence[] {
+  #outputsAhead({ open, called }: Position, item: Item): readonly Sequence[] {
     const outputs: Sequence[] = []
     for (const each of open) {
       const output = this.#outputs.get(each)

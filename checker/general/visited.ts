@@ -1,7 +1,8 @@
 /** The memory of the general search. If it exceeds its limit, it forgets all configurations. */
 import { mixed } from '../plain-data.ts'
-import type { Configuration, Item, Trail } from './configuration.ts'
+import type { Configuration, Trail } from './configuration.ts'
 import { doubled, HashIndex, noEntry } from './hash-index.ts'
+import type { Item } from './item.ts'
 import type { Pending } from './pending.ts'
 
 /** The approximate size of a configuration without its words. Tables are between half full and full. */

@@ -9,7 +9,8 @@
  * limited discrepancy search (Harvey & Ginsberg 1995).
  */
 import { Agenda } from './agenda.ts'
-import { type Configuration, firstConfiguration, type History, type Item } from './configuration.ts'
+import { type Configuration, firstConfiguration, type History } from './configuration.ts'
+import type { Item } from './item.ts'
 import { Moves, type Rules } from './moves.ts'
 import { Pending } from './pending.ts'
 import { Visited } from './visited.ts'

@@ -18,6 +18,6 @@ test('a row shows the figures in the output, and no figure if they are missing',
     '  beside     20.1 s per CPU s, 1.30 CPU s per run, 778 MB; 40 valid',
     '  1.11 times the runs per CPU second of old; 40 of 40 runs identical',
   ]
-  expect(lineOf(row, output.join('\n'))).toBe(`| ${row.title} | 22.3 | 1.11 |`)
+  expect(lineOf(row, output.join('\n'))).toBe(`| ${row.title} | 1.11 |`)
   expect(lineOf(row, output[0]!)).toBeUndefined()
 })

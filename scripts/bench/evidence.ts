@@ -40,7 +40,7 @@ function simulationSpeed(title: string, { release, options }: { release: string;
     title: `${title} | ${release}`,
     command,
     release,
-    figure: [/this +(\S+) s per CPU s.*?(\S+) times the runs/s, '$1 | $2'],
+    figure: [/(\S+) times the runs/, '$1'],
   }
 }
 
@@ -71,7 +71,7 @@ export const tables = {
     },
   ],
   speed: [
-    simulationSpeed('`library`: simulated seconds per CPU second', {
+    simulationSpeed('`library`: simulated runs per CPU second', {
       release: '934e25d',
       options: '--first-seed v3-1 --seeds 40 RELEASE/calibration/library/kv.yaml',
     }),
@@ -83,7 +83,7 @@ export const tables = {
       title: 'etcd 3.4.23: effective faults per minute of a campaign | cef6248',
       release: 'cef6248',
       command: 'scripts/bench/faults.ts etcd --campaign 3m --beside RELEASE',
-      figure: [/(\d+)\.\d+ faults per minute.*?(\S+) times the figure/s, '$1 | $2'],
+      figure: [/(\S+) times the figure/, '$1'],
     },
   ],
 } satisfies Record<string, readonly Row[]>
