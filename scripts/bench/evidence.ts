@@ -28,9 +28,8 @@ function knownBugs(title: string, options: string): Row {
   return { title, command, figure: [/\*\*found\*\* \|[ |]*(\d+ of \d+)/, '$1'] }
 }
 
-function correctStore(set: string, runs: number): Row {
-  const command = `scripts/bench/library.ts --set ${set} --correct ${runs} --first-seeds v4-20001`
-  const title = `\`${set === 'tuned' ? 'library' : set}\`, simulated`
+function correctStore(title: string, options: string): Row {
+  const command = `scripts/bench/library.ts --correct 1000 ${options}`
   return { title, command, figure: [/^\d+ runs without a bug: (.*)/m, '$1'] }
 }
 
@@ -54,11 +53,14 @@ export const tables = {
     knownBugs('the same with `v2` seeds | yes', '--real-for 2m --simulated-for 0s --first-seed v2-1'),
   ],
   'false-alarms': [
-    correctStore('pipelined', 1000),
-    correctStore('streaming', 1000),
-    correctStore('tuned', 1000),
+    correctStore('`pipelined`', '--set pipelined --first-seeds v4-20001'),
+    correctStore('`streaming`', '--set streaming --first-seeds v4-20001'),
+    correctStore(
+      '`library`, with changes of members',
+      '--set members --first-seeds v4-1001 --flags=--faults=membership,move-leader,restart,wipe,partition,kill,pause,power,hold',
+    ),
     {
-      title: 'built-in, simulated',
+      title: 'built-in',
       command: 'controller/launch.js simulate --first-seed v4-500000 --runs 1000 --keep-going',
       figure: [/^[\d,]+ runs: ([^;]*);/m, '$1'],
     },
