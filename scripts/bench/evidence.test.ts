@@ -5,10 +5,8 @@ import { lineOf, tables } from './evidence.ts'
 const page = readFileSync(new URL('../../docs/evidence.md', import.meta.url), 'utf8')
 
 test.each(Object.entries(tables))('the manual has the rows of the table %s, in their order', (_name, rows) => {
-  const lines = page.split('\n')
-  const first = lines.findIndex((line) => line.startsWith(`| ${rows[0]?.title} | `))
-  const shown = lines.slice(first, lines.indexOf('', first))
-  expect(shown).toEqual(rows.map(({ title }) => expect.stringContaining(`| ${title} | `)))
+  const shown = page.split('\n\n').map((table) => table.split('\n').slice(2))
+  expect(shown).toContainEqual(rows.map(({ title }) => expect.stringContaining(`| ${title} | `)))
 })
 
 test('a row shows the figures in the output, and no figure if they are missing', () => {
