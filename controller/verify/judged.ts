@@ -76,7 +76,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun): Judgement
 
 /** Whether a failure that remains after the cause is gone is known to be another bug. Only then is the answer "fixed". */
 export function isAnotherBug(failure: RunFailure, { finding, older = [] }: Reproducer): boolean {
-  // Chance decides which symptom a bug shows, but each broken rule is evidence of its own cause.
+  // One bug can show different symptoms in different runs. A different broken rule, however, points to a different bug.
   return isRule(finding) && (failure.layer === 'rule' || older.some((other) => isOwn(failure, other)))
 }
 
