@@ -32,6 +32,8 @@ export interface Tally {
   readonly deepHits: number
   /** The hits that ended the main phase early. */
   readonly earlyHits: number
+  /** The seeds of the hits. */
+  readonly failedSeeds: readonly string[]
   readonly passes: number
   /** The time of all tries, and that of their main phases. */
   readonly seconds: number
@@ -41,7 +43,16 @@ export interface Tally {
   readonly best?: FinishedRun | undefined
 }
 
-export const untried: Tally = { tries: 0, hits: 0, deepHits: 0, earlyHits: 0, passes: 0, seconds: 0, mainMs: 0 }
+export const untried: Tally = {
+  tries: 0,
+  hits: 0,
+  deepHits: 0,
+  earlyHits: 0,
+  failedSeeds: [],
+  passes: 0,
+  seconds: 0,
+  mainMs: 0,
+}
 
 export interface Measured {
   readonly loop: Loop
@@ -205,6 +216,7 @@ export class Attempts {
       hits: tally.hits + Number(isHit),
       deepHits: tally.deepHits + Number(isDeep),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
+      failedSeeds: isHit ? [...tally.failedSeeds, plan.seed] : tally.failedSeeds,
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,
       mainMs: tally.mainMs + mainMs,

@@ -95,9 +95,17 @@ function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
   return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
 }
 
-function withFacts(outcome: Outcome, { branch, experiments, rate, signatures }: Shrunk): Outcome {
+function withFacts(outcome: Outcome, { branch, experiments, failedSeeds, rate, signatures }: Shrunk): Outcome {
   if (rate === undefined && branch === undefined) return outcome
-  const reproducer = { hits: 0, tries: 0, ...rate, experiments, ...(branch && { branch }), ...signatures }
+  const reproducer = {
+    hits: 0,
+    tries: 0,
+    ...rate,
+    ...(failedSeeds && { failedSeeds }),
+    experiments,
+    ...(branch && { branch }),
+    ...signatures,
+  }
   return { ...outcome, reproducer }
 }
 

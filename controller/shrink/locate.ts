@@ -7,6 +7,8 @@ export interface LocateLimits {
   /** Until then, a loop that fails slowly does not end the phase. */
   readonly betterUntilMs: number
   readonly untilMs: number
+  /** Any loop that fails in most tries ends the phase, however many faults it has. */
+  readonly isForProof: boolean
 }
 
 interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
@@ -32,11 +34,12 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   const { mode, sought } = attempts
   const arms: Arm[] = candidatesOf(run, sought).map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
   const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enoughHits[mode] && isFaithful(tally)
+  const isReadable = ({ isBroad, tally }: Arm): boolean =>
+    !isBroad &&
+    costOf(tally, mode) / tally.hits <= quickMs / 1000 &&
+    (tally.best?.outcome.faults.begun ?? 0) <= fewFaults
   const isGood = (arm: Arm): boolean =>
-    !arm.isBroad &&
-    isConfirmed(arm) &&
-    costOf(arm.tally, mode) / arm.tally.hits <= quickMs / 1000 &&
-    (arm.tally.best?.outcome.faults.begun ?? 0) <= fewFaults
+    isConfirmed(arm) && (limits.isForProof ? 3 * arm.tally.hits >= 2 * arm.tally.tries : isReadable(arm))
   const tooLong = new Set<Arm>()
   const tryOnce = async (arm: Arm, untilMs: number): Promise<void> => {
     // If the nodes take long to start and stop, a longer try uses the time better.

@@ -15,7 +15,7 @@ import { plural } from '../../results/report/wording/figures.ts'
 import type { BranchFacts, Experiment, ReproducerFacts } from '../../results/store/experiments.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
-import { Attempts, type Counting, type Measured, untried } from './attempts.ts'
+import { Attempts, type Counting, fitted, type Measured, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
 import { passesNeeded } from './chance.ts'
 import { experimentsOn } from './experiments.ts'
@@ -30,8 +30,8 @@ export interface Search {
   readonly forMs: number
   /** Called after each try, and when a phase begins. */
   readonly onProgress?: (progress: Progress) => void
-  /** Ends the search once the rate is known. Default: false. */
-  readonly skipsExperiments?: boolean
+  /** Looks for the shortest proof of a fix instead of the smallest plan, and skips phases 2 and 5. Default: false. */
+  readonly isForProof?: boolean
 }
 
 export interface Progress {
@@ -46,6 +46,7 @@ export interface Shrunk {
   readonly hit?: FinishedRun
   /** That of the plan of `hit`, or else of the original plan. Absent if no time was left to measure it. */
   readonly rate?: Rate
+  readonly failedSeeds?: readonly string[]
   readonly secondsPerFailure?: number
   readonly branch?: BranchFacts
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
@@ -73,9 +74,20 @@ const affordablePasses = 20
 const rateTries = { sim: 20, real: 5 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
+/** More hits would take more tries than they save in a proof. */
+const proofHits = 6
+
+/** Whether the tries so far, with those in progress, are enough for a rate. */
+type IsKnown = (rate: Rate) => boolean
+
+const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
+  real: ({ tries }) => tries >= rateTries.real,
+  sim: ({ hits, tries }) => tries >= rateTries.sim && (hits >= rare.hits || tries >= rare.tries),
+}
+const isKnownForProof: IsKnown = ({ hits, tries }) => hits >= proofHits || tries >= rare.tries
 
 export async function shrink(run: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
-  const { trials, forMs, onProgress, skipsExperiments } = search
+  const { trials, forMs, onProgress, isForProof = false } = search
   const { mode } = trials
   let phase: Progress['phase'] = 'locate'
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
@@ -90,23 +102,27 @@ export async function shrink(run: FailedRun, sought: Sought, search: Search): Pr
   try {
     enter('locate')
     const { any, better } = locateShares[mode]
-    const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + any * forMs }
+    const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + any * forMs, isForProof }
     smallest = (await locate(run, attempts, limits)) ?? smallest
 
-    enter('reduce')
-    smallest = await reduce(smallest, attempts, {
-      untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
-      onSmaller: (smaller) => {
-        smallest = smaller
-        report()
-      },
-    })
+    if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest) }
+    else {
+      enter('reduce')
+      smallest = await reduce(smallest, attempts, {
+        untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
+        onSmaller: (smaller) => {
+          smallest = smaller
+          report()
+        },
+      })
+    }
 
     enter('rate')
     attempts.settle()
     smallest = withinTime(smallest, attempts)
-    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter })
-    await measureRate(counting, attempts)
+    const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
+    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isKnown })
+    await measureRate(counting, attempts, { isKnown })
     const { loop, tally } = counting
     hit = branched?.hit ?? tally.best ?? smallest.tally.best
     const found = {
@@ -120,9 +136,10 @@ export async function shrink(run: FailedRun, sought: Sought, search: Search): Pr
     const rate = { hits: tally.hits, tries: tally.tries }
 
     enter('experiments')
-    const experiments = skipsExperiments ? [] : await experimentsOn(loop, rate, attempts)
+    const experiments = isForProof ? [] : await experimentsOn(loop, rate, attempts)
     const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
-    return { ...found, rate, ...speed, experiments }
+    const seeds = mode === 'sim' && rate.hits > 0 && { failedSeeds: tally.failedSeeds }
+    return { ...found, rate, ...seeds, ...speed, experiments }
   } finally {
     attempts.finish(hit)
   }
@@ -151,6 +168,13 @@ function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number)
   return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
 }
 
+/** Each pass takes the whole main phase, so a loop that always fails becomes no longer. */
+function quickestToProve(measured: Measured): Loop {
+  const { loop, tally } = measured
+  const fit = isRare(tally) ? loop : fitted(measured, 'sim', 2)
+  return tally.hits === tally.tries && fit.plan.durationMs > loop.plan.durationMs ? loop : fit
+}
+
 /** Takes back as much of a longer duration as would leave no time for two passes. */
 function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
   if (attempts.mode === 'sim') return { loop, tally }
@@ -159,15 +183,22 @@ function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
   return { tally, loop: changed(loop, { durationMs: Math.min(loop.plan.durationMs, Math.max(triedMs, affordableMs)) }) }
 }
 
+interface RatePhase {
+  readonly run: FailedRun
+  readonly attempts: Attempts
+  readonly enter: (phase: Progress['phase']) => void
+  readonly isKnown: IsKnown
+}
+
 /** Begins to measure a simulated loop, and branches it if its rate is low. Returns the tries with new seeds so far. */
 async function branchIfRare(
   { loop, tally }: Measured,
-  { run, attempts, enter }: { run: FailedRun; attempts: Attempts; enter: (phase: Progress['phase']) => void },
+  { run, attempts, enter, isKnown }: RatePhase,
 ): Promise<{ counting: Counting; branched?: Branched }> {
   const counting: Counting = { loop, tally: untried }
   if (attempts.mode === 'real') return { counting }
   if (!isRare(tally)) {
-    await measureRate(counting, attempts, attempts.afterShare(firstRateShare))
+    await measureRate(counting, attempts, { isKnown, untilMs: attempts.afterShare(firstRateShare) })
     const { hits, tries } = counting.tally
     if (hits === tries || (hits > 0 && passesNeeded({ hits, tries }) <= affordablePasses)) return { counting }
   }
@@ -181,15 +212,17 @@ async function branchIfRare(
   return { branched, counting: isSamePlan ? counting : { loop: { plan: branched.hit.plan }, tally: untried } }
 }
 
-async function measureRate(counting: Counting, attempts: Attempts, untilMs = attempts.endMs): Promise<void> {
-  const { mode } = attempts
+async function measureRate(
+  counting: Counting,
+  attempts: Attempts,
+  { isKnown, untilMs = attempts.endMs }: { isKnown: IsKnown; untilMs?: number },
+): Promise<void> {
   let hasTime = true
   const add = async (): Promise<void> => {
     if (!(await attempts.add(counting, { untilMs }))) hasTime = false
   }
   await attempts.sideBySide(counting.loop, (running) => {
     const { hits, tries } = counting.tally
-    const isOver = tries + running >= rateTries[mode] && (mode === 'real' || hits >= rare.hits || tries >= rare.tries)
-    return hasTime && !isOver ? add() : undefined
+    return hasTime && !isKnown({ hits, tries: tries + running }) ? add() : undefined
   })
 }

@@ -5,51 +5,34 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { hasRecurred } from '../../results/findings/reproducers.ts'
 import { readWithoutHistory } from '../../results/store/store.ts'
-import { doRunsHere } from '../batch/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
-import { showing, type Trials, tryPlans } from '../batch/try-plans.ts'
+import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { simulatedExample, soughtIn } from '../shrink/example.ts'
 import { type OldCode, oldCodeOf } from '../simulate/kept-code.ts'
 import type { BetterSearch } from './better.ts'
-import { idOf, noteShrunk, type Reproducer, reproducerOfRun, runOf, shrunkFrom, wantedNamed } from './reproducer.ts'
+import { noteShrunk, type Reproducer, reproducerOfRun, runOf, shrunkFrom, wantedNamed } from './reproducer.ts'
 import { lastSeedOf, type Series } from './series.ts'
-
-export interface Measured {
-  readonly reproducer: Reproducer
-  /**
-   * The seeds with which the old code failed. They make good first tries: an edit that leaves the bug alone fails on them
-   * at least as often as on new seeds.
-   */
-  readonly seeds: readonly string[]
-}
 
 /** Shrinks the run of a reproducer with its old code. Returns `undefined` without such code, or if that does not fail. */
 export async function shrunkWithOldCode(
   reproducer: Reproducer,
   search: Omit<BetterSearch, 'hit'>,
-): Promise<Measured | undefined> {
+): Promise<Reproducer | undefined> {
   const { finding } = reproducer
   const { root } = search.trials
   const earlier = shrunkFrom(reproducer, root)
-  if (earlier) return { reproducer: earlier, seeds: [] }
+  if (earlier) return earlier
   const oldCode = await codeOf(reproducer)
   const { plan, outcome, dir = '', name = '' } = oldCode?.run ?? {}
   const sought = plan && outcome && soughtIn(plan, outcome, root, finding)
   if (!plan || !outcome || !sought) return undefined
-  const hits: Plan[] = []
-  const trials = watched(search.trials, (finished) => showing(finding)(finished) && hits.push(finished.plan))
-  const limits = { ...search, trials, skipsExperiments: true }
+  const limits = { ...search, trials: keepingNothing(search.trials), isForProof: true }
   const example = await simulatedExample({ plan, repeat: undefined, oldCode }, sought, limits).catch(withoutOldCode)
   if (example?.run === undefined || !hasRecurred(example)) return undefined
   const finished = finishedRun({ id: name, mode: 'sim', group: plan.workload.name, plan }, outcome, { seconds: 0 })
   search.onExample({ finished, failure: sought.failure }, example)
   noteShrunk(dir, finding, example)
-  const found = { ...reproducerOfRun(root, readWithoutHistory(join(root, example.run)), finding), finding }
-  const same = hits.filter((hit) => !hit.world?.branches && idOf({ ...found, plan: hit }) === idOf(found))
-  return {
-    reproducer: found,
-    seeds: [...new Set(same.map(({ seed }) => seed))].filter((seed) => seed !== found.plan.seed),
-  }
+  return { ...reproducerOfRun(root, readWithoutHistory(join(root, example.run)), finding), finding }
 }
 
 /** A rate of the cause alone is known well enough after so many failures, or so many tries. */
@@ -63,10 +46,10 @@ export async function byCauseAlone(
   series: Series,
   other: FinishedRun,
   { trials, forMs }: { trials: Trials; forMs: number },
-): Promise<Measured> {
+): Promise<Reproducer> {
   const { reproducer, original } = series
   const { finding, mode, older = [] } = reproducer
-  const unmeasured = { reproducer: { ...reproducer, isByCauseAlone: true }, seeds: [] }
+  const unmeasured = { ...reproducer, isByCauseAlone: true }
   const oldCode = await codeOf(reproducer)
   if (mode === 'real' || (oldCode === undefined && original === undefined)) return unmeasured
   const { system } = reproducer.plan
@@ -76,7 +59,7 @@ export async function byCauseAlone(
     for (const plan of series.plans()) yield asBefore(plan)
   }
   const seen = new Set<string>()
-  const tried = await tryPlans(plans(), watched(trials), {
+  const tried = await tryPlans(plans(), keepingNothing(trials), {
     forMs,
     isHit: ({ run }) => run.id !== '1' && failuresIn(run).some((failure) => isOwn(failure, finding)),
     isOver: ({ hits, tries }) => hits.length >= enough.hits || tries > enough.tries,
@@ -87,10 +70,13 @@ export async function byCauseAlone(
   // Without a hit, this may be today's code after all.
   if (tried === undefined || tried.hits.length === 0) return unmeasured
   const rate = { hits: tried.hits.length, tries: tried.tries - 1 }
-  const { branch: _branch, ...measured } = unmeasured.reproducer
+  const { branch: _branch, ...measured } = unmeasured
   return {
-    reproducer: { ...measured, rate, counted: [finding.signature], older: [...older, ...[...seen].map(wantedNamed)] },
-    seeds: tried.hits.map(({ plan }) => lastSeedOf(plan)),
+    ...measured,
+    rate,
+    failedSeeds: tried.hits.map(({ plan }) => lastSeedOf(plan)),
+    counted: [finding.signature],
+    older: [...older, ...[...seen].map(wantedNamed)],
   }
 }
 
@@ -100,19 +86,8 @@ async function codeOf(reproducer: Reproducer): Promise<OldCode | undefined> {
 }
 
 /** The failures of the old code are no new findings, so none of its tries is kept. */
-function watched({ isKept: _isKept, ...trials }: Trials, onTry: (finished: FinishedRun) => unknown = () => 0): Trials {
-  const { doRuns = doRunsHere } = trials
-  return {
-    ...trials,
-    doRuns: (options) =>
-      doRuns({
-        ...options,
-        onFinished(finished) {
-          onTry(finished)
-          return options.onFinished(finished)
-        },
-      }),
-  }
+function keepingNothing({ isKept: _isKept, ...trials }: Trials): Trials {
+  return trials
 }
 
 /** The old code may need a file that today's project no longer has. */

@@ -8,8 +8,11 @@ import type { Series } from './series.ts'
 /** The simulated seconds in one second, for a run that has not measured them. */
 const usualSpeed = { programs: 5, builtIn: 100 }
 
-/** The old code is searched if a proof needs more passes and more time than this. The search gets that time, within this share. */
-export const oldCodeSearch = { passes: 100, ms: 45_000, share: 0.85 }
+/**
+ * The old code is searched if a proof needs more passes and more time than this. The search may take this share of the
+ * time. Together with the proof, it usually takes as long as so many runs of the failed plan.
+ */
+export const oldCodeSearch = { passes: 100, ms: 45_000, share: 0.8, usualRuns: 25 }
 
 /** The time of so many passes, one after another. */
 export function proofMs({ mode, plan, speed }: Reproducer, passes: number): number {

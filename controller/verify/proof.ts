@@ -2,11 +2,11 @@ import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
+import { isRare } from '../../results/findings/reproducers.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { keepingOnlyMisses, nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
+import { keepingOnlyMisses, nowOf, type Trials, type Tried, tryPlans, withSeed } from '../batch/try-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
-import type { Measured } from './before-fix.ts'
 import type { Better, BetterSearch } from './better.ts'
 import { isCrashOrStall, judged, olderOf } from './judged.ts'
 import type { Assignments } from './options.ts'
@@ -75,7 +75,6 @@ export class Proof {
   readonly #options: VerifyOptions
   readonly #endMs: number
   #hasDiverged = false
-  #firstSeeds: string[] = []
 
   constructor(reproducer: Reproducer, options: VerifyOptions, endMs: number) {
     this.given = reproducer
@@ -85,11 +84,9 @@ export class Proof {
   }
 
   /** The proof of another reproducer in the same call. */
-  of({ reproducer, seeds }: Measured): Proof {
+  of(reproducer: Reproducer): Proof {
     const { onStored: _onStored, ...options } = this.#options // The user has read about the stored run already.
-    const proof = new Proof(reproducer, options, this.#endMs)
-    proof.#firstSeeds = [...seeds]
-    return proof
+    return new Proof(reproducer, options, this.#endMs)
   }
 
   hasOwnFailure(): boolean {
@@ -116,6 +113,7 @@ export class Proof {
       const forMs = this.#leftMs()
       await tryPlans([this.series.plan()], this.#trials(), { forMs, isHit: () => false, onTry })
       this.storedRunMs = forMs - this.#leftMs()
+      await this.repeatFailedSeeds()
     }
     const { original } = this.series
     if (original === undefined || isFromFile) return
@@ -125,6 +123,24 @@ export class Proof {
       return this.#isMeasured() || original.tally().passes >= (3 * tries) / hits
     }
     await this.#repeat(original, 'measure', isOver).catch(withoutOldOptions)
+  }
+
+  /**
+   * A partial fix can close the path of the stored run, and so pass all tries of its branch. Other seeds have reached the
+   * bug on other paths. They fail again for certain, unless the edit has changed their runs.
+   */
+  async repeatFailedSeeds(): Promise<void> {
+    const { series } = this
+    const { failedSeeds = [], keptFingerprint, plan, rate } = series.reproducer
+    // New seeds find a frequent failure just as soon, and their passes count.
+    const isFrequent = keptFingerprint === undefined && rate !== undefined && !isRare(rate)
+    if (isFrequent || this.tries.some(isFailed)) return
+    const isExact = (seed: string): boolean => seed === plan.seed && plan.world?.branches === undefined
+    const plans = failedSeeds.filter((seed) => !isExact(seed)).map((seed) => withSeed(series.plan(), seed))
+    const isHit = (finished: FinishedRun): boolean => this.#isHit(finished)
+    const isOver = ({ hits }: Tried): boolean => hits.length > 0
+    const [hit] = (await tryPlans(plans, this.#trials(), { forMs: this.#leftMs(), isHit, isOver })).hits
+    if (hit) this.addChosen(hit)
   }
 
   /** The run that the user has named may still fail, although the reproducer that was made from it passes. */
@@ -200,9 +216,8 @@ export class Proof {
   }
 
   async #repeat(series: Series, purpose: Try['purpose'], isOver: (running: number) => boolean): Promise<void> {
-    const { nextSeed: drawSeed = randomSeed, onTry } = this.#options
+    const { nextSeed = randomSeed, onTry } = this.#options
     const isTest = purpose === 'test'
-    const nextSeed = (): string => (isTest ? this.#firstSeeds.shift() : undefined) ?? drawSeed()
     const tries = isTest ? this.tries : []
     const isUseless = (): boolean =>
       tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[series.reproducer.mode]

@@ -34,6 +34,8 @@ export interface Reproducer {
   readonly keepsSeed: boolean
   /** What the search has measured. */
   readonly rate?: Rate
+  /** The seeds of the simulated tries that failed then. */
+  readonly failedSeeds?: readonly string[] | undefined
   /** How often it failed from the last branch of its plan. */
   readonly branch?: BranchFacts
   /** Present if its tries vary only what follows that branch: the fingerprint that they must have before it. */
@@ -128,6 +130,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     ...(branch && { branch }),
     ...(run && sought && { aimsAtRule: aimsAtRule(run, sought) }),
     counted: run?.outcome?.reproducer?.counted,
+    failedSeeds: run?.outcome?.reproducer?.failedSeeds,
     older: olderThan(finding, run, root),
     ...(run ? needsOf(run) : { faults: [] }),
   }
@@ -151,13 +154,14 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wa
   const finding = findingNamed(readFindings(root), sought.finding.signature)
   const known = finding && reproducerOfFinding(root, finding)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
-  const { branch, counted, hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  const { branch, counted, failedSeeds, hits = 0, tries = 0 } = outcome.reproducer ?? {}
   return {
     ...own,
     ...measuredAs(mode, { hits, tries }),
     ...(branch && { branch }),
     aimsAtRule: aimsAtRule(run, sought),
     counted,
+    failedSeeds,
     older: olderThan(sought.finding, run, root),
     ...needsOf(run),
   }

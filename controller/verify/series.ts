@@ -6,7 +6,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { endingAtViolation, runningToEnd, withSeed } from '../batch/try-plans.ts'
-import { passesNeeded } from '../shrink/chance.ts'
+import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import { withBranch } from '../simulate/branches.ts'
 import { type Judgement, judged } from './judged.ts'
 import { type Assignments, changesOf, runnablePlan, withChanges } from './options.ts'
@@ -27,14 +27,6 @@ export interface Try extends Judgement {
   readonly purpose: StoredTry['purpose']
   /** The try repeated the stored run, or a search chose it. Only its failure counts, and not for the rate. */
   readonly isExact: boolean
-}
-
-/**
- * An edit that only shifts the timing can lower the rate of a reproducer. Simulated passes are cheap, so a simulation needs
- * twice as many, and at least ten. A long proof gets only a fixed number more.
- */
-export function withMargin(passes: number, mode: Reproducer['mode']): number {
-  return mode === 'real' ? passes : Math.max(10, passes + Math.min(passes, 30))
 }
 
 /** How far a proof is. */
@@ -132,11 +124,11 @@ export class Series {
 
   standing(): Standing {
     const { passes, attempt } = this.tally()
-    return {
-      rate: this.#measured(),
-      passes,
-      needed: withMargin(passesNeeded(this.earlierRate(), attempt), this.reproducer.mode),
-    }
+    const { mode, isFromFile } = this.reproducer
+    const earlier = this.earlierRate()
+    const inCount = mode === 'sim' ? simulatedPassesNeeded : passesNeeded
+    const needed = isFromFile ? savedPassesNeeded(earlier, mode) : inCount(earlier, attempt)
+    return { rate: this.#measured(), passes, needed }
   }
 
   tally(): Tally {

@@ -8,13 +8,12 @@ import { explanationOf, headlineOf } from '../../results/report/headline/headlin
 import { count, plural } from '../../results/report/wording/figures.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { passesNeeded } from '../shrink/chance.ts'
-import { runsBesideSearch } from '../shrink/example.ts'
+import { simulatedPassesNeeded } from '../shrink/chance.ts'
 import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
 import { isRule } from './judged.ts'
 import { affordablePasses } from './proof.ts'
 import type { Reproducer } from './reproducer.ts'
-import { type Series, type Standing, type Try, withMargin } from './series.ts'
+import type { Series, Standing, Try } from './series.ts'
 import type { Verification } from './verify.ts'
 
 /** The first line of a call: the finding, and how long its proof may take. */
@@ -23,12 +22,12 @@ export function openingText(series: Series): string {
   const { passes, needed: unbranched } = series.standing()
   const needed = Math.min(
     unbranched,
-    branch && unbranched > affordablePasses ? withMargin(passesNeeded(branch.rate), 'sim') : unbranched,
+    branch && unbranched > affordablePasses ? simulatedPassesNeeded(branch.rate) : unbranched,
   )
   const left = Math.max(1, needed - passes)
   const estimate =
     needed === unbranched && canUseOldCode(series)
-      ? `A proof takes about ${roughly(1.5 * oldCodeSearch.ms + proofMs(series.reproducer, runsBesideSearch))}, because the failure is first shrunk with the old code`
+      ? `A proof takes about ${roughly(proofMs(series.reproducer, oldCodeSearch.usualRuns))}, because the failure is first measured with the old code`
       : `A proof needs ${plural(left, passes > 0 ? 'more pass' : 'pass', passes > 0 ? 'more passes' : 'passes')}, about ${roughly(proofMs(series.reproducer, left))}`
   return `${finding.signature}: ${title}. ${estimate}.`
 }

@@ -35,9 +35,12 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
     trials: { ...trials, mode: reproducer.mode },
     forMs: share * (endMs - nowOf(trials)),
   })
-  let proof = (await withOldCode(first, limits(oldCodeSearch.share))) ?? first
-  await proof.test(() => proof.wantsBetter() || proof.otherFailure()?.isNewFailure === true)
-  const hasSearched = proof.wantsBetter()
+  const measured = await withOldCode(first, limits(oldCodeSearch.share))
+  let proof = measured ?? first
+  // Today's code cannot show a better plan than the old code has.
+  const wantsBetter = (): boolean => measured === undefined && proof.wantsBetter()
+  await proof.test(() => wantsBetter() || proof.otherFailure()?.isNewFailure === true)
+  const hasSearched = wantsBetter()
   if (hasSearched) {
     proof = await withBetter(proof, limits())
     await proof.test(() => proof.otherFailure()?.isNewFailure === true)
@@ -52,7 +55,7 @@ async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Pro
   const { reproducer } = proof.series
   const { needed } = proof.series.standing()
   if (proof.hasOwnFailure() || !canUseOldCode(proof.series)) return undefined
-  const forMs = Math.min(search.forMs - runsBesideSearch * proof.storedRunMs, oldCodeSearch.ms)
+  const forMs = search.forMs - runsBesideSearch * proof.storedRunMs
   const measured = await shrunkWithOldCode(reproducer, { ...search, forMs })
   const next = measured && proof.of(measured)
   await next?.begin()
@@ -67,7 +70,7 @@ async function withBetter(proof: Proof, search: Omit<BetterSearch, 'hit'>): Prom
   const hit = failed ?? (hasOwnOptions ? better.hit : undefined)
   if (hit && !failed) proof.addChosen(hit)
   if (better.reproducer === undefined) return proof
-  const next = proof.of({ reproducer: better.reproducer, seeds: [] })
+  const next = proof.of(better.reproducer)
   if (hit) next.addChosen(hit)
   else await next.begin()
   return next
@@ -79,6 +82,7 @@ async function proofOfCause(whole: Proof, search: Omit<BetterSearch, 'hit'>): Pr
   if (other === undefined) return undefined
   const proof = whole.of(await byCauseAlone(whole.series, other, search))
   const { reproducer } = proof.series
+  await proof.repeatFailedSeeds()
   await proof.test(() => proof.tries.some(isNew))
   const result = await proof.result({ hasSearched: false })
   if (result.answer !== 'fixed') return result.failure && result

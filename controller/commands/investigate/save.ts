@@ -10,11 +10,11 @@ import { plural } from '../../../results/report/wording/figures.ts'
 import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { passesNeeded } from '../../shrink/chance.ts'
+import { savedPassesNeeded } from '../../shrink/chance.ts'
 import { type Assignments, runnablePlan } from '../../verify/options.ts'
 import { reproducerGiven } from '../../verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../../verify/reproducer-file.ts'
-import { Series, withMargin } from '../../verify/series.ts'
+import { Series } from '../../verify/series.ts'
 import { setOption } from '../options.ts'
 
 interface SaveOptions {
@@ -63,7 +63,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
   })
-  const needed = withMargin(passesNeeded(rate), reproducer.mode)
+  const needed = savedPassesNeeded(rate, reproducer.mode)
   console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row
   command  npx faultline verify ${quoted(file)}
   test     const { answer, text } = await verify({ file: ${JSON.stringify(file)} })
