@@ -3,20 +3,11 @@
  * response and the incidents that a report lists both choose from this list.
  */
 import type { NodeId } from '../../cluster/system/system.ts'
-import type { Incident } from '../store/origin.ts'
+import { type Deaths, type Incident, togetherUs } from '../store/origin.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { electionsOf } from '../timeline/reigns.ts'
-import { ofNode, type Period, type Span, type Timeline, timelineOf } from '../timeline/timeline.ts'
-import { deathsIn, withoutIdleCuts } from './nodes.ts'
-import type { Observed } from './observed.ts'
-
-/** The timeline of a run, and what it was made from. */
-export interface Records extends Timeline, Pick<Observed, 'events' | 'faults' | 'sightings' | 'logErrors'> {}
-
-export function recordsOf({ events: recorded, faults, sightings, logErrors }: Observed): Records {
-  const events = withoutIdleCuts(recorded, faults)
-  return { ...timelineOf(events, faults), events, faults, sightings, logErrors }
-}
+import { ofNode, type Period, type Span } from '../timeline/timeline.ts'
+import type { Records } from './records.ts'
 
 /** In order of time. Faults react to the other incidents, so they come last within one instant. */
 export function incidentsOf(node: NodeId, records: Records): Incident[] {
@@ -31,17 +22,44 @@ export function incidentsOf(node: NodeId, records: Records): Incident[] {
   ].sort((a, b) => a.timeUs - b.timeUs)
 }
 
+/** The deaths of a period. Those of different nodes count as one if they had the same reason and were close in time. */
+export function deathsIn({ dead, nodes }: Records, { fromUs, toUs }: Period): Deaths[] {
+  const groups: [Death, ...Death[]][] = []
+  for (const event of dead.filter(({ timeUs }) => fromUs <= timeUs && timeUs <= toUs)) {
+    const group = groups.findLast(([first]) => first.how === event.how && event.timeUs - first.timeUs < togetherUs)
+    if (group === undefined || group.some(({ node }) => node === event.node)) groups.push([event])
+    else group.push(event)
+  }
+  return groups.map((group) => deathsOf(group, nodes))
+}
+
+type Death = Span<'node-dead'>
+
+function deathsOf(all: readonly [Death, ...Death[]], nodes: readonly NodeId[]): Deaths {
+  const [{ timeUs, how, cause, stop }] = all
+  const counted = all.flatMap(({ lostBytes }) => lostBytes ?? [])
+  const lostBytes = counted.reduce((sum, bytes) => sum + bytes, 0)
+  const undoneNames = [...new Set(all.flatMap((each) => each.undoneNames ?? []))]
+  return {
+    nodes: all.map(({ node }) => node).sort(),
+    areAll: all.length === nodes.length && nodes.length > 1,
+    timeUs,
+    how,
+    isPowerCut: cause === 'power-cut',
+    isShutdown: stop === 'exited',
+    ...(counted.length > 0 && { lostBytes }),
+    hadUnsyncedData: lostBytes > 0 || all.some(({ hadUnsyncedData }) => hadUnsyncedData),
+    ...(undoneNames.length > 0 && { undoneNames }),
+  }
+}
+
 function machineFaults(node: NodeId, { clocks, dead, disks, down, nodes, paused }: Records): Incident[] {
-  const readyAfter = ({ fromUs }: Period): { readyUs?: number } => {
-    const toUs = ofNode(down, node).find((each) => each.fromUs === fromUs)?.toUs ?? Infinity
-    return toUs < Infinity ? { readyUs: toUs } : {}
+  const died = (span: Death): Incident => {
+    const readyUs = ofNode(down, node).find(({ fromUs }) => fromUs === span.fromUs)?.toUs ?? Infinity
+    return { type: 'died', deaths: deathsOf([span], nodes), ...timesOf(span), ...(readyUs < Infinity && { readyUs }) }
   }
   return [
-    ...ofNode(dead, node).flatMap((span) =>
-      deathsIn({ dead: [span], nodes }, span).map(
-        (deaths): Incident => ({ type: 'died', deaths, ...timesOf(span), ...readyAfter(span) }),
-      ),
-    ),
+    ...ofNode(dead, node).map(died),
     ...ofNode(paused, node).map((span): Incident => ({ type: 'paused', ...timesOf(span) })),
     ...ofNode(disks, node)
       .filter(hasHitDisk)

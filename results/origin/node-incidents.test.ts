@@ -6,8 +6,8 @@ import type { ReportedEvent, SystemEvent } from '../../cluster/system/system-eve
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
-import type { Observed, Symptom } from './observed.ts'
 import { originOf } from './origin.ts'
+import type { Observed, Symptom } from './records.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const node = 'n1'

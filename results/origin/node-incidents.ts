@@ -6,9 +6,8 @@
  * 3. A routine incident, such as taking a snapshot, is listed only if another one makes it relevant, such as a crash.
  */
 import { type Incident, lateUs, type NodeIncidents } from '../store/origin.ts'
-import { lagOf } from '../timeline/reigns.ts'
-import { incidentsOf, type Records } from './incidents.ts'
-import { nearUs } from './nodes.ts'
+import { incidentsOf } from './incidents.ts'
+import { nearUs, type Records } from './records.ts'
 
 /** A node, and the moment up to which its incidents are listed. */
 export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
@@ -38,7 +37,7 @@ export function nodeIncidentsOf(suspects: readonly Suspect[], records: Records):
 /** The incidents since the clients began, as they stood at the suspect's moment. */
 function knownAt({ node, timeUs, act }: Suspect, records: Records): Incident[] {
   // A leader responds to its waiting writers as it steps down, which a poll shows only later.
-  const lagUs = act === 'refused' ? lagOf(records.events) : 0
+  const lagUs = act === 'refused' ? records.lagUs : 0
   const isKnown = (each: Incident): boolean => {
     if (each.type === 'deposed') return each.timeUs <= timeUs + lagUs
     // A fault that begins at the same instant is a scenario's reaction, or the crash itself.

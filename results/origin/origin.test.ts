@@ -6,9 +6,8 @@ import { causeOfProblem } from '../findings/origins.ts'
 import { anomalyTitle } from '../report/headline/headline.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
-import { lastReports } from './nodes.ts'
-import type { Observed } from './observed.ts'
 import { originOf } from './origin.ts'
+import type { Observed } from './records.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const started = nodes.map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
@@ -262,6 +261,10 @@ test.each([
       },
     ] as const
     const status = { node, role, term: 2, leader: undefined, commit: 258, applied: 258, counters: {}, isPartial: true }
-    expect(lastReports({ events, operations: [], statuses: [status] }, 2)[0]?.status).toEqual(reported)
+    const { facts } = originOf(
+      { type: 'recovery', timesUs: [] },
+      { events, operations: [], faults: [], statuses: [status] },
+    )
+    expect(facts.find((fact) => fact.type === 'last-reports')?.nodes[0]?.status).toEqual(reported)
   },
 )

@@ -1,35 +1,25 @@
 /** What is known about a node at the time of one response. */
 
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
-import type { ShownOperation } from '../store/operations.ts'
-import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
-import { cutOff, isolationAt } from '../timeline/isolations.ts'
-import { claimantsAt, electionsOf, lagOf, leadersAt, shareTerm } from '../timeline/reigns.ts'
-import { incidentsOf, type Records } from './incidents.ts'
-import { deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
+import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
+import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
+import { claimantsAt, electionsOf, leadersAt, shareTerm } from '../timeline/reigns.ts'
+import { byBeginning, ofNode } from '../timeline/timeline.ts'
+import { deathsIn, incidentsOf } from './incidents.ts'
+import { nearUs, type Records } from './records.ts'
 
-export interface FailureRecords extends Records {
-  /** When the failure was complete. Later events explain nothing. */
-  readonly lastUs: number
-}
-
-export function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {
-  return operations.flatMap(({ f, node, callUs, returnUs, transaction }) => {
-    if (node === undefined || returnUs === undefined) return []
-    const isRead = transaction?.isReadOnly ?? reads.includes(f)
-    return { node, callUs, timeUs: returnUs, f, isRead, ...(transaction && { transaction: transaction.name }) }
-  })
-}
+/** A wrong change of members shows only after the next election. */
+export const changeNearUs = 5_000_000
 
 /** An election of the node that was recorded just after its response, and may have come before it. */
-function lateElection({ node, timeUs }: Response, { events, reigns }: FailureRecords): Election | undefined {
-  const untilUs = timeUs + lagOf(events)
+function lateElection({ node, timeUs }: Response, { reigns, lagUs }: Records): Election | undefined {
+  const untilUs = timeUs + lagUs
   return electionsOf(reigns).find((each) => each.node === node && timeUs < each.timeUs && each.timeUs <= untilUs)
 }
 
 /** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
-export function outdated(response: Response, records: FailureRecords): Fact | undefined {
-  const { events, reigns } = records
+export function outdated(response: Response, records: Records): Fact | undefined {
+  const { lagUs, reigns } = records
   const { node, timeUs, isMissed } = response
   const stopped = isMissed ? stoppedAt(records, node, timeUs) : undefined
   if (stopped !== undefined) return { type: 'stopped', response, ...stopped }
@@ -40,7 +30,7 @@ export function outdated(response: Response, records: FailureRecords): Fact | un
   const open = cutOff(records, node, timeUs)
   if (open === undefined && (successor === undefined || own === undefined)) return undefined
   const cut = open ?? healedCut(records, node, timeUs)
-  const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagOf(events)
+  const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagUs
   const cutWithHolds = records.blocked.length > 0 ? isolationAt(records, node, timeUs) : undefined
   return {
     type: 'outdated',
@@ -52,20 +42,41 @@ export function outdated(response: Response, records: FailureRecords): Fact | un
   }
 }
 
+/** Whether a node was down or paused at this time. */
+export function stoppedAt({ down, paused }: Records, node: string, timeUs: number): LastReport['stopped'] {
+  const found = ofNode([...paused, ...down], node)
+    .sort(byBeginning)
+    .findLast(({ fromUs, toUs }) => fromUs < timeUs && timeUs <= toUs)
+  return found && { state: found.type === 'node-dead' ? 'dead' : 'paused', sinceUs: found.fromUs }
+}
+
+/** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
+function healedCut(records: Records, node: string, timeUs: number): Cut | undefined {
+  const healsUs = records.cuts.map(({ toUs }) => toUs).filter((us) => us <= timeUs && timeUs - us <= nearUs)
+  const ends = healsUs
+    .sort((a, b) => a - b)
+    .flatMap((healedUs) => {
+      const cut = cutOff(records, node, healedUs - 1)
+      return cut === undefined ? [] : [{ ...cut, healedUs }]
+    })
+  // Links heal one by one, and only the first heal of a partition sees all of it.
+  return ends.find(({ sinceUs }) => sinceUs >= (ends.at(-1)?.sinceUs ?? 0))
+}
+
 /** A write that a follower acknowledges says nothing, as followers of many systems forward writes to the leader. */
-export function follower(response: Response, records: FailureRecords): Fact | undefined {
+export function follower(response: Response, records: Records): Fact | undefined {
   const { own, other } = leadersAt(records.reigns, response)
   if (!response.isRead || own !== undefined || other === undefined || lateElection(response, records)) return undefined
   return { type: 'follower', response, leader: other.election }
 }
 
 /** What happened to the node shortly before it served a read, or shortly after it acknowledged a write. */
-export function near(response: Response, records: FailureRecords): Fact | undefined {
+export function near(response: Response, records: Records): Fact | undefined {
   const event = response.isRead ? beforeRead(response, records) : afterWrite(response, records)
   return event && { type: 'near', response, event }
 }
 
-function beforeRead(response: Response, records: FailureRecords): NearEvent | undefined {
+function beforeRead(response: Response, records: Records): NearEvent | undefined {
   const late = lateElection(response, records)
   if (late !== undefined) return { type: 'elected', timeUs: late.timeUs }
   return incidentsOf(response.node, records)
@@ -78,7 +89,7 @@ function beforeRead(response: Response, records: FailureRecords): NearEvent | un
     .toSorted((a, b) => b.timeUs - a.timeUs)[0]
 }
 
-function afterWrite({ node, timeUs: fromUs }: Response, records: FailureRecords): NearEvent | undefined {
+function afterWrite({ node, timeUs: fromUs }: Response, records: Records): NearEvent | undefined {
   const { lastUs } = records
   for (const each of incidentsOf(node, records)) {
     const { type, timeUs } = each
@@ -94,13 +105,25 @@ function afterWrite({ node, timeUs: fromUs }: Response, records: FailureRecords)
 }
 
 /** The node said that it led when it was asked, and so did another node. */
-export function claims(response: Response, { events }: FailureRecords): Fact | undefined {
+export function claims(response: Response, { events }: Records): Fact | undefined {
   const nodes = claimantsAt(events, response)
   return nodes.length > 1 ? { type: 'claims', nodes } : undefined
 }
 
+/** The removal of the node, or else its own last change or that of any node shortly before this time. */
+export function memberChange({ node, timeUs }: Pick<Response, 'node' | 'timeUs'>, records: Records): Fact | undefined {
+  // A member list that breaks a rule is recorded as a change too, and is not its own cause.
+  const changes = lastChanges(records, timeUs - 1)
+  const recent = changes.filter((each) => timeUs - each.timeUs <= changeNearUs)
+  const change =
+    changes.find((each) => each.node === node && each.what === 'removed') ??
+    recent.find((each) => each.node === node) ??
+    recent.at(-1)
+  return change && { type: 'member-change', change, atUs: timeUs }
+}
+
 /** What happened between the last operation that had a value and the first one that lacked it. */
-export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, records: FailureRecords): Loss {
+export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, records: Records): Loss {
   const { faults, reigns } = records
   const late = lateElection(lacked, records)
   const [fromUs, toUs] = [had.callUs, lacked.timeUs]
@@ -127,7 +150,7 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, recor
 const killers = ['kill', 'power', 'crash-point', 'disk-step']
 
 /** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */
-export function ownFault(response: Response, { faults, lastUs }: FailureRecords): Fact | undefined {
+export function ownFault(response: Response, { faults, lastUs }: Records): Fact | undefined {
   const [nearest] = faults
     .filter(({ isOwn, effect, unconfirmed }) => isOwn && (effect ?? unconfirmed) !== undefined)
     .filter(({ beganUs = lastUs }) => beganUs < lastUs)
@@ -142,7 +165,7 @@ export function ownFault(response: Response, { faults, lastUs }: FailureRecords)
   return nearest && { type: 'fault', response, fault: namedFault(nearest.evidence), isOwn: true }
 }
 
-export function activeFault(response: Response, { faults }: FailureRecords): Fact | undefined {
+export function activeFault(response: Response, { faults }: Records): Fact | undefined {
   const { timeUs } = response
   const active = faults.findLast(
     ({ isOwn, effect, beganUs = timeUs, endedUs = timeUs }) =>

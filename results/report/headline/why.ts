@@ -39,10 +39,7 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   const followsTime = told.at(-1)?.type === 'invariant'
   const sentences = [
     ...(isUnknown ? ['The cause is unknown'] : []),
-    ...told.flatMap((fact) => [
-      ...sentencesOf(fact),
-      ...(fact.type === 'loss' && suspects.length === 0 ? calmSentences(fact) : []),
-    ]),
+    ...told.flatMap((fact) => [...sentencesOf(fact), ...(suspects.length === 0 ? calmSentences(fact) : [])]),
     ...untold.flatMap((suspect, at) =>
       incidentSentences(suspect, at === 0 && suspect.act === 'broke-rule' && followsTime),
     ),
@@ -68,36 +65,30 @@ function beside(suspects: readonly NodeIncidents[], fact: Fact): Fact[] {
 
 /** Whether the sentences of a fact already name this incident. */
 function tells(fact: Fact, node: string, { type, timeUs, endedUs = Infinity }: Incident): boolean {
-  const isElection = (each: Election): boolean => type === 'elected' && each.node === node && each.timeUs === timeUs
+  const isAmong = (wanted: Incident['type'], named: readonly { node: string; timeUs: number }[]): boolean =>
+    type === wanted && named.some((each) => each.node === node && each.timeUs === timeUs)
   switch (fact.type) {
     case 'outdated': {
-      const cut = fact.cutWithHolds ?? fact.cut
-      return (
-        type === 'cut' &&
-        fact.response.node === node &&
-        cut !== undefined &&
-        timeUs <= cut.sinceUs &&
-        cut.sinceUs <= endedUs
-      )
+      const { sinceUs = -Infinity } = fact.cutWithHolds ?? fact.cut ?? {}
+      return type === 'cut' && fact.response.node === node && timeUs <= sinceUs && sinceUs <= endedUs
     }
     case 'stopped':
       return fact.response.node === node && fact.sinceUs === timeUs
     case 'last-reports':
       return type === 'paused' && fact.nodes.some((each) => each.node === node && each.stopped?.sinceUs === timeUs)
     case 'member-change':
-      return type === 'member' && fact.change.node === node && fact.change.timeUs === timeUs
+      return isAmong('member', [fact.change])
     case 'changes-before-stall':
-      return type === 'member' && fact.changes.some((each) => each.node === node && each.timeUs === timeUs)
+      return isAmong('member', fact.changes)
     case 'two-leaders':
-      return [fact.first, fact.second].some(isElection)
+      return isAmong('elected', [fact.first, fact.second])
     case 'near':
       return fact.response.node === node && fact.event.type === type && fact.event.timeUs === timeUs
     case 'loss': {
       const isDeath = (each: Deaths): boolean =>
         type === 'died' && each.nodes.includes(node) && each.timeUs <= timeUs && timeUs < each.timeUs + togetherUs
-      return (
-        fact.outages.slice(0, namedAtMost).some(isDeath) || fact.elections.slice(0, electionsAtMost).some(isElection)
-      )
+      const elections = fact.elections.slice(0, electionsAtMost)
+      return fact.outages.slice(0, namedAtMost).some(isDeath) || isAmong('elected', elections)
     }
     default:
       return false
@@ -163,9 +154,7 @@ function sentencesOf(fact: Fact): string[] {
       return [`${change} ${duration(fact.atUs - timeUs)} earlier`]
     }
     case 'claims':
-      return [
-        `${fact.nodes.slice(0, -1).join(', ')} and ${fact.nodes.at(-1)} ${fact.nodes.length > 2 ? 'all' : 'both'} claimed to lead`,
-      ]
+      return [`${list.format(fact.nodes)} ${fact.nodes.length > 2 ? 'all' : 'both'} claimed to lead`]
     case 'changes-before-stall': {
       const changes = fact.changes.map(
         ({ node, state, timeUs }) => `${node} ${memberTexts[state]} at ${moment(timeUs)}`,
@@ -175,15 +164,13 @@ function sentencesOf(fact: Fact): string[] {
     case 'versions': {
       const { upgrade, atUs, crashed } = fact
       if (atUs === undefined) return [`Nodes had been upgraded ${upgradeText(upgrade)}`]
-      return [
-        `When ${crashed === undefined ? 'the anomaly showed' : `${crashed} crashed`}, ${versionsText(upgrade, atUs)}`,
-      ]
+      const event = crashed === undefined ? 'the anomaly showed' : `${crashed} crashed`
+      return [`When ${event}, ${versionsText(upgrade, atUs)}`]
     }
     case 'invariant': {
       const { name, sentence, timeUs } = fact.invariant
-      return [
-        `${isMembershipRule(name) ? 'A membership' : 'The first Raft'} invariant broke at ${moment(timeUs)}: ${sentence}`,
-      ]
+      const which = isMembershipRule(name) ? 'A membership' : 'The first Raft'
+      return [`${which} invariant broke at ${moment(timeUs)}: ${sentence}`]
     }
     case 'no-fault':
       return [fact.hasLaterFaults ? 'No fault had begun yet' : 'The run had no faults']
@@ -200,6 +187,8 @@ function sentencesOf(fact: Fact): string[] {
       return fact satisfies never
   }
 }
+
+const list = new Intl.ListFormat('en-GB')
 
 function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
   const { response, isLeader, successor, cutWithHolds: cut = fact.cut } = fact
@@ -261,8 +250,8 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
   return [period, ...(first === undefined ? [] : [`In that time, ${first}`]), ...others, ...late]
 }
 
-function calmSentences({ elections, faults, outages }: Loss): string[] {
-  const isCalm = elections.length + faults.length + outages.length === 0
+function calmSentences(fact: Fact): string[] {
+  const isCalm = fact.type === 'loss' && fact.elections.length + fact.faults.length + fact.outages.length === 0
   return isCalm ? ['In that time, no election was seen and no fault took effect'] : []
 }
 
@@ -278,15 +267,13 @@ function electionSentences(all: readonly Election[]): string[] {
   ]
 }
 
-function deathsText(deaths: Deaths): string {
-  return `${deaths.areAll ? 'all nodes' : deaths.nodes.join(', ')} ${deathText(deaths)}`
+function deathsText(deaths: Deaths, subject = deaths.nodes.join(', ')): string {
+  return `${deaths.areAll ? 'all nodes' : subject} ${deathText(deaths)}`
 }
 
 function eventText(event: NearEvent): string {
   if (event.type === 'cut') return `it was ${cutState(event.cut)}`
-  if (event.type !== 'died') return nearTexts[event.type]
-  const { areAll, how, isShutdown } = event.deaths
-  return `${areAll ? 'all nodes' : 'it'} ${isShutdown ? 'shut down' : 'died'} (${how})${lostText(event.deaths)}`
+  return event.type === 'died' ? `${deathsText(event.deaths, 'it')}${lostText(event.deaths)}` : nearTexts[event.type]
 }
 
 const nearTexts = {
