@@ -83,6 +83,7 @@ export class Attempts {
   /** The signatures of the other failures that tries have shown. */
   readonly others = new Set<string>()
   readonly #trials: Trials
+  readonly #seedPrefix: string
   readonly #onTry: () => void
   /** The directories that are kept only for this search. */
   readonly #dirs = new Set<string>()
@@ -95,11 +96,16 @@ export class Attempts {
   #masked = 0
   #isSettled = false
 
-  constructor(sought: Sought, trials: Trials, { forMs, onTry }: { forMs: number; onTry: () => void }) {
+  constructor(
+    sought: Sought,
+    trials: Trials,
+    { forMs, seedPrefix = 'try', onTry }: { forMs: number; seedPrefix?: string | undefined; onTry: () => void },
+  ) {
     this.#sought = sought
     this.mode = trials.mode
     this.endMs = nowOf(trials) + forMs
     this.#trials = trials
+    this.#seedPrefix = seedPrefix
     this.#onTry = onTry
   }
 
@@ -154,7 +160,7 @@ export class Attempts {
     const startMs = this.nowMs
     if (startMs + this.passMs(counting.loop) >= untilMs) return false
     const plan = this.#planOf(counting.loop)
-    const seed = `try-${++this.#begun}`
+    const seed = `${this.#seedPrefix}-${++this.#begun}`
     const { branchMs: atMs } = counting
     const varied = atMs === undefined ? withSeed(plan, seed) : withBranch(plan, { atMs, seed })
     const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, counting.tally.best === finished)

@@ -32,6 +32,8 @@ export interface Search {
   readonly onProgress?: (progress: Progress) => void
   /** Looks for the shortest proof of a fix instead of the smallest plan, and skips phases 2 and 5. Default: false. */
   readonly isForProof?: boolean
+  /** The start of the seeds of the tries. Default: `try`. */
+  readonly seedPrefix?: string
 }
 
 export interface Progress {
@@ -87,7 +89,7 @@ const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
 const isKnownForProof: IsKnown = ({ hits, tries }) => hits >= proofHits || tries >= rare.tries
 
 export async function shrink(run: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
-  const { trials, forMs, onProgress, isForProof = false } = search
+  const { trials, forMs, onProgress, isForProof = false, seedPrefix } = search
   const { mode } = trials
   let phase: Progress['phase'] = 'locate'
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
@@ -96,7 +98,7 @@ export async function shrink(run: FailedRun, sought: Sought, search: Search): Pr
     phase = next
     report()
   }
-  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, onTry: report })
+  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, seedPrefix, onTry: report })
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
   try {
@@ -121,7 +123,7 @@ export async function shrink(run: FailedRun, sought: Sought, search: Search): Pr
     attempts.settle()
     smallest = withinTime(smallest, attempts)
     const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
-    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isKnown })
+    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
     await measureRate(counting, attempts, { isKnown })
     const { loop, tally } = counting
     hit = branched?.hit ?? tally.best ?? smallest.tally.best
@@ -187,20 +189,24 @@ interface RatePhase {
   readonly run: FailedRun
   readonly attempts: Attempts
   readonly enter: (phase: Progress['phase']) => void
+  readonly isForProof: boolean
   readonly isKnown: IsKnown
 }
 
 /** Begins to measure a simulated loop, and branches it if its rate is low. Returns the tries with new seeds so far. */
 async function branchIfRare(
   { loop, tally }: Measured,
-  { run, attempts, enter, isKnown }: RatePhase,
+  { run, attempts, enter, isForProof, isKnown }: RatePhase,
 ): Promise<{ counting: Counting; branched?: Branched }> {
   const counting: Counting = { loop, tally: untried }
   if (attempts.mode === 'real') return { counting }
-  if (!isRare(tally)) {
+  // A proof needs hits with new seeds anyway, and the fix may change the run before its branch.
+  if (isForProof || !isRare(tally)) {
     await measureRate(counting, attempts, { isKnown, untilMs: attempts.afterShare(firstRateShare) })
     const { hits, tries } = counting.tally
-    if (hits === tries || (hits > 0 && passesNeeded({ hits, tries }) <= affordablePasses)) return { counting }
+    const isAffordable = hits === tries || (hits > 0 && passesNeeded({ hits, tries }) <= affordablePasses)
+    // The measurement of a proof goes on, which lowers its passes.
+    if (isForProof ? !isRare({ hits, tries }) : isAffordable) return { counting }
   }
   const { best } = counting.tally
   enter('branch')

@@ -20,11 +20,12 @@ export function proofMs({ mode, plan, speed }: Reproducer, passes: number): numb
   return mode === 'real' ? ms : ms / (speed ?? usualSpeed[isIsolated(plan.system.name) ? 'programs' : 'builtIn'])
 }
 
-/** Whether a long proof has not begun, and its run has the old code. */
-export function canUseOldCode(series: Series): boolean {
+/** Whether a run has the old code, and its proof is long. One that has begun goes on if it can end within `forMs`. */
+export function canUseOldCode(series: Series, forMs: number): boolean {
   const { reproducer } = series
   const { passes, needed } = series.standing()
-  const isLong = needed > oldCodeSearch.passes && proofMs(reproducer, needed) > oldCodeSearch.ms
-  const run = isLong && passes === 0 ? runOf(reproducer) : undefined
+  const mostMs = passes === 0 ? oldCodeSearch.ms : Math.max(oldCodeSearch.ms, forMs)
+  const isLong = needed - passes > oldCodeSearch.passes && proofMs(reproducer, needed - passes) > mostMs
+  const run = isLong ? runOf(reproducer) : undefined
   return run !== undefined && hasOldCode(run)
 }

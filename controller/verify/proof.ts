@@ -61,7 +61,7 @@ const mostUseless = { real: 5, sim: 100 }
 /** A call that has seen a new failure ends after at most so many tries. */
 const mostWithNewFailure = 30
 /** A branch tests only one path to the bug, which a partial fix may close. So it replaces only a longer proof than this. */
-export const affordablePasses = 60
+export const affordablePasses = 100
 /** A search begins if a proof still needs so many passes after so many tries. It gets this share of the remaining time. */
 export const searching = { needed: 100, afterTries: { real: 5, sim: 10 }, share: 0.5 }
 

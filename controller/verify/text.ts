@@ -17,7 +17,7 @@ import type { Series, Standing, Try } from './series.ts'
 import type { Verification } from './verify.ts'
 
 /** The first line of a call: the finding, and how long its proof may take. */
-export function openingText(series: Series): string {
+export function openingText(series: Series, forMs: number): string {
   const { finding, title, branch } = series.reproducer
   const { passes, needed: unbranched } = series.standing()
   const needed = Math.min(
@@ -26,7 +26,7 @@ export function openingText(series: Series): string {
   )
   const left = Math.max(1, needed - passes)
   const estimate =
-    needed === unbranched && canUseOldCode(series)
+    needed === unbranched && canUseOldCode(series, forMs)
       ? `A proof takes about ${roughly(proofMs(series.reproducer, oldCodeSearch.usualRuns))}, because the failure is first measured with the old code`
       : `A proof needs ${plural(left, passes > 0 ? 'more pass' : 'pass', passes > 0 ? 'more passes' : 'passes')}, about ${roughly(proofMs(series.reproducer, left))}`
   return `${finding.signature}: ${title}. ${estimate}.`

@@ -35,7 +35,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
     trials: { ...trials, mode: reproducer.mode },
     forMs: share * (endMs - nowOf(trials)),
   })
-  const measured = await withOldCode(first, limits(oldCodeSearch.share))
+  const measured = await withOldCode(first, limits(1))
   let proof = measured ?? first
   // Today's code cannot show a better plan than the old code has.
   const wantsBetter = (): boolean => measured === undefined && proof.wantsBetter()
@@ -53,13 +53,15 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
 /** Returns `undefined` unless the old code gives a reproducer that needs fewer passes. */
 async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof | undefined> {
   const { reproducer } = proof.series
-  const { needed } = proof.series.standing()
-  if (proof.hasOwnFailure() || !canUseOldCode(proof.series)) return undefined
-  const forMs = search.forMs - runsBesideSearch * proof.storedRunMs
-  const measured = await shrunkWithOldCode(reproducer, { ...search, forMs })
+  const { passes, needed } = proof.series.standing()
+  if (proof.hasOwnFailure() || !canUseOldCode(proof.series, search.forMs)) return undefined
+  const forMs = oldCodeSearch.share * search.forMs - runsBesideSearch * proof.storedRunMs
+  // With the seeds of an earlier call, the search would end as that one did.
+  const seeds = passes > 0 && { seedPrefix: `try-${passes}` }
+  const measured = await shrunkWithOldCode(reproducer, { ...search, ...seeds, forMs })
   const next = measured && proof.of(measured)
   await next?.begin()
-  return next && (next.tries.length > 0 || next.series.standing().needed < needed) ? next : undefined
+  return next && (next.tries.length > 0 || next.series.standing().needed < needed - passes) ? next : undefined
 }
 
 async function withBetter(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof> {

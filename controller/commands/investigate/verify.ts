@@ -60,7 +60,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const reproducer = reproducerNamed(root, given)
   const { finding, mode } = reproducer
   const set = storedOptions(options.set)
-  console.log(visible(openingText(new Series(reproducer, root, set))))
+  console.log(visible(openingText(new Series(reproducer, root, set), options.for)))
   let state = 'the first try is running'
   let tries = 0
   // A real try prints a line, so a log needs no others.
