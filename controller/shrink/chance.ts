@@ -5,6 +5,9 @@ import type { Rate } from '../../results/findings/finding.ts'
 const risk = 0.05
 const simulated = { least: 10, mostAdded: 100, mostAddedToSaved: 30 }
 
+/** A branch tests only one path to the bug, which a partial fix may close. So it replaces only a longer proof than this. */
+export const mostPassesWithoutBranch = 100
+
 /** How many tries in a row must pass in this count. The rate has at least one hit. */
 export function passesNeeded(rate: Rate, attempt = 1): number {
   return passesFor(rate, { allowed: riskOf(attempt) })

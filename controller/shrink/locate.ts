@@ -1,4 +1,5 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
+import type { Sought } from '../../results/findings/wanted.ts'
 import { type Attempts, costOf, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
 import { type Candidate, candidatesOf, type FailedRun } from './focus.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
@@ -61,7 +62,17 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   })
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
-  return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
+  const best = arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
+  return best?.key === 'whole' && limits.isForProof ? withoutQuietEnd(best, run, sought) : best
+}
+
+/** If the run and its best repetition both failed early, the rest of the plan would only lengthen each pass of a proof. */
+function withoutQuietEnd({ loop, tally }: Measured, run: FailedRun, sought: Sought): Measured {
+  const [first, again] = [run, tally.best].map(
+    (each) => each && candidatesOf(each, sought).find(({ key }) => key === 'start'),
+  )
+  if (first === undefined || again === undefined) return { loop, tally }
+  return { loop: first.loop.plan.durationMs > again.loop.plan.durationMs ? first.loop : again.loop, tally }
 }
 
 /**

@@ -87,6 +87,19 @@ test('the rate comes from tries that did not choose the plan', async () => {
   expect((await shrink({ plan }, stuck, { forMs, trials, onProgress })).rate).toEqual({ hits: 3, tries: 150 })
 })
 
+test('a search for a proof removes nothing from a loop that fails, and ends at the sixth hit of its rate', async () => {
+  const phases = new Map<string, number>()
+  const onProgress = ({ phase, tries }: Progress): unknown => phases.set(phase, tries)
+  const found = await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress, isForProof: true })
+  expect(Object.fromEntries(phases)).toEqual({ locate: 4, rate: 10, experiments: 10 })
+  expect(found).toMatchObject({
+    rate: { hits: 6, tries: 6 },
+    experiments: [],
+    hit: { plan: { clients: plan.clients } },
+  })
+  expect(found.failedSeeds).toEqual(['try-5', 'try-6', 'try-7', 'try-8', 'try-9', 'try-10'])
+})
+
 test('the first phase is reported before its first try, which may take long', async () => {
   const seen: Progress[] = []
   await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress: (now) => seen.push(now) })

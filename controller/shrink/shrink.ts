@@ -17,7 +17,7 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { Attempts, type Counting, fitted, type Measured, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
-import { passesNeeded } from './chance.ts'
+import { mostPassesWithoutBranch, passesNeeded, simulatedPassesNeeded } from './chance.ts'
 import { experimentsOn } from './experiments.ts'
 import { aimsAtRule, type FailedRun, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
@@ -203,10 +203,7 @@ async function branchIfRare(
   // A proof needs hits with new seeds anyway, and the fix may change the run before its branch.
   if (isForProof || !isRare(tally)) {
     await measureRate(counting, attempts, { isKnown, untilMs: attempts.afterShare(firstRateShare) })
-    const { hits, tries } = counting.tally
-    const isAffordable = hits === tries || (hits > 0 && passesNeeded({ hits, tries }) <= affordablePasses)
-    // The measurement of a proof goes on, which lowers its passes.
-    if (isForProof ? !isRare({ hits, tries }) : isAffordable) return { counting }
+    if (!needsBranch(counting.tally, { isForProof })) return { counting }
   }
   const { best } = counting.tally
   enter('branch')
@@ -216,6 +213,14 @@ async function branchIfRare(
   // An earlier hit may have had another duration than the loop, and both rates must be those of one plan.
   const isSamePlan = branched.hit.plan.durationMs === loop.plan.durationMs
   return { branched, counting: isSamePlan ? counting : { loop: { plan: branched.hit.plan }, tally: untried } }
+}
+
+function needsBranch(rate: Rate, { isForProof }: { isForProof: boolean }): boolean {
+  const { hits, tries } = rate
+  if (hits === 0) return tries > 0
+  // The measurement for a proof goes on, which lowers the passes of a frequent failure.
+  if (isForProof) return isRare(rate) && simulatedPassesNeeded(rate) > mostPassesWithoutBranch
+  return hits < tries && passesNeeded(rate) > affordablePasses
 }
 
 async function measureRate(

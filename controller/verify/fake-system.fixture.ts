@@ -1,11 +1,11 @@
-/** Real runs without processes, for tests. Each takes 10 s on its own clock. */
+/** Runs without processes, for tests. Each takes 10 s on its own clock. */
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunsOptions } from '../batch/do-runs.ts'
-import { finishedRun } from '../batch/finished-run.ts'
+import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
 
-export type FakeOutcome = Partial<Outcome> & { readonly effects?: readonly string[]; readonly mainMs?: number }
+export type FakeOutcome = Partial<Outcome> & Partial<Pick<FinishedRun, 'effects' | 'mainMs' | 'branchFingerprint'>>
 
 export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
   const { outcome: valid } = validRun()
@@ -17,11 +17,12 @@ export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
     async doRuns({ next, onFinished }: RunsOptions): Promise<void> {
       for (let run = next(); run !== undefined; run = next()) {
         plans.push(run.plan)
-        const { effects = ['kill'], mainMs, ...changed } = outcomeOf(run.plan)
+        const { effects = ['kill'], mainMs, branchFingerprint, ...changed } = outcomeOf(run.plan)
         await onFinished({
           ...finishedRun(run, { ...valid, ...changed }, { seconds: 10 }),
           effects,
           ...(mainMs && { mainMs }),
+          ...(branchFingerprint && { branchFingerprint }),
         })
       }
     },

@@ -5,6 +5,7 @@ import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { isRare } from '../../results/findings/reproducers.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepingOnlyMisses, nowOf, type Trials, type Tried, tryPlans, withSeed } from '../batch/try-plans.ts'
+import { mostPassesWithoutBranch } from '../shrink/chance.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import type { Better, BetterSearch } from './better.ts'
@@ -60,8 +61,6 @@ const measuringShare = 1 / 3
 const mostUseless = { real: 5, sim: 100 }
 /** A call that has seen a new failure ends after at most so many tries. */
 const mostWithNewFailure = 30
-/** A branch tests only one path to the bug, which a partial fix may close. So it replaces only a longer proof than this. */
-export const affordablePasses = 100
 /** A search begins if a proof still needs so many passes after so many tries. It gets this share of the remaining time. */
 export const searching = { needed: 100, afterTries: { real: 5, sim: 10 }, share: 0.5 }
 
@@ -211,7 +210,7 @@ export class Proof {
     branched.add(finished, 'test') // A failure ends the count of the branch too.
     this.#hasDiverged = finished.branchFingerprint !== fingerprint
     const { needed } = this.series.standing()
-    const isShorter = needed > affordablePasses && branched.standing().needed < needed
+    const isShorter = needed > mostPassesWithoutBranch && branched.standing().needed < needed
     if (!this.#hasDiverged && !isFailed(tried) && isShorter) this.series = branched
   }
 

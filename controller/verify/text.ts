@@ -8,10 +8,9 @@ import { explanationOf, headlineOf } from '../../results/report/headline/headlin
 import { count, plural } from '../../results/report/wording/figures.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { simulatedPassesNeeded } from '../shrink/chance.ts'
+import { mostPassesWithoutBranch, simulatedPassesNeeded } from '../shrink/chance.ts'
 import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
 import { isRule } from './judged.ts'
-import { affordablePasses } from './proof.ts'
 import type { Reproducer } from './reproducer.ts'
 import type { Series, Standing, Try } from './series.ts'
 import type { Verification } from './verify.ts'
@@ -22,7 +21,7 @@ export function openingText(series: Series, forMs: number): string {
   const { passes, needed: unbranched } = series.standing()
   const needed = Math.min(
     unbranched,
-    branch && unbranched > affordablePasses ? simulatedPassesNeeded(branch.rate) : unbranched,
+    branch && unbranched > mostPassesWithoutBranch ? simulatedPassesNeeded(branch.rate) : unbranched,
   )
   const left = Math.max(1, needed - passes)
   const estimate =

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
-import { passesNeeded } from '../shrink/chance.ts'
+import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import { readTries, type StoredTry, storeTry, sumOf, tallyOf, triesFile } from './tries.ts'
 
 /** One letter for each try: `F` failed, `p` passed, `P` passed and completed a count, `-` neither. Spaces separate calls. */
@@ -28,6 +28,36 @@ test.each([
 ])('after %d failures in %d tries, count %d needs %d passes', (hits, tries, attempt, passes) => {
   expect(passesNeeded({ hits, tries }, attempt)).toBe(passes)
 })
+
+test.each([
+  [20, 20, 10, 10],
+  [6, 12, 23, 16],
+  [6, 40, 91, 62],
+  [3, 20, 146, 76],
+  [1, 10, 490, 420],
+])(
+  'after %d failures in %d tries, a simulation needs %d passes, and its saved file %d',
+  (hits, tries, passes, saved) => {
+    expect([simulatedPassesNeeded({ hits, tries }), savedPassesNeeded({ hits, tries }, 'sim')]).toEqual([passes, saved])
+  },
+)
+
+test.each([0.15, 0.3, 0.6, 0.9])(
+  'a simulated bug with the rate %d that was measured until six hits hardly ever passes',
+  (rate) => {
+    const riskAt = (later: number): number => {
+      let [chance, risk] = [rate ** 6, 0]
+      for (let tries = 6; tries < 400; tries++) {
+        risk += chance * (1 - later) ** simulatedPassesNeeded({ hits: 6, tries })
+        chance *= (tries / (tries - 5)) * (1 - rate)
+      }
+      return risk
+    }
+    expect(riskAt(rate)).toBeLessThan(1 / 1000)
+    // An edit may lower the rate without fixing anything.
+    expect(riskAt(rate / 2)).toBeLessThan(1 / 100)
+  },
+)
 
 test('whatever the true rate, the first count calls an unfixed bug fixed in at most 2.5 % of cases', () => {
   let worst = 0

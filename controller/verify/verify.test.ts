@@ -55,6 +55,24 @@ test('a bug that fails is still failing', async () => {
   `)
 })
 
+test.each([
+  ['every path to the bug', [], 'fixed'],
+  ['only the path of the branch', ['try-9'], 'still failing'],
+])('a fix that closes %s is tested with the other seeds that had failed', async (_title, stillFailing, answer) => {
+  const reproducer: Reproducer = {
+    ...unmeasured,
+    mode: 'sim',
+    plan: { ...plan, world: { branches: [{ atMs: 1_000, seed: 'branch' }] } },
+    rate: { hits: 2, tries: 60 },
+    failedSeeds: ['try-4', 'try-9'],
+    branch: { rate: { hits: 6, tries: 6 }, fingerprint: 'same' },
+  }
+  const outcomeOf = ({ seed }: Plan) => ({ ...(stillFailing.includes(seed) && stuck), branchFingerprint: 'same' })
+  const verification = await verified(outcomeOf, { reproducer })
+  expect(verification.answer).toBe(answer)
+  expect(verification.plans.slice(1, 3).map(({ seed }) => seed)).toEqual(['try-4', 'try-9'])
+})
+
 test('a limit that is too short for one try says what a try takes', async () => {
   expect((await verified(() => ({}), { tries: 0 })).text).toMatch(/^undecided: .*in time\. A pass takes 3 s, /s)
 })
