@@ -1,4 +1,4 @@
-/** Asks the code from before a fix what a proof needs to know: how often a small plan fails, and which other bugs it had. */
+/** Asks the code from before a fix what a proof needs to know: how often a plan fails, and which other bugs it had. */
 import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
@@ -13,7 +13,7 @@ import type { BetterSearch } from './better.ts'
 import { noteShrunk, type Reproducer, reproducerOfRun, runOf, shrunkFrom, wantedNamed } from './reproducer.ts'
 import { lastSeedOf, type Series } from './series.ts'
 
-/** Shrinks the run of a reproducer with its old code. Returns `undefined` without such code, or if that does not fail. */
+/** Looks for a plan that often fails with the old code of a reproducer. Returns `undefined` without such code, or if that does not fail. */
 export async function shrunkWithOldCode(
   reproducer: Reproducer,
   search: Omit<BetterSearch, 'hit'>,

@@ -33,6 +33,11 @@ function correctStore(title: string, options: string): Row {
   return { title, command, figure: [/^\d+ runs without a bug: (.*)/m, '$1'] }
 }
 
+function proofs(title: string, set: string): Row {
+  const command = `scripts/bench/verify.ts --only late ${set}`
+  return { title, command, figure: [/^true fixes confirmed: (.*); false fixes called fixed: (.*)/m, '$1 | $2'] }
+}
+
 function simulationSpeed(title: string, { release, options }: { release: string; options: string }): Row {
   const command = `scripts/bench/node-simulation.ts --beside RELEASE ${options}`
   return {
@@ -65,13 +70,7 @@ export const tables = {
       figure: [/^[\d,]+ runs: ([^;]*);/m, '$1'],
     },
   ],
-  fixes: [
-    {
-      title: '20 bugs',
-      command: 'scripts/bench/verify.ts --only late',
-      figure: [/^true fixes confirmed: (.*); false fixes called fixed: (.*)/m, '$1 | $2'],
-    },
-  ],
+  fixes: [proofs('20 bugs that `verify` was tuned on', 'tuned'), proofs('20 other bugs', 'others')],
   speed: [
     simulationSpeed('`library`: simulated runs per CPU second', {
       release: '934e25d',

@@ -20,34 +20,56 @@ import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot as root } from '../../results/store/run.ts'
 import { cpuSeconds } from './cpu-time.ts'
 
-/** Bugs that the search finds soon, by their store in `calibration/`. */
-const bugs = {
-  library: [
-    'snapshot-keeps-conflict',
-    'snapshot-sets-term',
-    'failed-snapshot-pauses-follower',
-    'sessions-not-in-snapshot',
-    'replay-keeps-old-suffix',
-    'read-before-apply',
-    'reply-by-index',
-    'match-from-own-log-end',
-    'stepdown-says-refused',
-  ],
-  streaming: [
-    'empty-log-votes-as-term-zero',
-    'read-counter-outlives-term',
-    'rollover-skips-sync',
-    'new-segment-lacks-state',
-    'window-slots-leak',
-  ],
-  pipelined: [
-    'own-vote-not-recorded',
-    'pre-candidate-keeps-leader',
-    'read-index-before-own-commit',
-    'empty-segment-fatal',
-    'snapshot-shares-live-keys',
-    'snapshots-sorted-as-strings',
-  ],
+/** Bugs that the search finds soon, by their store in `calibration/`. `verify` was tuned on the first set only. */
+const sets = {
+  tuned: {
+    library: [
+      'snapshot-keeps-conflict',
+      'snapshot-sets-term',
+      'failed-snapshot-pauses-follower',
+      'sessions-not-in-snapshot',
+      'replay-keeps-old-suffix',
+      'read-before-apply',
+      'reply-by-index',
+      'match-from-own-log-end',
+      'stepdown-says-refused',
+    ],
+    streaming: [
+      'empty-log-votes-as-term-zero',
+      'read-counter-outlives-term',
+      'rollover-skips-sync',
+      'new-segment-lacks-state',
+      'window-slots-leak',
+    ],
+    pipelined: [
+      'own-vote-not-recorded',
+      'pre-candidate-keeps-leader',
+      'read-index-before-own-commit',
+      'empty-segment-fatal',
+      'snapshot-shares-live-keys',
+      'snapshots-sorted-as-strings',
+    ],
+  },
+  others: {
+    library: [
+      'unwritten-entries-acknowledged',
+      'torn-tail-fatal',
+      'chunk-without-start',
+      'received-snapshot-unsynced',
+      'read-joins-pending-index',
+      'temporary-snapshot-loaded',
+      'pre-vote-counts-as-vote',
+      'conflict-hint-is-log-end',
+      'window-leaks-at-snapshot',
+      'append-after-torn-tail',
+      'relay-retries-as-new-write',
+      'append-after-shutdown',
+      'shutdown-in-replay-deletes-state',
+      'restart-refuses-short-log',
+    ],
+    streaming: ['install-takes-current-term', 'commit-needs-extra-node', 'election-needs-extra-vote'],
+    pipelined: ['pipeline-hangs-after-refusal', 'sessions-only-on-leader', 'snapshot-at-commit-index'],
+  },
 }
 
 type Edit = (settings: string) => string
@@ -82,28 +104,32 @@ const falseFixes: Readonly<Record<string, Edit>> = {
   'fixes one start in four': (settings) => `const isUnfixed = Math.random() < 0.75\n${onlyIf('isUnfixed')(settings)}`,
 }
 const limitS = 120
-/** If the true fix could not be proved in time, the other edits get only this time. */
+/** Without a rate, no proof can end within the limit, so the other edits get only this time. */
 const hopelessS = 10
 
+/** `chosen` has names of bugs or of their sets. Default: all bugs. */
 export async function lateTable(parent: string, chosen: readonly string[]): Promise<string> {
+  const all = Object.entries(sets).flatMap(([set, stores]) =>
+    Object.entries(stores).flatMap(([store, bugs]) => bugs.map((bug) => ({ set, store, bug }))),
+  )
   const rows: (readonly [edit: string, answer: string])[] = []
-  for (const [store, names] of Object.entries(bugs)) {
-    for (const bug of names.filter((name) => chosen.length === 0 || chosen.includes(name))) {
-      const original = enterCopy(join(import.meta.dirname, '../../calibration', store), parent)
-      writeFileSync('package.json', '{ "type": "module" }')
-      await storeFirstFailure(bug)
-      const fixed = enterCopy(original, parent, fix)
-      const answer = await answerTo(bug, limitS)
-      rows.push(['fixes the bug', answer])
-      // The other edits find the reproducer that the first call has made, but not its passes.
-      rmSync(join(root, triesFile))
-      cpSync(join(original, 'store'), 'store', { recursive: true })
-      for (const [name, edit] of Object.entries(falseFixes)) {
-        const copy = enterCopy(fixed, parent, edit)
-        rows.push([name, await answerTo(`  ${name}`, answer === 'fixed' ? limitS : hopelessS)])
-        process.chdir(parent)
-        rmSync(copy, { recursive: true })
-      }
+  for (const { set, store, bug } of all) {
+    if (chosen.length > 0 && !chosen.includes(set) && !chosen.includes(bug)) continue
+    const original = enterCopy(join(import.meta.dirname, '../../calibration', store), parent)
+    writeFileSync('package.json', '{ "type": "module" }')
+    await storeFirstFailure(bug)
+    const fixed = enterCopy(original, parent, fix)
+    const { answer, rate, seconds } = await verified(bug, limitS)
+    // The last pass may end after the limit.
+    rows.push(['fixes the bug', answer === 'fixed' && seconds > limitS ? 'undecided' : answer])
+    // The other edits find the reproducer that the first call has made, but not its passes.
+    rmSync(join(root, triesFile))
+    cpSync(join(original, 'store'), 'store', { recursive: true })
+    for (const [name, edit] of Object.entries(falseFixes)) {
+      const copy = enterCopy(fixed, parent, edit)
+      rows.push([name, (await verified(`  ${name}`, rate.hits > 0 ? limitS : hopelessS)).answer])
+      process.chdir(parent)
+      rmSync(copy, { recursive: true })
     }
   }
   const answers = ['fixed', 'still failing', 'undecided']
@@ -158,18 +184,21 @@ function doRuns(options: RunsOptions): Promise<void> {
 }
 
 /** The first failure decides the answer, and ends the call. */
-async function answerTo(label: string, seconds: number): Promise<Verification['answer']> {
+async function verified(label: string, mostS: number): Promise<Verification & { seconds: number }> {
   const startS = cpuSeconds()
   const decided = new AbortController()
   const onTry = ({ result }: Try): unknown => result === 'failed' && decided.abort()
-  const { answer, passes, needed, rate, used } = await verify(reproducerGiven(root, join(root, 'first')), {
+  const verification = await verify(reproducerGiven(root, join(root, 'first')), {
     trials: { root, jobs: 1, signal: decided.signal, nowMs: () => cpuSeconds() * 1000, doRuns },
-    forMs: seconds * 1000,
+    forMs: mostS * 1000,
     search: { onExample: (failed, example) => storeExample(failed, example, { root, campaign: 'verify' }) },
     onTry,
     onStored: onTry,
   })
-  const figures = `${passes} of ${needed} passes, rate ${rate.hits}/${rate.tries}, ${used.finding.signature}`
-  console.error(`${label}: ${answer} after ${Math.round(cpuSeconds() - startS)} CPU s; ${figures}`)
-  return answer
+  const { answer, passes, needed, rate, used } = verification
+  const seconds = cpuSeconds() - startS
+  const measured = `${used.keptFingerprint === undefined ? 'rate' : 'rate of a branch'} ${rate.hits}/${rate.tries}`
+  const figures = `${passes} of ${needed} passes, ${measured}, ${used.finding.signature}`
+  console.error(`${label}: ${answer} after ${Math.round(seconds)} CPU s; ${figures}`)
+  return { ...verification, seconds }
 }

@@ -74,7 +74,7 @@ const program = new Command('npm run bench:verify --')
       'late',
     ]),
   )
-  .argument('[bugs...]', 'the bugs of the part `late` (default: all)')
+  .argument('[bugs...]', 'the bugs of the part `late`, or its sets `tuned` and `others` (default: all)')
   .parse()
 const { cases: casesEach, only } = program.opts<{ cases: number; only?: string }>()
 
