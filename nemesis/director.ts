@@ -30,6 +30,8 @@ import type {
 export interface DirectorOptions {
   readonly scenarios: Scenarios
   readonly system: System
+  /** See `Plan`. Default: 0. */
+  readonly rotation?: number | undefined
   readonly cues?: Cues | undefined
   /** The time of the plan. */
   readonly clock: Pick<Clock, 'after' | 'monotonicUs'>
@@ -278,6 +280,7 @@ export class Director {
   }
 
   #outside(labels: readonly Label[], { nodes }: Play): readonly NodeId[] {
-    return membersOf(this.#options.system).filter((node) => !labels.some((label) => nodes.get(label)?.includes(node)))
+    const { rotation, system } = this.#options
+    return membersOf(system, rotation).filter((node) => !labels.some((label) => nodes.get(label)?.includes(node)))
   }
 }

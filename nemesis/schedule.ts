@@ -35,6 +35,8 @@ export interface ScheduleOptions {
   readonly opening?: { readonly examination: Examination; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
+  /** See `Plan`. Default: 0. */
+  readonly rotation?: number | undefined
   /** Called when an examination is due. */
   readonly examine?: (examination: Examination, aftermath: Aftermath) => void
   readonly system: System
@@ -109,6 +111,7 @@ export class Schedule {
       new Director({
         scenarios,
         system,
+        rotation: options.rotation,
         durationMs: scenarios.durationMs,
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
         cues: options.cues,
@@ -337,9 +340,9 @@ export class Schedule {
   }
 
   #view(planned: PlannedFault): ClusterView {
-    const { system } = this.#options
+    const { rotation, system } = this.#options
     return {
-      nodes: membersOf(system),
+      nodes: membersOf(system, rotation),
       pool: system.nodes,
       fewestVoters: system.nodes.filter((node) => (system.memberState?.(node) ?? 'member') === 'member').length,
       links: system.links,

@@ -208,14 +208,16 @@ export interface System {
   logs(): Readonly<Record<NodeId, string>>
 }
 
-/** The nodes that belong to the cluster now, also learners and those whose removal is not proven. */
-export function membersOf(system: System): readonly NodeId[] {
-  return system.nodes.filter((node) => isMember(system.memberState?.(node)))
+/** The nodes that belong to the cluster now, also learners and those whose removal is not proven. See `Plan` for `rotation`. */
+export function membersOf(system: System, rotation = 0): readonly NodeId[] {
+  const { nodes } = system
+  const first = rotation % nodes.length
+  return [...nodes.slice(first), ...nodes.slice(0, first)].filter((node) => isMember(system.memberState?.(node)))
 }
 
 /** The members without the learners. */
-export function votersOf(system: System): readonly NodeId[] {
-  return membersOf(system).filter((node) => system.memberState?.(node) !== 'learner')
+export function votersOf(system: System, rotation = 0): readonly NodeId[] {
+  return membersOf(system, rotation).filter((node) => system.memberState?.(node) !== 'learner')
 }
 
 /** The members that clients send requests to. */

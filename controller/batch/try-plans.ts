@@ -1,6 +1,7 @@
 /** Runs plans until enough of them have failed as expected: to shrink a plan, to measure a rate, or to catch a known bug. */
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
+import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
@@ -99,10 +100,19 @@ export function overheadOf({ plan, run }: FinishedRun): number | undefined {
   return isFailure(run.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
 }
 
-/** The same settings and faults with other operations and timings. */
+/** A multiple of each number of nodes up to seven. */
+const rotations = 420
+
+/** The same settings and faults with other operations and timings, and on other nodes if the plan has a rotation. */
 export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
   const { seed: _seed, branches: _branches, ...others } = world ?? {}
-  return { ...plan, seed, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
+  const isRedrawn = plan.rotation !== undefined && seed !== plan.seed
+  const rotation = isRedrawn && {
+    rotation: seededRandom(seed)
+      .fork('rotation')
+      .between(0, rotations - 1),
+  }
+  return { ...plan, seed, ...rotation, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
 }
 
 /** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */

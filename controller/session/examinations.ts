@@ -76,6 +76,7 @@ export class Examinations {
     this.#service = serviceFor({ ...options, workload, operations: kind.operations, timeoutMs: patience.timeoutMs })
     this.#examiner = new Examiner({
       ...options,
+      rotation: options.plan.rotation,
       cues: clients.cues,
       service: this.#service,
       hasMajorities: hasMajorities && kind.promises?.progress !== false,

@@ -245,6 +245,7 @@ export class Session {
       scenarios,
       opening: openingOf(plan),
       hasOpenPace: plan.hasOpenPace,
+      rotation: plan.rotation,
       examine: (examination, aftermath) => this.#examinations?.examine(examination, aftermath),
       system,
       clock,

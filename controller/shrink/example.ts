@@ -5,6 +5,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf, focusedOn, type RunFailure } from '../../results/findings/failures.ts'
 import type { Example } from '../../results/findings/finding.ts'
 import { isOwn } from '../../results/findings/grouping.ts'
+import { hasRecurred } from '../../results/findings/reproducers.ts'
 import { sizeOf } from '../../results/findings/rows.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
@@ -47,7 +48,8 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
 
 /**
  * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
- * stored, and returns `undefined` if the plan does not fail again, which is a bug in the simulation.
+ * stored, and returns `undefined` if the plan does not fail again, which is a bug in the simulation. So does a
+ * search for a proof that has measured no failure.
  * `signal` ends the run before the search, which then rejects with `Interrupted`. A search that is interrupted later
  * still stores its best plan.
  */
@@ -63,7 +65,9 @@ export async function simulatedExample(
     oldCode?.again ?? (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
-  const shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
+  const shrunk: Shrunk =
+    forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
+  if (search.isForProof && !hasRecurred(shrunk)) return undefined
   const smallest = shrunk.hit?.plan ?? plan
   const run = search.forMs > 0 ? await runSimulated(smallest, shrunk.hit ? {} : { signal }) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
@@ -71,7 +75,8 @@ export async function simulatedExample(
   const outcome = withFacts(run.outcome, shrunk)
   const stored = oldCode?.withOwnName(smallest) ?? smallest
   const { dir } = await storeSimulated(stored, { ...run, outcome }, { root: trials.root, oldCode, ...own })
-  return exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
+  const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
+  return search.isForProof ? { ...example, isShrunk: false } : example
 }
 
 /**

@@ -12,8 +12,9 @@ import { problemsOf } from '../../results/store/problems.ts'
 import { type FinishedRun, simulate } from '../batch/finished-run.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
 import { asIfReal, trialsWith } from '../batch/trials.fixture.ts'
-import { keepingOthers, type Trials } from '../batch/try-plans.ts'
+import { keepingOthers, type Trials, withSeed } from '../batch/try-plans.ts'
 import { planOf } from '../planner/planner.ts'
+import { runSimulated } from '../simulate/simulate.ts'
 import { Attempts } from './attempts.ts'
 import { branchOf } from './branch.ts'
 import { isBeyondChance } from './experiments.ts'
@@ -98,6 +99,18 @@ test('a search for a proof removes nothing from a loop that fails, and ends at t
     hit: { plan: { clients: plan.clients } },
   })
   expect(found.failedSeeds).toEqual(['try-5', 'try-6', 'try-7', 'try-8', 'try-9', 'try-10'])
+})
+
+test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', async () => {
+  const kill = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }
+  const older: Plan = { ...plan, system: { ...plan.system, nodes: 3 }, durationMs: 500, faults: [kill] }
+  const { hit } = await shrink({ plan: older }, stuck, { forMs, trials: stuckIf((tried) => has(tried, 'kill')) })
+  const victims = async (reproducer: Plan) => {
+    const seeds = Array.from({ length: 20 }, (_none, at) => `seed ${at}`)
+    const runs = await Promise.all(seeds.map((seed) => runSimulated(withSeed(reproducer, seed))))
+    return new Set(runs.flatMap(({ evidence }) => evidence[0]?.resolved?.nodes)).size
+  }
+  expect([await victims(hit!.plan), await victims(older)]).toEqual([3, 1])
 })
 
 test('the first phase is reported before its first try, which may take long', async () => {

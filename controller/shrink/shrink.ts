@@ -88,9 +88,11 @@ const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
 }
 const isKnownForProof: IsKnown = ({ hits, tries }) => hits >= proofHits || tries >= rare.tries
 
-export async function shrink(run: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
+export async function shrink(failed: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
   const { trials, forMs, onProgress, isForProof = false, seedPrefix } = search
   const { mode } = trials
+  // A plan that always hits the same node would pass after a fix for only that node. Real tries are too few to vary it.
+  const run = mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed
   let phase: Progress['phase'] = 'locate'
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
   const report = (): void => onProgress?.({ phase, tries: attempts.count, loop: smallest.loop })

@@ -51,7 +51,7 @@ describe('a run differs', () => {
       /^The runs first differ at 0\.002 s, where the stored run has "n9 paused", and this one has "n\d down \(.+\)"\.$/,
     )
     expect(text({ events: events.with(at, { ...events[at]!, timeUs: 1 }) })).toMatch(
-      /with timeUs 1, .* with timeUs \d+\.$/,
+      /" at 0\.000001 s, .*" at \d\.\d{6} s\.$/,
     )
   })
 

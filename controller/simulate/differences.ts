@@ -44,7 +44,7 @@ export function differenceText(all: readonly Difference[]): string {
   if (first === undefined) return ''
   const { what, timeUs, recorded, now } = first
   if (what === 'outcome') return `The events are equal, but the stored run is ${recorded}, and this one is ${now}.`
-  const when = timeUs === undefined ? '' : ` at ${moment(timeUs)}`
+  const when = timeUs === undefined ? '' : timeUs < 0 ? ' before the clients begin' : ` at ${moment(timeUs)}`
   return `The runs first differ${when}, where the stored run has ${recorded}, and this one has ${now}.`
 }
 
@@ -92,7 +92,7 @@ function firstOf<Item extends object>(
   const hiddenField = a && b && describe(a) === describe(b) ? differingField(a, b) : undefined
   const textOf = (item: Item | undefined): string => {
     if (item === undefined) return 'nothing more'
-    const detail = hiddenField ? ` with ${hiddenField} ${JSON.stringify(Reflect.get(item, hiddenField))}` : ''
+    const detail = hiddenField ? fieldText(hiddenField, Reflect.get(item, hiddenField)) : ''
     return `"${shortened(describe(item), longestText)}"${shortened(detail, longestText)}`
   }
   const when = times.length > 0 && { timeUs: Math.min(...times) }
@@ -100,6 +100,12 @@ function firstOf<Item extends object>(
 }
 
 const longestText = 100
+
+/** Two times may differ by less than a millisecond. */
+function fieldText(name: string, value: unknown): string {
+  const isTime = name === 'timeUs' && typeof value === 'number'
+  return isTime ? ` at ${(value / 1e6).toFixed(6)} s` : ` with ${name} ${JSON.stringify(value)}`
+}
 
 function differingField(a: object, b: object): string | undefined {
   const only = (item: object, field: string): string => behaviourOf({ [field]: Reflect.get(item, field) })

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
-import { hasRecurred } from '../../results/findings/reproducers.ts'
 import { readWithoutHistory } from '../../results/store/store.ts'
 import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
@@ -28,7 +27,7 @@ export async function shrunkWithOldCode(
   if (!plan || !outcome || !sought) return undefined
   const limits = { ...search, trials: keepingNothing(search.trials), isForProof: true }
   const example = await simulatedExample({ plan, repeat: undefined, oldCode }, sought, limits).catch(withoutOldCode)
-  if (example?.run === undefined || !hasRecurred(example)) return undefined
+  if (example?.run === undefined) return undefined
   const finished = finishedRun({ id: name, mode: 'sim', group: plan.workload.name, plan }, outcome, { seconds: 0 })
   search.onExample({ finished, failure: sought.failure }, example)
   noteShrunk(dir, finding, example)

@@ -4,7 +4,7 @@ import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { isRare } from '../../results/findings/reproducers.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { keepingOnlyMisses, nowOf, type Trials, type Tried, tryPlans, withSeed } from '../batch/try-plans.ts'
+import { keepingOnlyMisses, nowOf, type Trials, tryPlans, withSeed } from '../batch/try-plans.ts'
 import { mostPassesWithoutBranch } from '../shrink/chance.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -136,10 +136,12 @@ export class Proof {
     if (isFrequent || this.tries.some(isFailed)) return
     const isExact = (seed: string): boolean => seed === plan.seed && plan.world?.branches === undefined
     const plans = failedSeeds.filter((seed) => !isExact(seed)).map((seed) => withSeed(series.plan(), seed))
-    const isHit = (finished: FinishedRun): boolean => this.#isHit(finished)
-    const isOver = ({ hits }: Tried): boolean => hits.length > 0
-    const [hit] = (await tryPlans(plans, this.#trials(), { forMs: this.#leftMs(), isHit, isOver })).hits
-    if (hit) this.addChosen(hit)
+    await tryPlans(plans, this.#trials(), {
+      forMs: this.#leftMs(),
+      isHit: () => false,
+      isOver: () => this.tries.some(isFailed),
+      onTry: (finished) => this.#addRepeated(finished),
+    })
   }
 
   /** The run that the user has named may still fail, although the reproducer that was made from it passes. */
@@ -197,12 +199,18 @@ export class Proof {
     }
   }
 
+  /** The repetition of a failed run counts only if it fails, in the old way or a new one. */
+  #addRepeated(finished: FinishedRun): Try {
+    const tried = this.series.add(finished, 'test', { isChosen: true })
+    if (isFailed(tried) || isNew(tried)) this.tries.push(tried)
+    return tried
+  }
+
   /** Goes on from the branch if the stored run has reached it as before, and no longer fails. */
   #addStored(finished: FinishedRun): void {
     const { onStored, set, trials } = this.#options
     const { reproducer } = this.series
-    const tried = this.series.add(finished, 'test')
-    if (isFailed(tried) || isNew(tried)) this.tries.push(tried)
+    const tried = this.#addRepeated(finished)
     onStored?.(tried)
     if (reproducer.branch === undefined) return
     const { fingerprint, rate } = reproducer.branch

@@ -228,6 +228,7 @@ export function idOf(
   const {
     seed,
     endsAtViolation: _ends,
+    rotation,
     world: { seed: _worldSeed, branches: _branches, ...world } = {},
     ...settings
   } = plan
@@ -235,6 +236,7 @@ export function idOf(
     ...settings,
     keptFingerprint,
     isByCauseAlone,
+    ...(rotation !== undefined && { rotates: true }),
     world,
     system: { ...plan.system, name: '' },
     ...(keepsSeed && { seed }),

@@ -34,15 +34,12 @@ const reproducer: Reproducer = {
   ...{ keepsSeed: false, faults: ['kill'], operations: 1_000, rate: { hits: 4, tries: 5 }, counted: [signature] },
 }
 
-async function verified(tries: readonly FakeOutcome[], changed: Partial<Reproducer> = {}) {
+async function verified(tries: readonly FakeOutcome[], changed: Partial<Reproducer> = {}, forMs = 400_000) {
   let at = 0
   const { plans: _plans, ...system } = fakeSystem(() => tries[at++ % tries.length] ?? {})
   const trials = { root, signal: new AbortController().signal, ...system }
   const given = { ...reproducer, ...changed }
-  return verificationText(
-    given,
-    await verify(given, { trials, forMs: 400_000, search: { onExample: () => undefined } }),
-  )
+  return verificationText(given, await verify(given, { trials, forMs, search: { onExample: () => undefined } }))
 }
 
 const isGone = /This rule no longer breaks, and here is another failure: /
@@ -67,4 +64,13 @@ test.each<[string, string, FakeOutcome[], Partial<Reproducer>?]>([
   const text = await verified(tries, changed)
   expect(text).toMatch(new RegExp(`^${answer}: `))
   expect(text).not.toMatch(isGone)
+})
+
+test('a proof of the cause that lacks only time is undecided, and the next call completes it', async () => {
+  const withSymptom = { finding: { ...reproducer.finding, symptomSignatures: [missingWrite] } }
+  const tries = [lostWrite, {}, {}, {}, {}, {}, {}, {}, {}]
+  expect(await verified(tries, withSymptom, 45_000)).toMatch(
+    /^undecided: .* in a row; 5 are needed\n.*This cause has not shown again, .*\nRepeat the command/s,
+  )
+  expect(await verified(tries, withSymptom)).toMatch(isGone)
 })

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { Options } from '../../cluster/base/settings.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
+import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { endingAtViolation, runningToEnd, withSeed } from '../batch/try-plans.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
@@ -45,7 +46,7 @@ export class Series {
   /** The tries with the reproducer's own options. Absent if these are its options. */
   readonly original: Series | undefined
   readonly #root: string
-  readonly #id: string
+  readonly #names: Pick<StoredTry, 'reproducer' | 'finding' | 'set'>
   readonly #call = randomUUID().slice(0, 13)
   readonly #tries: StoredTry[]
   #isProved = false
@@ -59,8 +60,12 @@ export class Series {
     this.changes = changesOf(plan, mode, set)
     this.original = Object.keys(this.changes).length > 0 ? new Series(reproducer, root) : undefined
     this.#root = root
-    this.#id = idOf({ ...reproducer, plan: withChanges(plan, this.changes) })
-    this.#tries = isFromFile ? [] : readTries(root, this.#id)
+    this.#names = {
+      reproducer: idOf({ ...reproducer, plan: withChanges(plan, this.changes) }),
+      finding: reproducer.finding.signature,
+      ...(this.original && { set: this.changes }),
+    }
+    this.#tries = isFromFile ? [] : readTries(root, this.#names)
   }
 
   /** Whether this call has completed a count. */
@@ -100,9 +105,7 @@ export class Series {
     const isExact = isChosen || (mode === 'sim' && lastSeedOf(plan) === lastSeedOf(this.reproducer.plan))
     const lastSeenIn = this.#lastSeenIn()
     const stored: StoredTry = {
-      reproducer: this.#id,
-      finding: finding.signature,
-      ...(this.original && { set: this.changes }),
+      ...this.#names,
       call: this.#call,
       purpose,
       ...(lastSeenIn !== undefined && { lastSeenIn }),
@@ -112,6 +115,7 @@ export class Series {
       outcome: run.outcome,
       seconds: Math.round(run.seconds * 10) / 10,
       ...(isExact && { isExact }),
+      ...(failuresIn(run).some((failure) => isOwn(failure, finding)) && { hasOwnCause: true }),
       ...(others.length > 0 && { others }),
       ...(isNewFailure && { isNewFailure }),
     }

@@ -9,9 +9,10 @@ import { count, plural } from '../../results/report/wording/figures.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { mostPassesWithoutBranch, simulatedPassesNeeded } from '../shrink/chance.ts'
+import { hasOldCode } from '../simulate/kept-code.ts'
 import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
 import { isRule } from './judged.ts'
-import type { Reproducer } from './reproducer.ts'
+import { type Reproducer, runOf } from './reproducer.ts'
 import type { Series, Standing, Try } from './series.ts'
 import type { Verification } from './verify.ts'
 
@@ -68,7 +69,8 @@ export function setFlags(options: Options): string {
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
   const { answer, changes, failure, newFailure, tries, used } = verification
   const exact = tries.find(({ isExact, result }) => isExact && result === 'failed')
-  const isStored = reproducer.mode === 'sim' && exact?.finished.plan.seed === reproducer.plan.seed
+  const isStored =
+    reproducer.mode === 'sim' && [reproducer, used].some(({ plan }) => plan.seed === exact?.finished.plan.seed)
   const timed = tries.filter(({ isExact }) => !isExact)
   const [failed, passed] = [countOf(timed, 'failed'), countOf(timed, 'passed')]
   const now = [
@@ -81,14 +83,14 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ['options', setFlags(changes)],
     [
       'reproducer',
-      used.planFile === reproducer.planFile ? '' : `${dirname(used.planFile ?? '')}, which fails more often`,
+      used.planFile === reproducer.planFile ? '' : `${dirname(used.planFile ?? '')}, which needs fewer passes`,
     ],
     ['branch', branchText(verification)],
     ['now', now.length === 0 ? '' : `failed ${now.join(', and ')}`],
     ...useless.map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
     ...[...Map.groupBy(beside, String)].map(
       ([name, same]): Row => [
-        verification.isCauseGone ? 'other bug' : 'older bug',
+        used.isByCauseAlone ? 'other bug' : 'older bug',
         `${name}, in ${count(same.length)} of the passes`,
       ],
     ),
@@ -121,7 +123,7 @@ function branchText({ hasDiverged, used }: Verification): string {
   return used.keptFingerprint === undefined ? '' : `the run is unchanged until ${at}, and the tries vary what follows`
 }
 
-function standingRows({ failure, isCauseGone, newFailure, rate, tries, passes, needed }: Verification): Row[] {
+function standingRows({ failure, newFailure, rate, tries, passes, needed, used }: Verification): Row[] {
   const later = rate.tries === 0 ? 'its rate was never measured' : `then in 0 of ${plural(rate.tries, 'try', 'tries')}`
   const failed = rate.hits > 0 ? `failed in ${rateText(rate)}` : `failed once; ${later}`
   const before = passes - countOf(tries, 'passed')
@@ -129,7 +131,7 @@ function standingRows({ failure, isCauseGone, newFailure, rate, tries, passes, n
   const counted = `${count(passes)} in a row${earlier}; ${count(needed)} are needed`
   return [
     [failure ? 'so far' : 'before', failed],
-    ['passes', failure || (newFailure && !isCauseGone) ? `a fix needs ${count(needed)} in a row` : counted],
+    ['passes', failure || (newFailure && !used.isByCauseAlone) ? `a fix needs ${count(needed)} in a row` : counted],
   ]
 }
 
@@ -137,8 +139,11 @@ function countOf(tries: readonly Try[], result: Try['result']): number {
   return tries.filter((each) => each.result === result).length
 }
 
-function adviceFor({ finding, plan, mode, isFromFile }: Reproducer, verification: Verification): string[] {
-  const { answer, changes, hasSearched, isCauseGone, newFailure, rate, tries } = verification
+const again = 'Repeat the command, or give it more time with --for. The passes add up.'
+
+function adviceFor(reproducer: Reproducer, verification: Verification): string[] {
+  const { finding, plan, mode, isFromFile } = reproducer
+  const { answer, changes, hasSearched, isCauseGone, newFailure, rate, tries, used } = verification
   if (isCauseGone && newFailure) {
     const gone = isRule(finding) ? 'This rule no longer breaks' : 'This failure no longer occurs'
     return [
@@ -171,6 +176,8 @@ function adviceFor({ finding, plan, mode, isFromFile }: Reproducer, verification
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
+  if (newFailure && used.isByCauseAlone)
+    return [`This cause has not shown again, but here is another failure: ${explanationOf(newFailure.outcome)}`, again]
   if (newFailure) {
     return [
       `The other failure: ${explanationOf(newFailure.outcome)}`,
@@ -178,12 +185,16 @@ function adviceFor({ finding, plan, mode, isFromFile }: Reproducer, verification
     ]
   }
   return [
-    isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
-    ...(hasSearched && verification.used.plan === plan ? ['A search found no plan that fails with this code.'] : []),
-    ...(rate.hits < 2
-      ? [
-          'The reproducer has hardly ever failed. To need fewer passes, run shrink or verify on the code that has the bug.',
-        ]
-      : []),
+    isFromFile ? 'It needs more time.' : again,
+    ...(hasSearched && used.plan === plan ? ['A search found no plan that fails with this code.'] : []),
+    ...(rate.hits < 2 ? [`The reproducer has hardly ever failed. To need fewer passes, ${wayToRate(used)}.`] : []),
   ]
+}
+
+function wayToRate(reproducer: Reproducer): string {
+  const onUnfixed = 'run shrink or verify on the code that has the bug'
+  const run = runOf(reproducer)
+  return run && hasOldCode(run)
+    ? `allow more time to measure the old code, as with --for 15m, or ${onUnfixed}`
+    : onUnfixed
 }

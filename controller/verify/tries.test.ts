@@ -130,6 +130,6 @@ test('the half line of a killed process loses no other try', () => {
     storeTry(root, tried)
     appendFileSync(join(root, triesFile), '{"reproducer":"abc","call')
   }
-  expect(readTries(root, 'abc')).toEqual(tries)
+  expect(readTries(root, { reproducer: 'abc', finding: 'kv/stuck' })).toEqual(tries)
   rmSync(root, { recursive: true })
 })

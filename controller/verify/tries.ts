@@ -18,6 +18,7 @@
  */
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { fileLines } from '../../cluster/base/file-pieces.ts'
 import type { Options } from '../../cluster/base/settings.ts'
 import type { Rate } from '../../results/findings/finding.ts'
@@ -49,6 +50,8 @@ export interface StoredTry {
   readonly seconds: number
   /** It repeated the simulated run that found the bug, so it says nothing about the rate. */
   readonly isExact?: boolean
+  /** It showed the very cause in the finding's name, so it also ends the counts of that finding's other reproducers. */
+  readonly hasOwnCause?: boolean
   /** The signatures of the failures that do not show the finding. */
   readonly others?: readonly string[]
   /** One of these failures was not known while the bug still showed. */
@@ -66,13 +69,19 @@ export interface Tally {
   readonly attempt: number
 }
 
-/** Skips damaged lines, such as the last one of a killed process. */
-export function readTries(root: string, reproducer: string): StoredTry[] {
+/**
+ * The tries of a reproducer. The failures of its finding with other reproducers are among them, as tries that only end a
+ * count. Skips damaged lines, such as the last one of a killed process.
+ */
+export function readTries(root: string, own: Pick<StoredTry, 'reproducer' | 'finding' | 'set'>): StoredTry[] {
   const file = join(root, triesFile)
   if (!existsSync(file)) return []
-  return [...fileLines(file)].flatMap((line) => {
-    const value = line.includes(reproducer) ? parsed(line) : undefined
-    return isStoredTry(value) && value.reproducer === reproducer ? [value] : []
+  return [...fileLines(file)].flatMap((line): StoredTry[] => {
+    const value = line.includes(own.reproducer) || line.includes('hasOwnCause') ? parsed(line) : undefined
+    if (!isStoredTry(value)) return []
+    if (value.reproducer === own.reproducer) return [value]
+    const isOfSameCode = value.hasOwnCause && value.finding === own.finding && isDeepStrictEqual(value.set, own.set)
+    return isOfSameCode ? [{ ...value, purpose: 'measure', isExact: true, others: [] }] : []
   })
 }
 

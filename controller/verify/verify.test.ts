@@ -55,10 +55,11 @@ test('a bug that fails is still failing', async () => {
   `)
 })
 
-test.each([
-  ['every path to the bug', [], 'fixed'],
-  ['only the path of the branch', ['try-9'], 'still failing'],
-])('a fix that closes %s is tested with the other seeds that had failed', async (_title, stillFailing, answer) => {
+test.each<[string, FakeOutcome, string]>([
+  ['passes', {}, 'fixed'],
+  ['still fails', stuck, 'still failing'],
+  ['now crashes', { outcome: 'node-crash' }, 'undecided'],
+])('beside a branch that passes, another seed that had failed counts if it %s', async (_title, outcome, answer) => {
   const reproducer: Reproducer = {
     ...unmeasured,
     mode: 'sim',
@@ -67,10 +68,17 @@ test.each([
     failedSeeds: ['try-4', 'try-9'],
     branch: { rate: { hits: 6, tries: 6 }, fingerprint: 'same' },
   }
-  const outcomeOf = ({ seed }: Plan) => ({ ...(stillFailing.includes(seed) && stuck), branchFingerprint: 'same' })
+  const outcomeOf = ({ seed }: Plan) => ({ ...(seed === 'try-9' && outcome), branchFingerprint: 'same' })
   const verification = await verified(outcomeOf, { reproducer })
   expect(verification.answer).toBe(answer)
   expect(verification.plans.slice(1, 3).map(({ seed }) => seed)).toEqual(['try-4', 'try-9'])
+})
+
+test('a failure ends the open counts of all reproducers of its finding', async () => {
+  const other = { ...measured, plan: { ...plan, clients: 2 } }
+  expect(await verified(() => ({}), { tries: 4 })).toMatchObject({ answer: 'undecided', passes: 4 })
+  expect(await verified(() => stuck, { reproducer: other })).toMatchObject({ answer: 'still failing' })
+  expect(await verified(() => ({}), { tries: 1 })).toMatchObject({ answer: 'undecided', passes: 1 })
 })
 
 test('a limit that is too short for one try says what a try takes', async () => {

@@ -56,6 +56,7 @@ async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Pro
   const { passes, needed } = proof.series.standing()
   if (proof.hasOwnFailure() || !canUseOldCode(proof.series, search.forMs)) return undefined
   const forMs = oldCodeSearch.share * search.forMs - runsBesideSearch * proof.storedRunMs
+  if (forMs <= 0 || search.trials.signal.aborted) return undefined
   // With the seeds of an earlier call, the search would end as that one did.
   const seeds = passes > 0 && { seedPrefix: `try-${passes}` }
   const measured = await shrunkWithOldCode(reproducer, { ...search, ...seeds, forMs })
@@ -78,7 +79,7 @@ async function withBetter(proof: Proof, search: Omit<BetterSearch, 'hit'>): Prom
   return next
 }
 
-/** Returns `undefined` unless only other failures have stopped the proof, and the cause is gone or shows again. */
+/** Returns `undefined` unless only other failures have stopped the proof, and the cause is gone, shows again, or needs more passes. */
 async function proofOfCause(whole: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Verification | undefined> {
   const other = whole.otherFailure()?.finished
   if (other === undefined) return undefined
@@ -87,9 +88,12 @@ async function proofOfCause(whole: Proof, search: Omit<BetterSearch, 'hit'>): Pr
   await proof.repeatFailedSeeds()
   await proof.test(() => proof.tries.some(isNew))
   const result = await proof.result({ hasSearched: false })
-  if (result.answer !== 'fixed') return result.failure && result
+  const isOnItsWay = result.passes > 0 && !proof.tries.some(isNew)
+  if (result.failure || (result.answer !== 'fixed' && !isOnItsWay)) return result.failure && result
+  const newFailure = await withDirectory(other, search.trials.root)
+  const beside = { ...result, ...(newFailure && { newFailure }) }
+  if (result.answer !== 'fixed') return beside
   const failures = [other, ...proof.tries.map(({ finished }) => finished)].flatMap(({ run }) => failuresIn(run))
   const answer = failures.every((failure) => isAnotherBug(failure, reproducer)) ? 'fixed' : 'undecided'
-  const newFailure = await withDirectory(other, search.trials.root)
-  return { ...result, answer, isCauseGone: true, ...(newFailure && { newFailure }) }
+  return { ...beside, answer, isCauseGone: true }
 }

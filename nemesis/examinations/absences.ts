@@ -9,7 +9,7 @@ import { equalizeLogs } from './catch-up.ts'
 /** Takes a minority away from the calm cluster. If its leader is unknown, `leader-away` takes each node in turn. */
 export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting<boolean> {
   const count = absentCount(exam, task)
-  const voters = seededRandom(task.draw).shuffle(votersOf(exam.context.system))
+  const voters = seededRandom(task.draw).shuffle(votersOf(exam.context.system, exam.context.rotation))
   for (let untried = voters; count > 0 && untried.length > 0; ) {
     if (!(yield* equalizeLogs(exam))) return false
     const leader = yield* leaderOf(exam)
@@ -34,7 +34,8 @@ export function* takeBeside(exam: ActiveExamination, task: FaultTask, faulted: N
   if ((exam.servedBy ?? (yield* exam.serve())) === undefined) return false
   const leader = yield* leaderOf(exam)
   const likely = leader ?? exam.servedBy
-  const others = seededRandom(task.draw).shuffle(votersOf(exam.context.system).filter((node) => node !== faulted))
+  const voters = votersOf(exam.context.system, exam.context.rotation)
+  const others = seededRandom(task.draw).shuffle(voters.filter((node) => node !== faulted))
   const [first, followers] = [others.filter((node) => node === likely), others.filter((node) => node !== likely)]
   const absent = (namedVoters(exam, task) ?? [...(task.task === 'leader-away' ? first : []), ...followers]).slice(
     0,

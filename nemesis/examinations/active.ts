@@ -20,6 +20,8 @@ import type { Attempt, Service } from './service.ts'
 /** What all examinations of a run share. */
 export interface Context {
   readonly system: System
+  /** See `Plan`. Default: 0. */
+  readonly rotation?: number | undefined
   readonly clock: Clock
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number

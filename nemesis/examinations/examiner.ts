@@ -82,7 +82,7 @@ function* performAll(exam: ActiveExamination, examination: Examination, occasion
 /** Returns whether the examination can go on. */
 function* perform(exam: ActiveExamination, task: Task, { isCalm, faulted }: Occasion): Waiting<boolean> {
   if (!('fault' in task)) return yield* (task.task === 'idle' ? stayIdle : catchUp)(exam)
-  const members = membersOf(exam.context.system)
+  const members = membersOf(exam.context.system, exam.context.rotation)
   const hit = (exam.wiped ? [exam.wiped] : faulted).filter((node) => members.includes(node))
   const node = seededRandom(task.draw).pick(hit.length > 0 ? hit : members)
   if (task.task !== 'restart') return yield* isCalm ? takeFromCalm(exam, task) : takeBeside(exam, task, node)

@@ -112,6 +112,11 @@ export interface Plan {
   readonly endsAtViolation?: boolean
   /** The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it only later. */
   readonly endsAtBrokenRule?: boolean
+  /**
+   * Faults draw their nodes as if the list of nodes began this many places later. Each try of such a plan draws it anew, so
+   * that a reproducer does not always hit the same node. Default: 0, also in its tries.
+   */
+  readonly rotation?: number
   /** Whether the messages between the nodes are audited. Default: as the system says. */
   readonly isAudited?: boolean
   /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */

@@ -12,7 +12,7 @@ export function isPoor(example: Example): boolean {
 }
 
 /** Whether the reproducer has failed in the tries that measured it. */
-export function hasRecurred(example: Example): boolean {
+export function hasRecurred(example: Measured): boolean {
   return ratesOf(example).some(({ hits }) => hits > 0)
 }
 
