@@ -140,6 +140,8 @@ export interface Simulation {
   runUntil(isOver: () => boolean): number | Promise<number>
   /** What each node has printed, with times since `startUs`. */
   logs?(startUs: number): Record<string, string>
+  /** See `Outcome`. */
+  ignoredError?(): string | undefined
   /** A file that several nodes have written by mistake. */
   sharedFile?(): SharedFile | undefined
   /** The real files that the programs have opened, such as their modules. */

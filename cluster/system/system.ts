@@ -208,7 +208,10 @@ export interface System {
   logs(): Readonly<Record<NodeId, string>>
 }
 
-/** The nodes that belong to the cluster now, also learners and those whose removal is not proven. See `Plan` for `rotation`. */
+/**
+ * The nodes that belong to the cluster now, also learners and those whose removal is not proven. The list begins `rotation`
+ * places later than `system.nodes`.
+ */
 export function membersOf(system: System, rotation = 0): readonly NodeId[] {
   const { nodes } = system
   const first = rotation % nodes.length

@@ -100,18 +100,14 @@ export function overheadOf({ plan, run }: FinishedRun): number | undefined {
   return isFailure(run.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
 }
 
-/** A multiple of each number of nodes up to seven. */
-const rotations = 420
+/** The 420 rotations divide evenly among any number of nodes up to seven. */
+const mostRotation = 419
 
 /** The same settings and faults with other operations and timings, and on other nodes if the plan has a rotation. */
 export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
   const { seed: _seed, branches: _branches, ...others } = world ?? {}
   const isRedrawn = plan.rotation !== undefined && seed !== plan.seed
-  const rotation = isRedrawn && {
-    rotation: seededRandom(seed)
-      .fork('rotation')
-      .between(0, rotations - 1),
-  }
+  const rotation = isRedrawn && { rotation: seededRandom(seed).fork('rotation').between(0, mostRotation) }
   return { ...plan, seed, ...rotation, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
 }
 

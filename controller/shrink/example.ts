@@ -48,8 +48,8 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
 
 /**
  * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
- * stored, and returns `undefined` if the plan does not fail again, which is a bug in the simulation. So does a
- * search for a proof that has measured no failure.
+ * stored. Returns `undefined` if the plan does not fail again, which is a bug in the simulation, or if a search for a proof
+ * has measured no failure.
  * `signal` ends the run before the search, which then rejects with `Interrupted`. A search that is interrupted later
  * still stores its best plan.
  */

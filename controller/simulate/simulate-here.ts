@@ -151,12 +151,14 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       result = { ...result, harness: [...result.harness, uncaught] }
       outcome = judge(plan, workload, withResponders(result), conditions)
     }
-    const notes = traffic?.notesOf(outcome).map(masked) ?? []
+    const ignoredError = simulation.ignoredError?.()
+    const notes = [...(traffic?.notesOf(outcome).map(masked) ?? []), ...(ignoredError ? [ignoredError] : [])]
     return {
       ...result,
       outcome: {
         ...outcome,
         ...logged.summary,
+        ...(ignoredError && { ignoredError }),
         notes: [...outcome.notes, ...notes, ...sharedFileNotes(simulation.sharedFile?.(), outcome)],
       },
       seconds: clock.monotonicUs() / 1e6,

@@ -69,9 +69,21 @@ export function judged(reproducer: Reproducer, finished: FinishedRun): Judgement
     const reason = `${blocking.signature}, which ${newer ? 'is new' : 'may be this bug'}`
     return { result: 'neither', reason, others, isNewFailure: true }
   }
+  if (mayHideCrash(reproducer, finished))
+    return {
+      result: 'neither',
+      reason: 'An uncaught error was ignored, which may be this crash',
+      others,
+      isNewFailure: true,
+    }
   const hiding = all.find((failure) => mayHide(failure, reproducer, finished))
   const reason = hiding ? `${nameOf(hiding)}, which may hide this bug` : whyUntested(reproducer, finished)
   return reason === undefined ? { result: 'passed', others } : { result: 'neither', reason, others }
+}
+
+/** A new handler of uncaught errors ends the crashes, but not the error that caused them. */
+function mayHideCrash({ finding, ignoresErrors, isFromFile }: Reproducer, { outcome }: FinishedRun): boolean {
+  return outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !ignoresErrors && !isFromFile
 }
 
 /** Whether a failure that remains after the cause is gone is known to be another bug. Only then is the answer "fixed". */

@@ -54,6 +54,8 @@ export interface Reproducer {
   readonly rule?: string
   /** The rules that the failed run checked only in part. Absent if that is unknown. */
   readonly weakenedRules?: readonly string[]
+  /** A node of the failed run already ignored uncaught errors. */
+  readonly ignoresErrors?: boolean
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
   /** The run that was named, if this reproducer was made from it. */
@@ -209,13 +211,14 @@ export function needsOf({
   outcome,
 }: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<
   Reproducer,
-  'faults' | 'operations' | 'rule' | 'weakenedRules'
+  'faults' | 'operations' | 'rule' | 'weakenedRules' | 'ignoresErrors'
 > {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
   return {
     faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
     ...(outcome && { operations: outcome.counts.ok }),
     ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
+    ...(outcome?.ignoredError && { ignoresErrors: true }),
     ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
   }
 }

@@ -163,6 +163,8 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
     const all = [...(bug === undefined || 'bug' in changes ? [] : [`bug=${bug}`]), ...own]
     return all.length === 0 ? [] : [`The reproducer has its own options, unless you set them: ${all.join(', ')}.`]
   }
+  const ignored = newFailure?.outcome.outcome === 'valid' && newFailure.outcome.ignoredError
+  if (ignored) return [`${ignored}.`, 'Catch that error where it occurs, or prevent it, and then try again.']
   const last = tries.at(-1)
   if (last === undefined) {
     const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`

@@ -13,6 +13,7 @@
  * 5. The run that found the bug is no try: it was chosen because it failed. See `assumedRate`.
  * 6. A failure that is new since the fix may be the same bug in another form, such as a failed assertion. Leaving out
  *    such tries would leave only the passes, so their call ends the count.
+ * 7. A failure of the finding with another reproducer also shows unfixed code, so it ends the count too.
  *
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */

@@ -79,7 +79,10 @@ async function withBetter(proof: Proof, search: Omit<BetterSearch, 'hit'>): Prom
   return next
 }
 
-/** Returns `undefined` unless only other failures have stopped the proof, and the cause is gone, shows again, or needs more passes. */
+/**
+ * If only other failures have stopped the proof, tests the cause alone. Returns `undefined` unless that cause is gone, shows
+ * again, or only needs more passes.
+ */
 async function proofOfCause(whole: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Verification | undefined> {
   const other = whole.otherFailure()?.finished
   if (other === undefined) return undefined

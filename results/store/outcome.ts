@@ -182,6 +182,8 @@ export interface Outcome extends AuditResult {
   /** The rarest errors that the nodes logged only after the first fault, and the patterns of those before it. */
   readonly logErrors?: readonly LogError[]
   readonly usualLogErrors?: readonly string[]
+  /** A sentence about a simulated node that did not crash only because it has a handler for uncaught errors. */
+  readonly ignoredError?: string
   /** The run ended early, so its history may lack the final reads. */
   readonly isInterrupted?: boolean
   /** The response or event that `why` is about. If a value was lost, that happened in `period`. */

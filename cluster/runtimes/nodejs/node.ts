@@ -1,4 +1,5 @@
 /** One simulated node: starts its programs, waits until they are ready, and lets faults hit them. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cancel, Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
@@ -10,11 +11,12 @@ import type { CommandLine, DefinedNode, ReadyCheck, SystemDefinition } from '../
 import { prepareDirectory } from '../../definitions/nodes.ts'
 import { MachineClock } from '../../faults/clock.ts'
 import type { Exit } from '../../processes/children.ts'
-import { lineSplitter } from '../../processes/program-output.ts'
+import { lineSplitter, readable } from '../../processes/program-output.ts'
 import type { CrashPoint } from '../../system/controls.ts'
 import type { StepObserver } from '../../system/disk-steps.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Observers } from '../../system/runtime.ts'
+import { describeThrown } from '../../system/user-code.ts'
 import { deathAfter, lateStop, type NodeDeath, restartDelayUs, type Stop, stopOf } from '../exits.ts'
 import { lastWordsIn } from '../last-words.ts'
 import { isReady, type LineRouter } from '../third-party/process.ts'
@@ -77,6 +79,8 @@ export class SimulatedNode implements Machine {
   watch: Machine['watch']
   /** Why its last check for readiness failed. */
   problem = ''
+  /** The first uncaught error after which it went on. */
+  ignoredError: string | undefined
   readonly #options: NodeOptions
   readonly #trueClock: Clock
   #definition: SystemDefinition
@@ -293,6 +297,9 @@ export class SimulatedNode implements Machine {
         random: random.fork(`start ${this.#starts}`),
         onOutput: (fd, bytes) => (fd === 1 ? stdout : stderr)(bytes),
         onExit: (end) => this.#onExit(life, exitOf(end, name)),
+        onIgnoredError: (error) => {
+          this.ignoredError ??= `${this.id} went on after an uncaught error: ${readable(describeThrown(error), 200)}`
+        },
       },
       bootUs,
     )

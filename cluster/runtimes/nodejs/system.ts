@@ -74,6 +74,7 @@ export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site)
     runUntil: (isOver) => loop.runUntil(isOver),
     logs: (startUs) => system.logTexts(startUs),
     sharedFile: () => system.files.shared.mistake(),
+    ignoredError: () => system.ignoredError(),
     openedFiles: () => [...system.files.opened],
     async close() {
       detach?.()
@@ -354,6 +355,10 @@ class NodeSystem implements System {
 
   logs(): Readonly<Record<NodeId, string>> {
     return {}
+  }
+
+  ignoredError(): string | undefined {
+    return [...this.#nodes.values()].find((node) => node.ignoredError)?.ignoredError
   }
 
   logTexts(startUs: number): Record<string, string> {

@@ -54,6 +54,8 @@ export interface ProcessOptions {
   onOutput(fd: number, bytes: Uint8Array): void
   /** The process has exited by itself, or by a signal that it did not handle. `error` is what it did not catch. */
   onExit(end: number | NodeJS.Signals, error?: unknown): void
+  /** The process goes on after an uncaught error, because it has a handler for them. */
+  onIgnoredError?(error: unknown): void
 }
 
 /** A timer, socket or request that may keep its process alive. */
@@ -284,8 +286,11 @@ export class Process {
       if (error instanceof Error) void error.stack // Lets `watchErrors` see it.
       if (this.isDead) return
       events.emit('uncaughtExceptionMonitor', error, origin)
-      if (this.capture) return this.capture(error)
-      if (events.emit('uncaughtException', error, origin)) return
+      const { capture } = this
+      capture?.(error)
+      const isHandled = capture !== null || events.emit('uncaughtException', error, origin)
+      if (isHandled && !this.isDead) this.options.onIgnoredError?.(error)
+      if (isHandled) return
     } catch (second) {
       last = second
     }
