@@ -77,6 +77,7 @@ export class Examinations {
     this.#examiner = new Examiner({
       ...options,
       rotation: options.plan.rotation,
+      examinationDelayMs: options.plan.examinationDelayMs,
       cues: clients.cues,
       service: this.#service,
       hasMajorities: hasMajorities && kind.promises?.progress !== false,

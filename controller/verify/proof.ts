@@ -228,7 +228,8 @@ export class Proof {
     const tries = isTest ? this.tries : []
     const isUseless = (): boolean =>
       tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[series.reproducer.mode]
-    await tryPlans(series.plans(nextSeed), isTest ? this.#trials() : { ...this.#trials(), isKept: () => false }, {
+    const plans = isTest ? series.testPlans(nextSeed) : series.plans(nextSeed)
+    await tryPlans(plans, isTest ? this.#trials() : { ...this.#trials(), isKept: () => false }, {
       forMs: this.#leftMs() * (isTest ? 1 : measuringShare),
       isHit: (finished) => this.#isHit(finished),
       keepsHit: () => isTest,

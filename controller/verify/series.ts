@@ -1,10 +1,12 @@
 /** Stores the tries of a reproducer, and says how far they are from a proof. `tries.ts` has the statistics. */
 
 import { randomUUID } from 'node:crypto'
+import { seededRandom } from '../../cluster/base/random.ts'
 import type { Options } from '../../cluster/base/settings.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
+import { isRare } from '../../results/findings/reproducers.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { endingAtViolation, runningToEnd, withSeed } from '../batch/try-plans.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
@@ -26,9 +28,12 @@ import {
 export interface Try extends Judgement {
   readonly finished: FinishedRun
   readonly purpose: StoredTry['purpose']
-  /** The try repeated the stored run, or a search chose it. Only its failure counts, and not for the rate. */
+  /** The try repeated the stored run, or had another plan. Only its failure counts, and not for the rate. */
   readonly isExact: boolean
 }
+
+/** A few heartbeats of a usual store. */
+const mostDelayMs = 300
 
 /** How far a proof is. */
 export interface Standing {
@@ -94,6 +99,23 @@ export class Series {
     }
   }
 
+  /**
+   * The plans that test a fix. A rare failure may need a timer of the store to fire just before the next step of an
+   * examination, so a small change of that timer can hide it. Every third try therefore delays those steps. It has another
+   * rate, so only its failure counts.
+   */
+  *testPlans(nextSeed = randomSeed): Generator<Plan> {
+    const { mode, plan, isFromFile, keptFingerprint } = this.reproducer
+    const isExamined = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].some(({ examination }) => examination)
+    const isDelayed =
+      mode === 'sim' && isExamined && !isFromFile && keptFingerprint === undefined && isRare(this.earlierRate())
+    let count = 0
+    for (const next of this.plans(nextSeed)) {
+      const examinationDelayMs = seededRandom(next.seed).between(1, mostDelayMs)
+      yield isDelayed && ++count % 3 === 0 ? { ...next, examinationDelayMs } : next
+    }
+  }
+
   /** Judges and stores a try. Only a caller that reports the answer may complete a count. */
   add(finished: FinishedRun, purpose: Try['purpose'], { mayProve = false, isChosen = false } = {}): Try {
     const { finding, mode, older = [] } = this.reproducer
@@ -102,7 +124,8 @@ export class Series {
     const tried = { finished, purpose, ...judged({ ...this.reproducer, older: [...older, ...beside] }, finished) }
     const { isNewFailure, others, result } = tried
     if (result === 'neither' && others.length > 0 && finished.mainMs !== undefined) this.#isMasked = true
-    const isExact = isChosen || (mode === 'sim' && lastSeedOf(plan) === lastSeedOf(this.reproducer.plan))
+    const isDelayed = plan.examinationDelayMs !== this.reproducer.plan.examinationDelayMs
+    const isExact = isChosen || isDelayed || (mode === 'sim' && lastSeedOf(plan) === lastSeedOf(this.reproducer.plan))
     const lastSeenIn = this.#lastSeenIn()
     const stored: StoredTry = {
       ...this.#names,

@@ -74,6 +74,18 @@ test.each<[string, FakeOutcome, string]>([
   expect(verification.plans.slice(1, 3).map(({ seed }) => seed)).toEqual(['try-4', 'try-9'])
 })
 
+test('a rare simulated failure is also tried with delayed examinations, which count only if they fail', async () => {
+  const examined: Plan = { ...plan, examination: [{ task: 'catch-up' }] }
+  const reproducer: Reproducer = { ...unmeasured, mode: 'sim', plan: examined, rate: { hits: 6, tries: 40 } }
+  const fixed = await verified(() => ({}), { reproducer, tries: 200 })
+  expect([fixed.answer, fixed.passes, fixed.tries.length]).toEqual(['fixed', 91, 136])
+  const hidden = await verified(({ examinationDelayMs }) => (examinationDelayMs ? stuck : {}), {
+    reproducer,
+    tries: 200,
+  })
+  expect(hidden.answer).toBe('still failing')
+})
+
 test('a failure ends the open counts of all reproducers of its finding', async () => {
   const other = { ...measured, plan: { ...plan, clients: 2 } }
   expect(await verified(() => ({}), { tries: 4 })).toMatchObject({ answer: 'undecided', passes: 4 })

@@ -22,6 +22,8 @@ export interface Context {
   readonly system: System
   /** See `Plan`. Default: 0. */
   readonly rotation?: number | undefined
+  /** See `Plan`. Default: 0. */
+  readonly examinationDelayMs?: number | undefined
   readonly clock: Clock
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number
@@ -156,13 +158,13 @@ export class ActiveExamination {
 
   /** Waits until the last faults have taken effect. */
   *settle(): Waiting {
-    const { system } = this.context
+    const { system, examinationDelayMs = 0 } = this.context
     let isInEffect = system.commands === undefined
     system.commands?.whenFinished(() => {
       isInEffect = true
     })
     yield* polling(() => isInEffect, Infinity)
-    yield { ms: settleMs }
+    yield { ms: settleMs + examinationDelayMs }
   }
 
   /**
@@ -170,10 +172,10 @@ export class ActiveExamination {
    * because its members are changing, or a node cannot be expected to work.
    */
   *heal(): Waiting<boolean> {
-    const { health, patience, schedule, system } = this.context
+    const { health, patience, schedule, system, examinationDelayMs = 0 } = this.context
     for (const fault of this.#faults) fault.end()
     this.servedBy = undefined
-    yield { ms: settleMs }
+    yield { ms: settleMs + examinationDelayMs }
     const isSettled = (node: NodeId): boolean =>
       ['member', 'removed', 'wiped'].includes(system.memberState?.(node) ?? 'member')
     const canWork = (): boolean =>

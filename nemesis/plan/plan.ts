@@ -117,6 +117,8 @@ export interface Plan {
    * that a reproducer does not always hit the same node. Default: 0, also in its tries.
    */
   readonly rotation?: number
+  /** Examinations wait this much longer than usual after they begin or end a fault. Default: 0. */
+  readonly examinationDelayMs?: number
   /** Whether the messages between the nodes are audited. Default: as the system says. */
   readonly isAudited?: boolean
   /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
