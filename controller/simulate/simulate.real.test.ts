@@ -260,7 +260,7 @@ describe('replay of a simulated run', () => {
       'another world seed in the plan',
       'plan.json',
       (text) => JSON.stringify({ ...JSON.parse(text), world: { seed: 'another' } }),
-      /^not the same: The runs first differ before the clients begin, where the stored run has ".+, and this one has "/,
+      /^not the same: The runs first differ at \S+ s, where the stored run has ".+, and this one has "/,
     ],
   ])('finds %s', async (_title, file, change, found) => {
     const { code, out } = await typed('replay', tampered(await stored, file, change))
