@@ -113,8 +113,8 @@ export interface Plan {
   /** The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it only later. */
   readonly endsAtBrokenRule?: boolean
   /**
-   * Faults draw their nodes as if the list of nodes began this many places later. Each try of such a plan draws it anew, so
-   * that a reproducer does not always hit the same node. Default: 0, also in its tries.
+   * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
+   * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
    */
   readonly rotation?: number
   /** Examinations wait this much longer than usual after they begin or end a fault. Default: 0. */
