@@ -8,7 +8,7 @@ export interface LocateLimits {
   /** Until then, a loop that fails slowly does not end the phase. */
   readonly betterUntilMs: number
   readonly untilMs: number
-  /** Any loop that fails in most tries ends the phase, however many faults it has. One hit ends it at `betterUntilMs`. */
+  /** Any loop that fails in most tries ends the phase, however many faults it has. A rarer one ends it at `betterUntilMs`. */
   readonly isForProof: boolean
 }
 
@@ -54,7 +54,9 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     if (arm.isBroad && arm.tally.hits > hits && last) addLeads(arms, candidatesOf(last, sought))
   }
   await attempts.sideBySide({ plan: run.plan }, () => {
-    const hasOne = arms.some((arm) => (limits.isForProof ? isFaithful(arm.tally) : !arm.isBroad && isConfirmed(arm)))
+    // A loop that has never passed is worth confirming, because only a known rate lets the search shorten it.
+    const isCandidate = ({ tally }: Arm): boolean => isFaithful(tally) && tally.hits < tally.tries
+    const hasOne = arms.some((arm) => (limits.isForProof ? isCandidate(arm) : !arm.isBroad && isConfirmed(arm)))
     const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
     const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
     const isOver = arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
