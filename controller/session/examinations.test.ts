@@ -103,6 +103,11 @@ describe('the calm cluster loses its largest minority', () => {
     expect(runModel({ plan: { examination: [task] } }).absences).toMatchObject([{ absent: ['n2'], servedBy: 'n1' }])
   })
 
+  test('named nodes stay away once, also if the leader is unknown', () => {
+    const plan = { examination: [{ ...away('leader-away'), nodes: ['n2'] }] }
+    expect(runModel({ plan, model: { isBare: true } }).absences).toMatchObject([{ absent: ['n2'], servedBy: 'n1' }])
+  })
+
   test('no node is taken away once the campaign has given up', () => {
     expect(runModel({ plan: examined, model: withoutFailover, majorityWaitMs: 0 }).evidence).toEqual([])
   })

@@ -6,7 +6,7 @@ import { type Absence, type FaultTask, hasFailed, type Majority } from '../plan/
 import type { ActiveExamination } from './active.ts'
 import { equalizeLogs } from './catch-up.ts'
 
-/** Takes a minority away from the calm cluster. If its leader is unknown, `leader-away` takes each node in turn. */
+/** Takes a minority away from the calm cluster. If its leader is unknown, `leader-away` takes each node in turn, unless it names them. */
 export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting<boolean> {
   const count = absentCount(exam, task)
   const voters = seededRandom(task.draw).shuffle(votersOf(exam.context.system, exam.context.rotation))
@@ -21,8 +21,8 @@ export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting
     const absence = yield* without(exam, task, { absent, leader, isCalm: true })
     exam.context.health.lacksFailover ||= absence !== undefined && absence.servedBy === undefined
     if (!(yield* ended(exam, absence))) return false
-    const isDecided = task.task !== 'leader-away' || leader !== undefined || absence?.servedBy === undefined
-    untried = isDecided ? [] : untried.filter((node) => !absent.includes(node))
+    const isSearch = task.task === 'leader-away' && task.nodes === undefined && leader === undefined
+    untried = isSearch && absence?.servedBy !== undefined ? untried.filter((node) => !absent.includes(node)) : []
   }
   return true
 }
