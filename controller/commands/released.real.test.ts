@@ -16,8 +16,9 @@ import { listRuns } from '../../results/store/load.ts'
 import { sampled } from '../../scripts/case-count.ts'
 import { readDefinition, realRuns } from '../batch/planned-runs.ts'
 import { CampaignResults } from '../campaign/results.ts'
-import { sharedProcess } from '../fixtures/launch.ts'
+import { launch, sharedProcess } from '../fixtures/launch.ts'
 import { shapeOf } from '../fixtures/released/shape.ts'
+import { allowUserModules } from '../plan/user-modules.ts'
 import { readReproducer } from '../verify/reproducer-file.ts'
 import { commands } from './index.ts'
 
@@ -30,6 +31,7 @@ const interrupted = '6088cb4-campaign'
 
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-released-'))
 const { typed, end } = sharedProcess(cwd)
+beforeAll(() => allowUserModules()) // The programs import `faultline`.
 afterAll(() => {
   end()
   rmSync(cwd, { recursive: true })
@@ -50,7 +52,7 @@ function jsonIn(...path: readonly string[]) {
   return JSON.parse(readFileSync(join(...path), 'utf8'))
 }
 
-const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d']
+const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b']
 
 describe.each(archives)('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
@@ -107,7 +109,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  if (['cef6248', '934e25d'].includes(archive)) return // Their nodes write the formats of 4cf280b.
+  if (['cef6248', '934e25d', 'd69619b'].includes(archive)) return // Their nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -163,7 +165,7 @@ async function expectFindings({ project, command }: ReturnType<typeof projectOf>
     expect([code, out.split('\n')[0]]).toEqual([0, expect.stringContaining(example.title)])
     // A plan of this size is given by its command.
     if (JSON.stringify(example.plan).length > 3000) expect(out).toContain(example.repeat)
-    else expect(JSON.parse(/^{"plan":.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
+    else expect(JSON.parse(/^{.*"plan":1,.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
   }
 }
 
@@ -366,7 +368,41 @@ describe('the project that 934e25d has left', { tags: ['slow'] }, () => {
   })
 })
 
-describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d'])('programs for %s', (release) => {
+describe('the project that d69619b has left', { tags: ['slow'] }, () => {
+  const left = projectOf('d69619b')
+  const { project, typedThere, command, runNamed } = left
+  const staleRead = 'raft/illegal/stale-read-from-deposed-leader'
+
+  test('has a finding with its reproducer', () => expectFindings(left, 1))
+
+  test.for(['raft-v4-1', 'raft-try-6'])('has the Node.js simulation %s, which replays', async (name, { skip }) => {
+    requireNodeOf(runNamed(name), skip)
+    const replayed = await command('replay', runNamed(name))
+    expect(replayed).toMatchObject({ code: 1, out: expect.stringMatching(/^identical: /m) })
+  })
+
+  test.for(['raft-v4-1', 'blind-v4-11'])(
+    'has the simulation %s, whose printed command gives the same plan and history',
+    async (name, { skip }) => {
+      if (name.startsWith('raft')) requireNodeOf(runNamed(name), skip)
+      await expectRepeat(runNamed(name), join(cwd, name), typedThere)
+    },
+  )
+
+  test('has a real run, for which check exits with 0', async () => {
+    expect(await command('check', runNamed('v4-plain-12'))).toMatchObject({ code: 0 })
+  })
+
+  test('has a saved reproducer, which save writes again and verify sees fail', async () => {
+    expect(await command('save', staleRead, 'again.yaml')).toMatchObject({ code: 0 })
+    const { plan, finding } = readReproducer(join(project, 'stale-read.yaml'))
+    expect(readReproducer(join(project, 'again.yaml'))).toMatchObject({ plan, finding })
+    const { code, out } = await command('verify', 'stale-read.yaml', '--jobs', '1')
+    expect([code, out]).toEqual([1, expect.stringContaining(`still failing: ${staleRead}`)])
+  })
+})
+
+describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b'])('programs for %s', (release) => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
     readFileSync(join(released, `surface-${release}.json`), 'utf8'),
   )
@@ -394,7 +430,7 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248', '934e25d'])(
+test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b'])(
   'a program written for %s, which also calls run, gets the same results',
   { tags: ['slow'] },
   async (release) => {
@@ -431,10 +467,20 @@ describe.each([
     valid: '20261228-034108-append-kv-v3-1',
     illegal: '20261228-034139-register-follower-local-read-v3-3',
   },
+  {
+    release: 'd69619b',
+    file: 'shapes-d69619b.json',
+    bug: 'Stale read',
+    differs: 'name',
+    campaign: '20261229T143629',
+    finding: 'raft/illegal/',
+    valid: '20261229-145116-append-raft-kv-blind-v4-11',
+    illegal: '20261229-143904-register-raft-try-6',
+  },
 ])(
   'other programs for $release find',
   { tags: ['slow'] },
-  ({ bug, campaign = 'two-bugs', file, finding = 'raft-kv/illegal/', illegal, release, valid }) => {
+  ({ bug, campaign = 'two-bugs', differs = 'bug', file, finding = 'raft-kv/illegal/', illegal, release, valid }) => {
     const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
     const root = join(cwd, `served-${release}`)
     const runs = join(root, 'runs')
@@ -457,7 +503,8 @@ describe.each([
     })
 
     test('the fields of the files of a simulated failure', async () => {
-      await typed('simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', join(root, 'again'))
+      // The plan may name a definition in the archive.
+      await launch(['simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', 'again'], { cwd: root })
       for (const file of Object.keys(shapes).filter((name) => name.endsWith('.json'))) {
         expectShape(file, readFileSync(join(root, 'again', 'latest', file), 'utf8'))
       }
@@ -490,7 +537,11 @@ describe.each([
       [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],
       [`/runs/${valid}/live`, 'text/event-stream', '"isOver":true'],
       [`/runs/${valid}/archive.tar.gz`, 'application/gzip', '\x1f'],
-      [`/compare?run=${valid}&run=${illegal}`, 'text/html', /Two runs compared.*ok read, median.*×.*system\.bug/s],
+      [
+        `/compare?run=${valid}&run=${illegal}`,
+        'text/html',
+        RegExp(`Two runs compared.*ok read, median.*×.*system\\.${differs}`, 's'),
+      ],
     ])('the route %s', async (path, type, part) => {
       const response = await get(path)
       expect([response.status, response.headers.get('content-type')?.split(';')[0]]).toEqual([200, type])

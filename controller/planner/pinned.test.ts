@@ -18,7 +18,7 @@ interface Pinned {
 
 beforeAll(() => assumeMachine({}))
 
-for (const release of ['cef6248', '0.3.0', '934e25d', '0.4.0']) {
+for (const release of ['cef6248', '0.3.0', '934e25d', '0.4.0', 'd69619b']) {
   const {
     hashes,
     optionNames,
