@@ -17,11 +17,13 @@ const retryKey = 'faultline-retry'
 
 /**
  * Sends one change whose answer is lost, and throws a `DefinitionError` if the client repeats it. Such a write can take
- * effect twice, the second time after other writes, which would look like an error of the system.
+ * effect twice, the second time after other writes, which would look like an error of the system. `responseMs`
+ * is the further time that a slow store needs to respond.
  */
 export async function refuseRetries(
   { definition, workload }: Pick<ClientConnectionOptions, 'definition' | 'workload'>,
   node: DefinedNode,
+  responseMs = 0,
 ): Promise<void> {
   const { change, read } = scratchRequests(workload, operationNames(definition), { key: retryKey, number: 0 })
   if (change === undefined || definition.retries) return
@@ -43,7 +45,7 @@ export async function refuseRetries(
     onMistake: () => undefined, // The trial of the operations reports mistakes.
   })
   const call = (request: Parameters<ClientConnection['call']>[0]): Promise<Reply> =>
-    new Promise((resolve) => connection.call(request, repeatMs, resolve))
+    new Promise((resolve) => connection.call(request, responseMs + repeatMs, resolve))
   try {
     // Many clients connect only with their first request. This one makes them connect now, so that their greeting is not
     // taken for the change.

@@ -7,6 +7,7 @@ import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts
 import { servingNodes } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
 import { type Json, type Reply, type Request, resultOf } from '../system/operation.ts'
+import type { Setup } from '../system/runtime.ts'
 import { OtherWorkload, trialValues, type WorkloadSpec } from '../system/workload-spec.ts'
 import { type Call, isRefusal } from './calls.ts'
 import { membersIn, sendChange } from './change-requests.ts'
@@ -34,6 +35,15 @@ interface Subject {
   readonly signal?: AbortSignal
   /** The time for the first election, if more than the usual one is affordable. */
   readonly patienceMs?: number
+  /** The timeout of operations in the run. */
+  readonly opTimeoutMs?: number | undefined
+}
+
+/** One attempt to complete each operation at a node. */
+interface Attempt {
+  readonly node: DefinedNode
+  readonly number: number
+  readonly timeoutMs: number
 }
 
 /** Why an attempt at one node has failed. */
@@ -52,6 +62,7 @@ interface Unwritten {
 
 /** The first election may take this long, or as long as the definition allows for a recovery. */
 const limitMs = 15_000
+/** The first timeout of a request. It is short, so that a node that never responds leaves time for the others. */
 const callMs = 2_000
 /** A read must return a write to the same node within this time. */
 const visibleMs = 3_000
@@ -63,7 +74,14 @@ export async function prepareSystem(subject: Subject, nodes: readonly DefinedNod
   if (definition.steps) await performSteps(options, nodes)
   if (definition.members && !definition.members.add) await awaitVoters(options, nodes)
   await definition.prepare?.(nodes, workload)
-  await refuseRetries(subject, await tryOperations(subject, servingNodes(definition, nodes)))
+  const { node, timeoutMs } = await tryOperations(subject, servingNodes(definition, nodes))
+  await refuseRetries(subject, node, timeoutMs > callMs ? timeoutMs : 0)
+}
+
+/** The time that a start needs in addition if operations may be slow: a timeout at each node, and about ten requests. */
+export function slowTrialMs({ nodes, opTimeoutMs = 0 }: Pick<Setup, 'nodes' | 'opTimeoutMs'>): number {
+  const dayMs = 86_400_000 // Far below the limit of timers.
+  return opTimeoutMs > callMs ? Math.min((nodes.length + 10) * opTimeoutMs, dayMs) : 0
 }
 
 function usualLimitMs({ definition }: Subject): number {
@@ -103,10 +121,10 @@ async function awaitVoters(
 export class TrialError extends Error {}
 
 /**
- * Returns the first node that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
+ * Returns the first attempt that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
  * never written, and an error with the last responses if no node completes them in time.
  */
-async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
+async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<Attempt> {
   const usualMs = usualLimitMs(subject)
   const withinMs = Math.max(usualMs, subject.patienceMs ?? 0)
   const startMs = performance.now()
@@ -114,23 +132,41 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   const failures = new Map<DefinedNode, Failure>()
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
   const missing = new Set<DefinedNode>()
-  for (let attempt = 0; performance.now() < endMs && missing.size < nodes.length; attempt++) {
-    const node = nodes[attempt % nodes.length]
+  const longMs = Math.max(callMs, subject.opTimeoutMs ?? 0)
+  /** Nodes whose last attempt has timed out sooner than a run would. Their next one waits longer, even after `endMs`. */
+  const slow = new Set<DefinedNode>()
+  // A simulation uses up its short attempts first, because the history of a seed depends on the length of the trial.
+  const longFromMs = subject.patienceMs === undefined ? startMs : endMs
+  for (let number = 0; (performance.now() < endMs || slow.size > 0) && missing.size < nodes.length; number++) {
+    const node = nodes[number % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
-    const failure = await attemptAt(subject, node, attempt)
-    if (failure === undefined) return node
+    const isLong = slow.delete(node) && performance.now() >= longFromMs
+    if (!isLong && performance.now() >= endMs) continue
+    const attempt = { node, number, timeoutMs: isLong ? longMs : callMs }
+    const failure = await attemptAt(subject, attempt)
+    if (failure === undefined) return attempt
     if ('unwritten' in failure) {
       const others = await readEverywhere(subject, nodes, failure.unwritten, endMs)
       throw new DefinitionError(unwrittenValue([failure.unwritten, ...others]))
     }
     if (failure.isMissing) missing.add(node)
+    if (attempt.timeoutMs < longMs && isTimeout(failure.call)) slow.add(node)
     failures.set(node, failure)
     await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
   }
   const errors = Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`)
   const calls = [...failures.values()].flatMap(({ call }) => call ?? [])
   const advice = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : ''
-  throw new TrialError(`no node completed each operation once. The last errors were:${errors.join('')}${advice}`)
+  const slowAdvice = calls.some(isTimeout)
+    ? `\n  If an operation takes longer than ${longMs / 1000} s, raise --op-timeout or defaults.opTimeoutMs`
+    : ''
+  throw new TrialError(
+    `no node completed each operation once. The last errors were:${errors.join('')}${advice}${slowAdvice}`,
+  )
+}
+
+function isTimeout(call: Call | undefined): boolean {
+  return call !== undefined && call.reply.type !== 'ok' && call.reply.error === 'time-out'
 }
 
 /**
@@ -144,7 +180,7 @@ async function readEverywhere(
   endMs: number,
 ): Promise<Call[]> {
   if (first.response?.last === undefined) return []
-  const clients = nodes.map((node) => trialClient(subject, node, () => undefined))
+  const clients = nodes.map((node) => trialClient(subject, { node, timeoutMs: callMs }, () => undefined))
   const isServed = (read: Call): boolean => read.reply.type === 'ok' && !isRefusal(read)
   try {
     for (; ; await sleep(50, undefined, { signal: subject.signal })) {
@@ -158,33 +194,30 @@ async function readEverywhere(
 
 function trialClient(
   { definition, workload }: Subject,
-  node: DefinedNode,
+  { node, timeoutMs }: Omit<Attempt, 'number'>,
   onMistake: ClientConnectionOptions['onMistake'],
 ) {
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), isTrial: true, onMistake })
   const send = (request: Request): Promise<Call> =>
     new Promise((resolve) =>
-      connection.call(request, callMs, (reply, response) => resolve({ node: node.id, request, reply, response })),
+      connection.call(request, timeoutMs, (reply, response) => resolve({ node: node.id, request, reply, response })),
     )
   return { send, close: () => connection.close() }
 }
 
 /** Returns `undefined` if the node has completed all operations. */
-async function attemptAt(
-  subject: Subject,
-  node: DefinedNode,
-  attempt: number,
-): Promise<Failure | Unwritten | undefined> {
+async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | Unwritten | undefined> {
   const { definition, workload } = subject
+  const { node, number } = attempt
   let mistake: { readonly what: string; readonly cause: unknown } | undefined
-  const { close, send } = trialClient(subject, node, (what, cause) => {
+  const { close, send } = trialClient(subject, attempt, (what, cause) => {
     mistake = { what, cause }
   })
-  const values = trialValues(attempt)
+  const values = trialValues(number)
   try {
     const results: Json[] = []
     let change: Call | undefined
-    for (const step of workload.trial?.(`faultline-trial-${attempt}`, operationNames(definition), values) ?? []) {
+    for (const step of workload.trial?.(`faultline-trial-${number}`, operationNames(definition), values) ?? []) {
       const { request, expected, accepts, otherwise } = typeof step === 'function' ? step(results) : step
       let sent = await send(request)
       const endMs = performance.now() + visibleMs

@@ -83,6 +83,8 @@ export interface Setup {
   readonly workload: WorkloadSpec
   /** The kinds of the planned faults. Some of them require the nodes to be started differently. Default: none. */
   readonly faults?: readonly string[]
+  /** The timeout of the plan's operations, which the trial before the run allows too. */
+  readonly opTimeoutMs?: number | undefined
   /** Present if the clients use sessions and retry. */
   readonly sessions?: SessionSettings | undefined
 }

@@ -160,6 +160,7 @@ export function setupOf(plan: Plan, workload: WorkloadSpec): Setup {
     seed,
     workload,
     faults: faultsOf(plan).map(({ fault }) => fault),
+    opTimeoutMs,
     sessions: sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs },
   }
 }

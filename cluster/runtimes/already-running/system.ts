@@ -26,6 +26,7 @@ import { Probes } from './probes.ts'
 export interface RunningSystemOptions {
   readonly definition: ClusterDefinition
   readonly workload: WorkloadSpec
+  readonly opTimeoutMs?: number | undefined
   readonly options: DefinedNode['options']
   readonly logDirectory: string
   readonly clock: Clock
@@ -183,10 +184,7 @@ export class RunningSystem implements System {
       const text = silent.map(({ address, id }) => `${id} at ${address}`).join(', ')
       throw new Error(`no connection to ${text} within ${reachableMs / 1000} s`)
     }
-    await prepareSystem(
-      { definition: this.#definition, workload: this.#options.workload, signal: this.#stop.signal },
-      this.#nodes,
-    )
+    await prepareSystem({ ...this.#options, definition: this.#definition, signal: this.#stop.signal }, this.#nodes)
     for (const node of this.#nodes) this.#follow(node)
     if (Object.keys(this.controls).length > 0 && this.#options.faults?.length !== 0) await this.#probes.start()
   }

@@ -10,7 +10,7 @@ import { masked } from '../../base/secrets.ts'
 import { ClientConnection } from '../../clients/client-connection.ts'
 import { nodeAccess } from '../../clients/node-access.ts'
 import { NodeMonitor } from '../../clients/node-monitor.ts'
-import { prepareSystem } from '../../clients/trial.ts'
+import { prepareSystem, slowTrialMs } from '../../clients/trial.ts'
 import type { DefinedNode } from '../../definitions/definition.ts'
 import { nodeNamed, type Roster, servingNodes } from '../../definitions/nodes.ts'
 import { MessageHolds } from '../../faults/message-holds.ts'
@@ -257,7 +257,7 @@ class NodeSystem implements System {
       const giveUp = (): void => end(this.#whyNotReady())
       let cancel = this.clock.after(limitUs, () => {
         if (ready.size < this.nodes.length) giveUp()
-        else cancel = this.clock.after(firstElectionMs * 1000, giveUp)
+        else cancel = this.clock.after((firstElectionMs + slowTrialMs(this.#setup)) * 1000, giveUp)
       })
       this.#begin().then(() => end(), end)
     })
@@ -271,10 +271,8 @@ class NodeSystem implements System {
       for (const node of group) node.start()
       while (!group.every((node) => node.isReady)) await sleep(10, undefined, { signal })
     }
-    await prepareSystem(
-      { definition, workload: this.#setup.workload, signal, patienceMs: firstElectionMs },
-      this.#views,
-    )
+    const { opTimeoutMs, workload } = this.#setup
+    await prepareSystem({ definition, workload, opTimeoutMs, signal, patienceMs: firstElectionMs }, this.#views)
   }
 
   #whyNotReady(): Error {

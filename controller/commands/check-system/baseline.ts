@@ -33,12 +33,17 @@ export async function quoteRoles(checklist: Checklist, system: System): Promise<
 }
 
 /** Names each node of a running cluster at which no request succeeds. */
-export async function askEach(checklist: Checklist, system: System, requests: readonly Request[]): Promise<void> {
+export async function askEach(
+  checklist: Checklist,
+  system: System,
+  requests: readonly Request[],
+  timeoutMs: number,
+): Promise<void> {
   for (const node of servingNodesOf(system)) {
     const connection = system.connect(node)
     const errors: string[] = []
     for (const request of requests) {
-      const reply = await new Promise<Reply>((resolve) => connection.call(request, cutMs, resolve))
+      const reply = await new Promise<Reply>((resolve) => connection.call(request, Math.max(cutMs, timeoutMs), resolve))
       if (reply.type === 'ok') break
       errors.push(reply.error)
     }

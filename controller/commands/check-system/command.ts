@@ -71,6 +71,7 @@ async function checkSystem(
     clock,
     seed,
     workload: withGuardedResults(workload),
+    opTimeoutMs: plan.opTimeoutMs,
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))

@@ -128,7 +128,7 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   }
   const { change, read } = scratchOf(check)
   const requests = [read, change].filter((each) => each !== undefined)
-  if (!runtime.startsNodes && requests.length > 0) await askEach(checklist, system, requests)
+  if (!runtime.startsNodes && requests.length > 0) await askEach(checklist, system, requests, probes.timeoutMs)
   return true
 }
 
