@@ -33,6 +33,7 @@ export function contextOf(node: object, ...values: (object | undefined)[]): obje
 /** Scripts in definitions use these names for their own variables, so `${members}` is never a placeholder. */
 const commonVariables = [
   'generation',
+  'hostname',
   'joins',
   'members',
   'number',

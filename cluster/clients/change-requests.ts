@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.ts'
 import { DefinitionError } from '../base/definition-error.ts'
 import { isObject } from '../base/schema.ts'
 import type { DefinedNode, Members, SystemDefinition } from '../definitions/definition.ts'
+import { hostNamesOf } from '../definitions/host-names.ts'
 import { nodeNamed } from '../definitions/nodes.ts'
 import { readable } from '../processes/program-output.ts'
 import type { ChangeReply, Member, MemberRequests, Via } from '../system/members.ts'
@@ -77,11 +78,15 @@ export function membersIn(listed: unknown, nodes: readonly DefinedNode[]): Membe
 function nodeAt(name: string, nodes: readonly DefinedNode[]): DefinedNode | undefined {
   const address = name.replace(/^\w+:\/\/|\/$/g, '')
   const localPort = Number(/^(?:localhost|127\.0\.0\.1|\[::1\]):(\d+)$/.exec(address)?.[1])
-  const found = nodes.filter(
-    ({ host, id, listen, shown, shownPort }) =>
-      [id, host, ...Object.values(listen), ...Object.values(shown)].includes(address) ||
-      Object.values(shownPort).includes(localPort),
-  )
+  const found = nodes.filter((node) => {
+    const { host, id, listen, shown, shownPort } = node
+    const ports = Object.values(shownPort)
+    const named = hostNamesOf(node, nodes).flatMap((each) => [each, ...ports.map((port) => `${each}:${port}`)])
+    return (
+      [id, host, ...named, ...Object.values(listen), ...Object.values(shown)].includes(address) ||
+      ports.includes(localPort)
+    )
+  })
   return found.length === 1 ? found[0] : undefined
 }
 

@@ -35,6 +35,8 @@ interface Subject {
   readonly signal?: AbortSignal
   /** The time for the first election, if more than the usual one is affordable. */
   readonly patienceMs?: number
+  /** Whether the caller knows why no node serves. The error then leaves out its own guesses. */
+  hasKnownCause?(): boolean
   /** The timeout of operations in the run. */
   readonly opTimeoutMs?: number | undefined
 }
@@ -155,7 +157,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
   }
   const errors = Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`)
-  const calls = [...failures.values()].flatMap(({ call }) => call ?? [])
+  const calls = subject.hasKnownCause?.() ? [] : [...failures.values()].flatMap(({ call }) => call ?? [])
   const advice = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : ''
   const slowAdvice = calls.some(isTimeout)
     ? `\n  If an operation takes longer than ${longMs / 1000} s, raise --op-timeout or defaults.opTimeoutMs`

@@ -93,7 +93,17 @@ function isBareName(given: unknown): boolean {
 }
 
 /** Earlier versions ran with any value in these fields. So a wrong type is only a warning, and the value is used. */
-const plainFields = ['summary', 'install', 'retries', 'startsInOrder', 'hosts', 'amnesia', 'minNodes', 'startTimeoutMs']
+const plainFields = [
+  'summary',
+  'install',
+  'retries',
+  'startsInOrder',
+  'hosts',
+  'hostname',
+  'amnesia',
+  'minNodes',
+  'startTimeoutMs',
+]
 
 function toleratedFields(value: unknown): WrongField[] {
   return wrongFields(value, (name, given) => {
@@ -147,7 +157,10 @@ function schemaOf(value: unknown) {
 
 /** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */
 export function checkCommands(
-  definition: Pick<SystemDefinition, 'ports' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages'>,
+  definition: Pick<
+    SystemDefinition,
+    'ports' | 'hostname' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages'
+  >,
   options: DefinedNode['options'],
   count: number,
 ): void {
@@ -157,7 +170,7 @@ export function checkCommands(
   }
   const ids = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
   const ports = assignPorts(definition, ids)
-  const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options })
+  const nodes = described('hostname', () => definedNodes({ definition, directory: '/', ports, shared: {}, options }))
   described('servesClients', () => servingNodes(definition, nodes))
   for (const node of nodes) {
     described('files', () => definition.files?.(node))

@@ -137,6 +137,11 @@ export interface SystemDefinition<Client = unknown> {
    * Other nodes must use the address `shown`: where namespaces are not allowed, faults cut only connections through it.
    */
   readonly ports: Readonly<Record<string, number | readonly number[] | 'clients' | 'peers' | 'both'>>
+  /**
+   * The host name of a node, as in a compose file. Other nodes can resolve it, and the node sees it as the name of its
+   * machine. Default: only `n1`, `n2` … resolve.
+   */
+  hostname?(node: DefinedNode): string
   /** Files to write into the node's directory before its first start and after a wipe, by name. Programs may change them. */
   files?(node: DefinedNode): Readonly<Record<string, string>>
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */

@@ -7,6 +7,7 @@ import { freePorts } from '../network/free-ports.ts'
 import type { NodePorts, SharedPort } from '../network/links.ts'
 import type { NodeId } from '../system/system.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
+import { checkHostNames } from './host-names.ts'
 
 /** Creates the directory of a node, and the files of its definition that are not there yet. Returns their names. */
 export function prepareDirectory(definition: SystemDefinition, node: DefinedNode): string[] {
@@ -80,7 +81,7 @@ export function servingNodes(
 }
 
 export interface NodeViewOptions {
-  readonly definition: Pick<SystemDefinition, 'ports'>
+  readonly definition: Pick<SystemDefinition, 'hostname' | 'ports'>
   readonly directory: string
   readonly ports: NodePorts
   /** The ports of the proxies. */
@@ -137,6 +138,7 @@ export function definedNodes(given: NodeViewOptions, subnet = subnetFor(given)):
       number: all.length + 1,
       dir: join(directory, id),
       host,
+      hostname: id,
       port,
       listen: addressesOf(host, port),
       address: addressesOf(host, port)[clientPort(definition)] ?? '',
@@ -159,7 +161,20 @@ export function definedNodes(given: NodeViewOptions, subnet = subnetFor(given)):
       steps: {},
     })
   }
+  if (!hasHostnames(definition)) return all
+  for (const node of all) Object.assign(node, { hostname: definition.hostname?.(node) })
+  checkHostNames(all)
   return all
+}
+
+/** Earlier versions allowed any value in this field, which a definition may use through `this`. */
+export function hasHostnames({ hostname }: Pick<SystemDefinition, 'hostname'>): boolean {
+  return typeof hostname === 'function'
+}
+
+/** The name that a node sees as that of its machine. Without `hostname` in the definition, the machine keeps its name. */
+export function ownHostname(node: DefinedNode, definition: Pick<SystemDefinition, 'hostname'>): string | undefined {
+  return hasHostnames(definition) ? node.hostname : undefined
 }
 
 function addressesOf(host: string, ports: Readonly<Record<string, number>>): Record<string, string> {

@@ -266,6 +266,7 @@ export const systemSchema = object({
   ports,
   nodes: v.optional(wholeAbove0),
   minNodes: v.optional(v.number()),
+  hostname: v.optional(v.function()),
   files: v.nullish(v.function()),
   ready: v.optional(ready),
   startsInOrder: v.nullish(v.boolean()),

@@ -1,11 +1,13 @@
 /**
  * Entry of the process that carries connections into the network of the nodes, and out of it. The tester opens the ports
  * for clients and sends them, together with the address of the node that each stands for. The arguments are the address
- * of the bridge and the ports of the servers on the tester's machine; connections to these go to the tester.
+ * of the bridge, the names of the nodes as JSON, and the ports of the servers on the tester's machine; connections to these
+ * go to the tester. The process is also the name server of the nodes.
  */
 import { once } from 'node:events'
 import module from 'node:module'
 import { createServer, type Server, type TcpNetConnectOpts } from 'node:net'
+import { serveNames } from './name-server.ts'
 import { relay } from './relay.ts'
 
 /** A port of a node, with the node's addresses in the order in which they are tried. */
@@ -27,7 +29,8 @@ process.on('message', ({ addresses, port }: Route, server: Server) => {
 })
 process.on('disconnect', () => process.exit()) // The tester has ended.
 
-const [bridge, ...ports] = process.argv.slice(2)
+const [bridge = '', names = '[]', ...ports] = process.argv.slice(2)
+await serveNames(bridge, new Map(JSON.parse(names)), (unknownHost) => process.send?.({ unknownHost }))
 for (const port of ports.map(Number)) {
   const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => process.send?.(port, socket))
   await once(server.listen(port, bridge), 'listening')

@@ -15,6 +15,7 @@ import type { NodeId } from '../system/system.ts'
 export interface Place {
   readonly id: NodeId
   readonly host: string
+  readonly hostname?: string
   readonly port: Readonly<Record<string, number>>
 }
 

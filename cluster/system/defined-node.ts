@@ -29,6 +29,8 @@ export interface DefinedNode {
 
   /** Its number, from 1. */
   readonly number?: number
+  /** A name at which other nodes find its `host`. Clients cannot resolve it. Default: `id`, which resolves too. */
+  readonly hostname?: string
   /** How often it was removed from the cluster and wiped. Default: 0, as for the nodes that bootstrap the cluster. */
   readonly generation?: number
   /** Whether it must join a running cluster. True from its first wipe on, also for restarts. Default: false. */

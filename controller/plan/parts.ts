@@ -6,6 +6,7 @@ import { obstacleToNodeSimulation, obstacleToProcesses, remedyFor } from '../../
 import { isObject } from '../../cluster/base/schema.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../cluster/base/usage.ts'
+import { unknownHostIn } from '../../cluster/definitions/host-names.ts'
 import { runningCluster } from '../../cluster/runtimes/already-running/cluster.ts'
 import { isCluster } from '../../cluster/runtimes/already-running/definition.ts'
 import { maelstromSystem } from '../../cluster/runtimes/maelstrom/system.ts'
@@ -210,7 +211,7 @@ export class NotSimulated extends UsageError {
     super({
       given: `a simulation of ${name}, but ${why}`,
       expected: 'Node.js programs within the limits of docs/node-simulation.md',
-      type: remedyFor(why) ?? realRunAdvice(name),
+      type: remedyFor(why) ?? unknownHostIn(why) ?? realRunAdvice(name),
     })
     this.why = why
   }

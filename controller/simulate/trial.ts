@@ -1,5 +1,6 @@
 /** Finds out whether the nodes of a definition can be simulated. */
 import { remedyFor } from '../../cluster/base/platform.ts'
+import { unknownHostIn } from '../../cluster/definitions/host-names.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { NotSimulated } from '../plan/parts.ts'
@@ -22,6 +23,6 @@ export async function whyNotSimulated({ scenarios, sweep, ...plan }: Plan): Prom
 
 /** Adds the way to remove an obstacle, if one is known. */
 export function withRemedy(why: string): string {
-  const remedy = remedyFor(why)
+  const remedy = remedyFor(why) ?? unknownHostIn(why)
   return remedy === undefined ? why : `${why}. To simulate, ${remedy}`
 }

@@ -24,7 +24,7 @@ export function parseText(text: string, check?: (document: Document) => void): u
 }
 
 const placeholderName =
-  /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|address|joins|generation|version)($|[.|])|^(port|listen|shown|shownPort|options|env|steps|all|others?|members)\./
+  /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|hostname|address|joins|generation|version)($|[.|])|^(port|listen|shown|shownPort|options|env|steps|all|others?|members)\./
 
 /** Finds the values that YAML reads differently than they look. */
 function checkValues(document: Document): void {

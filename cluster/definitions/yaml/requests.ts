@@ -1,4 +1,5 @@
 /** Turns the requests of a definition in YAML into functions. They send the request, and return its result or throw. */
+
 import { DefinitionError } from '../../base/definition-error.ts'
 import { contextOf, extract } from '../../base/placeholders.ts'
 import type { Methods } from '../../base/proto-files.ts'
@@ -7,6 +8,7 @@ import { presentOperation } from '../../clients/raw-responses.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import type { Request } from '../../system/operation.ts'
 import { type AnyOperations, type DefinedNode, type Leadership, SurelyFailed } from '../definition.ts'
+import { hostNamesOf, plainName } from '../host-names.ts'
 import type { Client } from './client.ts'
 import { holdsFor, type Meaning, meaningOf, statusesIn } from './meaning.ts'
 import type { ClientFields, OperationFields, Sender } from './schema.ts'
@@ -201,6 +203,7 @@ function argumentsOf({ key, value }: Request): Arguments {
 function isAt(node: DefinedNode, { location = '' }: Exchange): boolean {
   const [, host = '', port] = /^(?:\w+:)?(?:\/\/)?([^/]+):(\d+)(?:[/?]|$)/.exec(location) ?? []
   const addresses = [node.address, ...Object.values(node.listen), ...Object.values(node.shown)]
-  const isLocal = ['localhost', '127.0.0.1', '0.0.0.0', '[::1]', node.id].includes(host)
+  const isNamed = hostNamesOf(node, node.all).some((name) => plainName(name) === plainName(host))
+  const isLocal = ['localhost', '127.0.0.1', '0.0.0.0', '[::1]'].includes(host) || isNamed
   return addresses.some((each) => each === `${host}:${port}` || (isLocal && each.endsWith(`:${port}`)))
 }

@@ -339,12 +339,20 @@ const startFields = {
   nodes: described('The number of nodes. Default: 3.', v.optional(wholeAbove0)),
 }
 
+const hostnames = v.pipe(names, v.minLength(1, 'at least one name'), v.maxLength(9, 'at most 9 names'))
+
 /** A system whose nodes the tester starts. */
 export const systemFile = object({
   ...startFields,
   ports: described(
     'The ports of each node by name. Each value says who connects (clients, peers or both), or is a port number, or lists the port of each node on localhost. With numbers, the first port serves clients.',
     ports,
+  ),
+  hostname: described(
+    "The host name of each node, as in a compose file: 'raft-{number}', or a list with one name for each node. n1, n2 and so on always resolve.",
+    v.optional(
+      v.union([v.string(), hostnames], "a name such as 'raft-{number}', or a list with one name for each node"),
+    ),
   ),
   ready: described(
     'The readiness check. By default, a node is ready when all its ports accept connections.',

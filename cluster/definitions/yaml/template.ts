@@ -50,7 +50,8 @@ import {
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
 export function templateDefinition(text: string, directory = process.cwd(), file?: string): SystemDefinition {
   const fields = readFields(systemFile, text, systemSchema)
-  const { hosts, logEvents, members, nodes, ports, ready } = fields
+  const { hostname, hosts, logEvents, members, ports, ready } = fields
+  const nodes = fields.nodes ?? (Array.isArray(hostname) ? hostname.length : undefined)
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
   const { expectedCrashes, stopSignal, stopTimeoutMs, upgrade } = fields
@@ -63,6 +64,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...generalFields(fields),
     ...(nodes !== undefined && { nodes }),
     ports,
+    ...(hostname !== undefined && { hostname: (node) => hostnameOf(node, hostname) }),
     files: (node) =>
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
     // Split before filling in, so that a value with spaces stays one argument.
@@ -146,6 +148,12 @@ export function clientFields(
     ...(version !== undefined && { version: versionOf(version) }),
     ...isolationField(fields),
   }
+}
+
+function hostnameOf(node: DefinedNode, given: string | readonly string[]): string {
+  const name = typeof given === 'string' ? given : given[node.index]
+  if (name !== undefined) return fill(name, node)
+  throw new DefinitionError(`hostname has no name for ${node.id}; expected one for each of ${node.all.length} nodes`)
 }
 
 function versionOf(command: string): NonNullable<SystemDefinition['version']> {

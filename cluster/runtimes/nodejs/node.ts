@@ -8,7 +8,8 @@ import { eventsInLine } from '../../clients/node-monitor.ts'
 import { performStepsAgain } from '../../clients/steps.ts'
 import { checksOf, commandsOf } from '../../definitions/check-definition.ts'
 import type { CommandLine, DefinedNode, ReadyCheck, SystemDefinition } from '../../definitions/definition.ts'
-import { prepareDirectory } from '../../definitions/nodes.ts'
+import { hostnamesOf, hostTable } from '../../definitions/host-names.ts'
+import { ownHostname, prepareDirectory } from '../../definitions/nodes.ts'
 import { MachineClock } from '../../faults/clock.ts'
 import type { Exit } from '../../processes/children.ts'
 import { lineSplitter, readable } from '../../processes/program-output.ts'
@@ -72,6 +73,8 @@ const readyPollMs = 50
 
 export class SimulatedNode implements Machine {
   readonly id: string
+  readonly hostname: Machine['hostname']
+  readonly names: NonNullable<Machine['names']>
   readonly clock: MachineClock
   readonly disk: Disk
   readonly files: Machine['files']
@@ -98,6 +101,8 @@ export class SimulatedNode implements Machine {
     this.#definition = options.definition
     this.#trueClock = options.loop.clock
     this.id = options.view.id
+    this.hostname = ownHostname(options.view, options.definition)
+    this.names = { addresses: hostTable(options.view.all), hostnames: hostnamesOf(options.view.all) }
     this.clock = new MachineClock(this.#trueClock)
     this.disk = new Disk(this.#trueClock, options.random.fork('disk'))
     this.files = options.files

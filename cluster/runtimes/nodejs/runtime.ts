@@ -61,7 +61,7 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
 }
 
 export function isolationOf(
-  definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start' | 'steps'>,
+  definition: Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports' | 'start' | 'steps'>,
   workingDirectory = process.cwd(),
 ): NonNullable<SimulatedRuntime['isolation']> {
   return {
@@ -94,7 +94,7 @@ function whyNotSimulated(fault: string, definition: SystemDefinition, cluster: C
 
 /** Throws `SimulationRefused` unless all commands run Node.js programs. */
 function checkPrograms(
-  definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start'>,
+  definition: Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports' | 'start'>,
   { nodes: count, options }: ClusterSettings,
   { workingDirectory = process.cwd(), ...more }: { readonly workingDirectory?: string; readonly roster?: Roster } = {},
 ): void {

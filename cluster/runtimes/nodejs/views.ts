@@ -6,7 +6,7 @@ import type { NodeId } from '../../system/system.ts'
 export const simulatedDirectory = '/faultline'
 
 export function simulatedNodes(
-  definition: Pick<SystemDefinition, 'hosts' | 'ports'>,
+  definition: Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports'>,
   given: { readonly nodes: readonly NodeId[]; readonly options: DefinedNode['options']; readonly roster?: Roster },
 ): DefinedNode[] {
   const unused = (count: number): number[] => Array.from({ length: count }, (_none, at) => 20_000 + 100 * (count - at))

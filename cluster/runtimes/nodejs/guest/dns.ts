@@ -1,21 +1,29 @@
-/** Resolves the names of the machine itself. All other names are refused. */
+/** Resolves the names of the nodes, and of the machine itself. All other names are refused, so no query leaves the process. */
+import { plainName, unknownHosts } from '../../../definitions/host-names.ts'
 import { realFiles } from './fs.ts'
 import { binding, errno, type Request } from './internals.ts'
+import type { Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { replaceIo } from './replace.ts'
 
-/** The name of every simulated machine. */
-export const hostname = 'simulated'
+/** The name of each simulated machine whose definition lacks `hostname`. */
+const defaultName = 'simulated'
 
-const ownName = new RegExp(`(^|\\.)(localhost|${hostname})\\.?$`, 'i')
+const localName = new RegExp(`(^|\\.)(localhost|${defaultName})\\.?$`, 'i')
+
+export function hostnameOf({ machine }: Process): string {
+  return machine.hostname ?? defaultName
+}
 
 export function simulateNames(): void {
   const cares = binding<{ ChannelWrap: { prototype: object } }>('cares_wrap')
   replaceIo(cares, 'getaddrinfo', (self, request: Request, name: string, family: number) => {
-    if (!ownName.test(name)) refuse(self, `looks up the host ${name}`)
+    const address = addressOf(self, name)
     self.inPool(() => {
-      if (family === 6 && !hasIpv6Localhost()) request.oncomplete(errno('EAI_AGAIN'))
-      else request.oncomplete(0, [family === 6 ? '::1' : '127.0.0.1'])
+      if (family !== 6) request.oncomplete(0, [address])
+      else if (!localName.test(name)) request.oncomplete(errno('EAI_NODATA'))
+      else if (hasIpv6Localhost()) request.oncomplete(0, ['::1'])
+      else request.oncomplete(errno('EAI_AGAIN'))
     })
     return 0
   })
@@ -24,16 +32,26 @@ export function simulateNames(): void {
   const resolver = cares.ChannelWrap.prototype
   for (const query of Object.getOwnPropertyNames(resolver).filter((name) => /^(query|getHostByAddr)/.test(name))) {
     replaceIo(resolver, query, (self, request: Request, name: string) => {
-      if (!ownName.test(name)) refuse(self, `asks a name server for ${name}`)
-      self.inPool(() =>
-        query === 'queryA' ? request.oncomplete(0, ['127.0.0.1'], [0]) : request.oncomplete('ENODATA'),
-      )
+      if (query === 'getHostByAddr') refuse(self, `asks a name server for ${name}`)
+      // The records of a service have names such as `_grpc_config.HOST`.
+      const address = addressOf(self, /^queryA/.test(query) ? name : name.replace(/^(_[^.]*\.)+/, ''))
+      self.inPool(() => (query === 'queryA' ? request.oncomplete(0, [address], [0]) : request.oncomplete('ENODATA')))
       return 0
     })
   }
 }
 
-/** Without this entry, a real node asks a name server, which it cannot reach. */
+function addressOf(self: Process, name: string): string {
+  const { addresses, hostnames } = self.machine.names ?? {}
+  const address = addresses?.get(plainName(name))
+  if (address !== undefined) return address
+  if (localName.test(name)) return '127.0.0.1'
+  // The clients of real processes run outside the namespaces, and do not know the names of the nodes either.
+  if (hostnames === undefined) refuse(self, `looks up the host ${name} instead of using the \`address\` of a node`)
+  return refuse(self, `looks up ${unknownHosts([name], hostnames)}`)
+}
+
+/** Without this entry, a real node asks a name server, which does not know the name. */
 function hasIpv6Localhost(): boolean {
   const path = '/etc/hosts'
   return realFiles.kindOf(path) === 'file' && /^\s*::1\b[^#\n]*[ \t]localhost(\s|$)/m.test(String(realFiles.read(path)))

@@ -1,7 +1,7 @@
 /** Removes what would differ between two runs: random numbers, the thread pool, the garbage collector and the machine. */
 import type Crypto from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import { hostname } from './dns.ts'
+import { hostnameOf } from './dns.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
 import { refuse } from './refusals.ts'
@@ -170,8 +170,8 @@ export function hideMachine(): void {
   const os = builtin<object>('node:os')
   const cpu = () => ({ model: 'simulated', speed: 1000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } })
   const loopback = { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', mac: '00:00:00:00:00:00' }
-  replace(os, 'hostname', () => hostname)
-  replace(Reflect.get(os, 'hostname'), Symbol.toPrimitive, () => hostname)
+  replace(os, 'hostname', hostnameOf)
+  replace(Reflect.get(os, 'hostname'), Symbol.toPrimitive, hostnameOf)
   replace(os, 'totalmem', () => 2 ** 33)
   replace(os, 'freemem', () => 2 ** 32)
   replace(os, 'loadavg', () => [0, 0, 0])

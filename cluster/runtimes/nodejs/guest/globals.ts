@@ -96,8 +96,9 @@ function signalItself(self: Process, given: unknown): true {
   return true
 }
 
-function environmentOf({ cwd, options }: Process): object {
-  const variables = { ...outside(() => ({ ...process.env })), PWD: cwd, ...options.program?.env }
+function environmentOf({ cwd, machine, options }: Process): object {
+  const named = machine.hostname !== undefined && { HOSTNAME: machine.hostname }
+  const variables = { ...outside(() => ({ ...process.env })), PWD: cwd, ...named, ...options.program?.env }
   return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) })
 }
 

@@ -1,5 +1,7 @@
 /** Simulated machines without a system around them. */
 import { seededRandom } from '../../../base/random.ts'
+import { hostnamesOf, hostTable } from '../../../definitions/host-names.ts'
+import type { DefinedNode } from '../../../system/defined-node.ts'
 import { Disk } from '../machine/disk.ts'
 import { FileTree } from '../machine/files.ts'
 import { Network } from '../machine/network.ts'
@@ -7,6 +9,8 @@ import { mkdir } from './file-names.ts'
 import { realFiles } from './fs.ts'
 import { Loop } from './loop.ts'
 import type { Process, Program } from './process.ts'
+
+type Node = Pick<DefinedNode, 'host' | 'hostname' | 'id'>
 
 export interface Started {
   readonly process: Process
@@ -22,7 +26,11 @@ export class Machines {
   readonly #network: Network
   readonly #started: Started[] = []
 
-  constructor(seed = '1') {
+  readonly #nodes: readonly Node[]
+
+  /** Only the machines in `nodes` have an address and a name. */
+  constructor(seed = '1', nodes: readonly Node[] = []) {
+    this.#nodes = nodes
     this.#random = seededRandom(seed)
     this.#network = new Network({ clock: this.loop.clock, random: this.#random, world: {}, emit: () => undefined })
   }
@@ -31,9 +39,13 @@ export class Machines {
   start(script: string, more: Partial<Program> = {}): Started {
     const id = `n${this.#started.length + 1}`
     const { clock } = this.loop
+    const node = this.#nodes.find((each) => each.id === id)
+    const names = { addresses: hostTable(this.#nodes), hostnames: hostnamesOf(this.#nodes) }
+    const named = node && { hostname: node.hostname, names }
+    if (node) this.#network.addMachine(id, node.host, [])
     const disk = new Disk(clock, this.#random.fork(`${id} disk`))
     const process = this.loop.spawn({
-      machine: { id, clock, disk, files: this.files, network: this.#network, pass: () => undefined },
+      machine: { id, clock, disk, files: this.files, network: this.#network, ...named, pass: () => undefined },
       program: { script, args: [id], env: {}, preloads: [], ...more },
       ...{ cwd: `/faultline/${id}`, pid: this.#started.length + 100, random: this.#random.fork(id) },
       onOutput: (_fd, bytes) => Object.assign(started, { output: started.output + Buffer.from(bytes) }),

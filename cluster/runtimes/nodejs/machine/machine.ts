@@ -1,5 +1,6 @@
 /** What the processes of one simulated node share, and what outlives them. */
 import type { Clock } from '../../../base/clock.ts'
+import type { HostTable } from '../../../definitions/host-names.ts'
 import type { CrashPoint, Endpoint } from '../../../system/controls.ts'
 import type { FileCall } from '../../../system/disk-steps.ts'
 import type { Disk } from './disk.ts'
@@ -17,6 +18,10 @@ export interface DiskWatch {
 
 export interface Machine {
   readonly id: Endpoint
+  /** Exists if the definition names the machine. */
+  readonly hostname?: string | undefined
+  /** The names that the machine can resolve, and the host name of each node. The tester has none. */
+  readonly names?: { readonly addresses: HostTable; readonly hostnames: readonly string[] }
   readonly clock: Clock
   readonly disk: Disk
   readonly files: FileTree
