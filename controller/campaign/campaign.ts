@@ -7,7 +7,7 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
+import { type CampaignRun, idOf, isPlanned } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
@@ -255,9 +255,9 @@ export class Campaign {
       removeRun(root, readRow(root, basename(run.dir)))
     if (run.mode === 'sim' && !isFirst) return undefined
     const cause = run.outcome === 'valid' && run.title === undefined ? '' : `\n  ${run.cause}`
-    const name = run.isSteered ? `${run.id} (steered)` : run.id
     return (
-      `${name.padEnd(48)} ${run.outcome.padEnd(10)} ${run.seconds.toFixed(1)} s  ${run.dir ?? ''}`.trimEnd() + cause
+      `${idOf(run).padEnd(48)} ${run.outcome.padEnd(10)} ${run.seconds.toFixed(1)} s  ${run.dir ?? ''}`.trimEnd() +
+      cause
     )
   }
 

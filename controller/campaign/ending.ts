@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import pc from 'picocolors'
 import { findingTitle, nextSteps } from '../../results/findings/advice.ts'
+import { idOf } from '../../results/findings/finding.ts'
 import { revisionsText } from '../../results/findings/revisions.ts'
 import {
   confirmationText,
@@ -20,7 +21,9 @@ import { siteFiles } from '../../results/site/files.ts'
 import { briefRows, missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
 import { hintText } from '../../results/summaries/hints.ts'
+import { unstoredText } from '../../results/summaries/notable-runs.ts'
 import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
+import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { wrapped } from '../terminal/display.ts'
 
 export interface Ending {
@@ -135,6 +138,7 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
   const { finished, outcomes, canary, notSimulated, onlySimulated, mistake } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
   const missing = missingText(summary)
+  const unstored = unstoredText(summary)
   const warnings = [
     isInterrupted && continuation === undefined && 'The campaign was interrupted.',
     mistake && 'The definition seems to misread a response, as described above.',
@@ -150,6 +154,21 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
     ...(continuation === undefined ? [] : [{ text: continuation }]),
     { text: `${plural(finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}` },
     ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),
+    ...vacuousLines(summary, layout),
+    ...(unstored
+      ? layout.paragraph(`${unstored}; to get one, run its command from ${join(dir, summaryFiles.markdown)}`)
+      : []),
+  ]
+}
+
+/** One example of the runs that have kept the campaign from passing. An open finding needs the room more. */
+function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, layout: Layout): Line[] {
+  const first = runs.find(({ outcome }) => outcome === 'vacuous')
+  if (tooFewResults === undefined || first === undefined || findings.some(isOpen)) return []
+  const { cause, repeat } = first
+  return [
+    { text: layout.oneLine(labelled('vacuous', `${idOf(first)}: ${cause}`), blindSpotLength) },
+    ...(repeat === undefined ? [] : [{ text: labelled('repeat', repeat) }]),
   ]
 }
 

@@ -12,7 +12,8 @@ import { caseCount } from '../../scripts/case-count.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { planCampaign, readDefinition, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 import { numberOf } from '../plan/seed.ts'
-import { CampaignResults, exitCodeOfRuns, type ResultsOptions } from './results.ts'
+import { CampaignResults, type ResultsOptions } from './results.ts'
+import { exitCodeOfRuns } from './vacuous-runs.ts'
 
 let dir = ''
 beforeEach(() => {

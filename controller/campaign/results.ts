@@ -32,6 +32,7 @@ import type { PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
 import { numberOf } from '../plan/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { CampaignCoverage } from './coverage.ts'
+import { exitCodeOfRuns, type Settings, vacuousText } from './vacuous-runs.ts'
 import type { Results } from './work/task.ts'
 
 export interface ResultsOptions {
@@ -249,14 +250,25 @@ export class CampaignResults implements Results {
     )
     const [mode, other] = modes
     const findings = this.findings()
+    const settingsOf = (each: Mode): Settings => (each === 'sim' || this.#isEndless ? 'drawn' : 'named')
+    const moreValidOf = (each: Mode): number => (each === 'sim' ? this.#onlyCounted : 0)
     const codeOf = (each: Mode): number => {
       const ofMode = runs.filter((run) => run.mode === each)
       const seen = ofMode.map((run) => outcomeBeside(run, findings))
       // The few runs before a refusal may be vacuous by chance.
       if (each === 'sim' && notSimulated !== undefined) return exitCodeOf(['valid', ...seen.filter(isFailure)])
-      const isDrawn = each === 'sim' || this.#isEndless
-      return exitCodeOfRuns(isDrawn ? 'drawn' : 'named', seen, each === 'sim' ? this.#onlyCounted : 0)
+      return exitCodeOfRuns(settingsOf(each), seen, moreValidOf(each))
     }
+    const tooFewResults = modes
+      .filter((each) => each === 'real' || notSimulated === undefined)
+      .flatMap((each) => {
+        const seen = runs.flatMap(({ mode, outcome }) => (mode === each ? outcome : []))
+        // A part without runs may not have begun yet.
+        const isPending = seen.length + moreValidOf(each) === 0 && (isCutShort || this.finished === 0)
+        const noun = each === 'sim' ? 'simulated run' : 'real run'
+        return isPending ? [] : (vacuousText(settingsOf(each), seen, { noun, moreValid: moreValidOf(each) }) ?? [])
+      })
+      .join('; ')
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
     const hints = this.hints.rows()
@@ -278,6 +290,7 @@ export class CampaignResults implements Results {
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       ...(notSimulated === undefined ? {} : { notSimulated }),
       ...(onlySimulated === undefined ? {} : { onlySimulated }),
+      ...(tooFewResults !== '' && { tooFewResults }),
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
@@ -303,18 +316,6 @@ export class CampaignResults implements Results {
     }
     return ids
   }
-}
-
-/**
- * The worst exit code of these runs and `moreValid` others. If their settings are drawn, vacuous runs count only if they
- * are more than a tenth, because some drawn faults have no effect by chance. No runs at all are vacuous.
- */
-export function exitCodeOfRuns(settings: 'drawn' | 'named', seen: readonly OutcomeName[], moreValid = 0): number {
-  const finished = seen.length + moreValid
-  const others = seen.filter((outcome) => outcome !== 'vacuous')
-  const tolerated = settings === 'drawn' ? finished / 10 : 0
-  const isVacuous = finished === 0 || seen.length - others.length > tolerated
-  return exitCodeOf([...others, isVacuous ? 'vacuous' : 'valid'])
 }
 
 /** The outcome of a run without the failures that known issues explain. */

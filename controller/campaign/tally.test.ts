@@ -70,6 +70,6 @@ test('examinations are counted apart from the faults that they begin', () => {
     },
     allScenarios,
   )
-  expect(examined).toEqual({ ...tallyOf(run, allScenarios), examinations: 2 })
+  expect(examined).toEqual({ ...tallyOf(run, allScenarios), examinations: 2, examinationFaults: ['kill'] })
   expect(withTally(examined, examined).examinations).toBe(4)
 })

@@ -2,7 +2,7 @@
 import { count } from '../report/wording/figures.ts'
 import { traits } from '../store/traits.ts'
 import { causeOf } from './causes.ts'
-import type { CampaignRun, Finding, Sighting } from './finding.ts'
+import { type CampaignRun, type Finding, idOf, type Sighting } from './finding.ts'
 import { isOwn, joinedIn, type Member } from './grouping.ts'
 
 import { workloadInGroup } from './older-releases.ts'
@@ -21,7 +21,7 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
       joined[cause] = (joined[cause] ?? 0) + Number(joinedIn(failures, finding).includes(failure))
     }
   return {
-    ...(first && { first: first.id }),
+    ...(first && { first: idOf(first) }),
     ...(first?.isFromShrinking && { isFirstFromShrinking: true }),
     groups: countBy(runs.map(({ group }) => group)),
     bugs: countBy(runs.flatMap(({ bug }) => bug ?? [])),

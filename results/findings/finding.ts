@@ -214,3 +214,8 @@ export interface RunHint {
 export function isPlanned({ seedNumber }: CampaignRun): boolean {
   return seedNumber !== undefined
 }
+
+/** The id of a run for readers. The seed of a steered run draws another plan without the options in its command. */
+export function idOf({ id, isSteered }: Pick<CampaignRun, 'id' | 'isSteered'>): string {
+  return isSteered ? `${id} (steered)` : id
+}

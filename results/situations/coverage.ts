@@ -28,6 +28,8 @@ export interface CoverageRow extends Pick<CoverageItem, 'kind' | 'name' | 'field
   readonly times: number
   /** The campaign does not draw it, so more time would not help. */
   readonly isLeftOut?: true
+  /** A fault of its kind took effect in an examination, but none that counts. Reports count both. */
+  readonly isInExaminations?: true
   /** Why it never did, and what would help. Backticks enclose code. */
   readonly advice?: string
 }
@@ -62,7 +64,7 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
   const groups = Map.groupBy([...items, ...unplanned(items, tally)], ({ kind, name }) => `${kind} ${name}`)
   const rows = [...groups.values()].flatMap((group) => {
     const item = group.find(({ isRequired }) => isRequired) ?? group.find(({ leftOut }) => !leftOut) ?? group.at(-1)
-    return item === undefined ? [] : rowOf(item, countOf(item, tally))
+    return item === undefined ? [] : withExaminations(rowOf(item, countOf(item, tally)), tally)
   })
   if (isUnreadable(tally))
     return rows.map((row) =>
@@ -112,6 +114,12 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
     ...(item.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
     ...(count.effects === 0 && { advice: adviceFor(item, count) }),
   }
+}
+
+function withExaminations(row: CoverageRow, { examinationFaults = [] }: Tally): CoverageRow {
+  const { advice, isLeftOut, kind, name, times } = row
+  if (kind !== 'fault' || times > 0 || isLeftOut || !examinationFaults.includes(nameIn(name))) return row
+  return { ...row, isInExaminations: true, advice: `${advice} The faults of examinations do not count.` }
 }
 
 function adviceFor({ isRequired, kind, leftOut, name }: CoverageItem, { isNeedless, tries, why }: Count): string {

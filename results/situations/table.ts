@@ -8,6 +8,7 @@ import type { SituationRow } from './rows.ts'
 export interface Tested {
   readonly coverage?: Coverage | undefined
   readonly situations?: readonly SituationRow[] | undefined
+  readonly tooFewResults?: string | undefined
 }
 
 export const tableHeads = ['tested', 'how often it took effect, or why it never did'] as const
@@ -96,11 +97,23 @@ export function fieldsText(fields: Readonly<Record<string, string>>): string {
     .join(', ')
 }
 
-/** Why a campaign has not passed; `undefined` if all that the user has named took effect. */
-export function missingText({ coverage }: Tested): string | undefined {
+/** Why a campaign has tested too little to pass; `undefined` if its runs had results, and all that the user has named took effect. */
+export function missingText({ coverage, tooFewResults }: Tested): string | undefined {
   const missing = coverage ? missingRows(coverage) : []
-  if (missing.length === 0) return undefined
-  return `${missing.map(({ kind, name }) => `the ${kind} ${name}`).join(' and ')} never took effect`
+  const clause = (rows: readonly CoverageRow[], what: string): string[] =>
+    rows.length === 0 ? [] : [`${rows.map(({ kind, name }) => `the ${kind} ${name}`).join(' and ')} ${what}`]
+  const clauses = [
+    ...(tooFewResults === undefined ? [] : [tooFewResults]),
+    ...clause(
+      missing.filter(({ isInExaminations }) => !isInExaminations),
+      'never took effect',
+    ),
+    ...clause(
+      missing.filter(({ isInExaminations }) => isInExaminations),
+      'had no effect outside of examinations, whose faults do not count',
+    ),
+  ]
+  return clauses.join('; ') || undefined
 }
 
 interface Item {

@@ -3,7 +3,7 @@
 import { isHold } from '../../nemesis/faults/hold-fault.ts'
 import { isOfExamination } from '../../nemesis/plan/examination.ts'
 import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
-import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
+import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import type { Outcome } from '../store/outcome.ts'
@@ -21,6 +21,8 @@ export interface Tally {
   readonly scenarios: Counts
   /** Absent if there were none. */
   readonly examinations?: number
+  /** The kinds of faults that took effect in them. `faults` does not count those. */
+  readonly examinationFaults?: readonly string[]
   /** The messages that the audit has read as those of Raft. Absent if no run was audited. */
   readonly understood?: number
   readonly diskSteps?: FaultEvidence['diskSteps']
@@ -58,6 +60,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     faults: sumByName(planned.map((each) => faultCount(each, run))),
     scenarios: sumByName(scenarioCounts(run, known)),
     ...examinationCount(run.outcome.examinations?.length),
+    ...examinationFaults(effectiveKinds(run.evidence.filter(isOfExamination))),
     ...(audited && { understood: audited.understood }),
     ...allDiskSteps(run.evidence),
   }
@@ -74,6 +77,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     faults: both('faults'),
     scenarios: both('scenarios'),
     ...examinationCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
+    ...examinationFaults([sum, run].flatMap((each) => each.examinationFaults ?? [])),
     ...((sum.understood ?? run.understood) !== undefined && {
       understood: (sum.understood ?? 0) + (run.understood ?? 0),
     }),
@@ -93,6 +97,10 @@ export function sumOf(counts: readonly Count[]): Count {
 
 export function examinationCount(examinations = 0): Pick<Tally, 'examinations'> {
   return examinations === 0 ? {} : { examinations }
+}
+
+function examinationFaults(kinds: readonly string[]): Pick<Tally, 'examinationFaults'> {
+  return kinds.length === 0 ? {} : { examinationFaults: [...new Set(kinds)].sort() }
 }
 
 function allDiskSteps(parts: readonly Pick<Tally, 'diskSteps'>[]): Pick<Tally, 'diskSteps'> {

@@ -3,7 +3,7 @@
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import { findingTitle, nextSteps } from '../findings/advice.ts'
-import type { CampaignRun } from '../findings/finding.ts'
+import { type CampaignRun, idOf } from '../findings/finding.ts'
 import { issuesFile } from '../findings/issues-file.ts'
 import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
 import { revisionsText } from '../findings/revisions.ts'
@@ -32,6 +32,7 @@ import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-sp
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
+import { notableRunsMarkdown } from './notable-runs.ts'
 import { summaryFiles, writeSummaries } from './of-run.ts'
 
 /** Some runs with a known bug. If it is not caught, valid runs prove nothing. */
@@ -73,6 +74,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly notSimulated?: string
   /** Why a nightly campaign ran no real processes. A clause. */
   readonly onlySimulated?: string
+  /** Says that too many runs were vacuous, or that one part finished none. A clause. */
+  readonly tooFewResults?: string
   /** Some runs took the leader away, and in none did other nodes take over. Absent otherwise. */
   readonly lacksFailover?: true
   /** Describes the response that the definition misreads, if that has ended the campaign. */
@@ -227,7 +230,11 @@ export function campaignJunit(summary: CampaignSummary): string {
       details:
         first === undefined
           ? []
-          : [detailsOf(first), `seen in ${bad.length} of ${plural(members.length, 'run')}, first in ${first.id}`],
+          : [
+              detailsOf(first),
+              `seen in ${bad.length} of ${plural(members.length, 'run')}, first in ${idOf(first)}`,
+              ...(first.repeat === undefined ? [] : [`repeat: ${first.repeat}`]),
+            ],
       seconds: members.reduce((sum, { seconds }) => sum + seconds, 0),
     }
   })
@@ -270,10 +277,6 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     `${(members.reduce((sum, { seconds }) => sum + seconds, 0) / members.length).toFixed(1)} s`,
     tallyText(tallyOf(members)),
   ])
-  const weak = Object.entries({
-    'vacuous run': runs.filter(({ outcome }) => outcome === 'vacuous'),
-    'weak valid run': runs.filter(({ outcome, title }) => outcome === 'valid' && title !== undefined),
-  })
   return `${[
     `# ${passed ? '✓' : '✕'} ${escapeMarkdown(name)}: ${count(finished)} of ${plural(planned, 'run')}, ${finished === 0 ? 'no run finished' : tallyText(tallyOf(runs, onlyCounted))}`,
     ...(summary.startedAt === undefined
@@ -315,14 +318,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
           ),
         ]
       : []),
-    ...weak.flatMap(([noun, ofKind]) =>
-      ofKind
-        .slice(0, 1)
-        .map(
-          ({ id, cause }) =>
-            `\n${plural(ofKind.length, noun)}, such as ${escapeMarkdown(`${id}. ${asSentence(cause)}`)}`,
-        ),
-    ),
+    ...notableRunsMarkdown(summary),
     ...(rows.length === 0 ? [] : ['', ...table(['workload and faults', 'runs', 'mean time', 'outcomes'], rows)]),
     ...(onlyCounted === 0 ? [] : ['', `Not in this table: ${plural(onlyCounted, 'more valid run')}.`]),
   ].join('\n')}\n`
@@ -370,9 +366,9 @@ function rootOf(findings: readonly FindingRow[]): string | undefined {
 }
 
 function hintCells(row: HintRow, artifacts?: string): string[] {
-  const { dir, id } = row
+  const { dir, id, repeat = id } = row
   const example = dir && `[${escapeMarkdown(basename(dir))}](${artifacts ?? linkTarget(`${dir}/${files.page}`)})`
-  return [escapeMarkdown(hintText(row)), example ?? escapeMarkdown(id)]
+  return [escapeMarkdown(hintText(row)), example ?? escapeMarkdown(repeat)]
 }
 
 function findingCells(row: FindingRow, artifacts?: string): string[] {

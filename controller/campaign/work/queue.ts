@@ -111,9 +111,9 @@ export class WorkQueue {
     const { results, addProblem } = this.#host
     const part = this.#partOf(budget)
     const startMs = performance.now()
-    let state = ''
+    let subject = `${task.doing} ${finding.signature}`
     const progress = showProgress(
-      () => `${task.doing} ${finding.signature}${state}, after ${Math.round((performance.now() - startMs) / 1000)} s`,
+      () => `${subject}, after ${Math.round((performance.now() - startMs) / 1000)} s`,
       progressMs,
     )
     const addRun = (finished: FinishedRun): void => {
@@ -138,8 +138,8 @@ export class WorkQueue {
         addRun,
         addProblem,
         print: progress.print,
-        showProgress(text) {
-          state = `: ${text}`
+        showProgress(text, doing = task.doing) {
+          subject = `${doing} ${finding.signature}: ${text}`
         },
       })
       .finally(progress.stop)

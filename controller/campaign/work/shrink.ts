@@ -19,13 +19,16 @@ const measuringTries = 20
 
 export const shrink: Task = {
   name: 'shrink',
-  doing: 'shrinking',
+  // The line says `shrinking` only once a search has begun, for which there may be no time.
+  doing: 'preparing the reproducer of',
   isDue: (finding, part) => isSeen(finding) && isPoor(finding.example) && !wasSearched(finding, part),
   // The faults of a real run that could not be carried out are rarely the reason, so it is stored as it is.
   isInstant: ({ outcome }, { mode, isQuick }) => isQuick || (mode === 'real' && outcome === 'harness'),
   async run(finding, turn) {
     const simulated = turn.failedRuns.shortestSimulatedOf(finding)
     const example = await (simulated ? fromSimulated(simulated, finding, turn) : fromReal(finding, turn))
+    const isSought = !shrink.isInstant?.(finding, turn) && !turn.trials.signal.aborted
+    if (isSought && example?.isShrunk === false && !finding.example.isShrunk) turn.print(unshrunkText(finding, turn))
     return example === undefined ? [] : [{ type: 'reproduced', signature: finding.signature, example }]
   },
 }
@@ -52,6 +55,11 @@ export const measure: Task = {
     const rate = { hits: hits.length, tries }
     return tries === 0 ? [] : [{ type: 'reproduced', signature, example: { ...example, rate } }]
   },
+}
+
+function unshrunkText({ signature }: Finding, { forMs, leftMs }: Turn): string {
+  const more = Number.isFinite(leftMs) ? 'A longer --for gives it more' : 'With --for, it gets more'
+  return `${signature} is not shrunk: no smaller plan was found in its ${Math.round(forMs / 1000)} s. ${more}`
 }
 
 /** Whether this campaign had searched for the finding before it was resumed. */
@@ -93,7 +101,7 @@ async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefin
 }
 
 function searchIn({ trials, forMs, showProgress }: Turn): Search {
-  return { trials, forMs, onProgress: (progress) => showProgress(progressText(progress)) }
+  return { trials, forMs, onProgress: (progress) => showProgress(progressText(progress), 'shrinking') }
 }
 
 /** The failures of the other findings stay out of the rate, because `verify` counts them as passes. */

@@ -12,7 +12,7 @@ export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 'me
 
 export interface Task {
   readonly name: TaskName
-  /** Begins the line of progress: `shrinking`. */
+  /** Begins the line of progress: `retesting`. */
   readonly doing: string
   /** The last sighting of the finding is that of this campaign. */
   isDue(finding: Finding, part: Part): boolean
@@ -56,6 +56,7 @@ export interface Turn extends Part {
   addRun(finished: FinishedRun): void
   /** Reports a fault of the tester, which fails the campaign. */
   addProblem(text: string): void
-  showProgress(text: string): void
+  /** `doing` replaces that of the task. */
+  showProgress(text: string, doing?: string): void
   print(line: string): void
 }

@@ -33,7 +33,7 @@ import type { LoadedRun, RunWithoutHistory } from '../../../results/store/run.ts
 import { defaultRoot, files, readRun, readWithoutHistory } from '../../../results/store/store.ts'
 import { doRuns } from '../../batch/do-runs.ts'
 import { showing, type Trials, type TryOptions, tryPlans } from '../../batch/try-plans.ts'
-import { exitCodeOfRuns } from '../../campaign/results.ts'
+import { exitCodeOfRuns } from '../../campaign/vacuous-runs.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../../plan/parts.ts'
 import { relocated } from '../../plan/relocate.ts'
 import { repeatPlan } from '../../plan/repeat.ts'
