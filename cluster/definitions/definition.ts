@@ -144,6 +144,8 @@ export interface SystemDefinition<Client = unknown> {
   hostname?(node: DefinedNode): string
   /** Files to write into the node's directory before its first start and after a wipe, by name. Programs may change them. */
   files?(node: DefinedNode): Readonly<Record<string, string>>
+  /** Files and folders of the project that nodes read from their working directory. Node.js programs always find `.env`. */
+  readonly projectFiles?: readonly string[]
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */
   start(node: DefinedNode): CommandLine | Readonly<Record<string, CommandLine>>
   /** Whether each node starts only when the one before it is ready, for systems whose first node founds the cluster. */

@@ -234,6 +234,11 @@ const clientFields = {
   parallel: v.optional(v.boolean()),
 }
 
+export const projectFiles = described(
+  'Files and folders of the project that nodes read from their working directory. Node.js programs always find .env.',
+  v.optional(v.array(v.string(), 'a list of paths')),
+)
+
 export const stopFields = {
   stopSignal: described('The signal that asks a node to shut down. Default: SIGTERM.', v.optional(oneOf(stopSignals))),
   stopTimeoutMs: described(
@@ -275,6 +280,7 @@ export const systemSchema = object({
   members: v.optional(members),
   moveLeader: v.optional(v.function()),
   messages: v.optional(messages),
+  projectFiles,
   ...stopFields,
   upgrade: v.optional(upgradeField(v.function(), clientFields.version)),
   needs: v.nullish(names),

@@ -1,5 +1,5 @@
 /** Loads a system definition from a file: TypeScript or JavaScript with a default export, YAML or JSON. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, extname, resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { loadModule } from '../base/modules.ts'
@@ -7,7 +7,9 @@ import { storedOption, storedOptions } from '../base/secrets.ts'
 import { type Options, optionsToUse } from '../base/settings.ts'
 import { warn } from '../base/warnings.ts'
 import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
-import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
+import type { CommandLine, MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
+import { definedIn, type InProject } from '../definitions/project/project-files.ts'
+import { commandInProject } from '../definitions/project/start-command.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
 import { protobufDecoder } from '../messages/decode/protobuf.ts'
 import type { MessageFormats } from '../messages/formats.ts'
@@ -104,29 +106,18 @@ export function withSecrets(kind: SystemKind): SystemKind {
   }
 }
 
-/**
- * Replaces each word of the start command that names a file next to the definition by the full path of that file. This
- * makes `python3 store.py` work, although each node runs in its own directory. So does `sh -c 'exec python3 store.py'`.
- */
-function withFilesOf(directory: string, definition: SystemDefinition): SystemDefinition {
+/** Lets the commands find the files of the project, although each node runs in its own directory. */
+function withFilesOf(directory: string, definition: SystemDefinition): SystemDefinition & InProject {
   const { upgrade, messages } = definition
   const second = upgrade?.start && withFilesOf(directory, { ...definition, start: upgrade.start, upgrade: {} })
   return {
     ...definition,
+    [definedIn]: directory,
     ...(messages && { messages: checkedFormats(directory, messages) }),
     ...(second && { upgrade: { ...upgrade, start: second.start } }),
     start(node) {
       const written = definition.files?.(node) ?? {}
-      const full = (word: string | number): string | number => {
-        const path = resolve(directory, String(word))
-        return !Object.hasOwn(written, word) && statSync(path, { throwIfNoEntry: false })?.isFile() ? path : word
-      }
-      const fullLine = (words: readonly (string | number)[]) =>
-        words.map((word, place) =>
-          words[place - 1] === '-c'
-            ? String(word).replace(/[^\s'"();&|<>]+/g, (each) => String(full(each)))
-            : full(word),
-        )
+      const fullLine = (words: CommandLine) => commandInProject(words, { directory, written })
       const commands = Object.entries(commandsOf(definition.start(node)))
       const [first] = commands
       return first?.[0] === ''

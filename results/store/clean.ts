@@ -10,13 +10,14 @@ import {
   lstatSync,
   openSync,
   readdirSync,
+  readlinkSync,
   readSync,
   renameSync,
   rmSync,
   type Stats,
   writeSync,
 } from 'node:fs'
-import { join } from 'node:path'
+import { basename, isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { knownSecrets, maskedBytes, watchSecrets } from '../../cluster/base/secrets.ts'
 import { reasonOf } from './disk.ts'
@@ -36,7 +37,7 @@ export function cleanDirectory(path: string): string[] {
     const found = lstatSync(path)
     if (found.isDirectory()) return readdirSync(path).flatMap((name) => cleanDirectory(join(path, name)))
     if (found.isFile()) maskFile(path, found)
-    else if (!found.isSymbolicLink()) rmSync(path)
+    else if (!found.isSymbolicLink() || isProjectFile(path)) rmSync(path)
     return []
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return []
@@ -64,6 +65,12 @@ export function cleanAfterDeath(dir: string): () => void {
     unwatch()
     child.stdin.end('\n')
   }
+}
+
+/** Whether a link has the form of those to the project's files, such as `.env`. An archiver would store their content. */
+function isProjectFile(link: string): boolean {
+  const target = readlinkSync(link)
+  return isAbsolute(target) && basename(target) === basename(link)
 }
 
 /** Without known secrets, only logs and small files are searched for passwords in URLs. */

@@ -14,6 +14,7 @@ import {
   maelstromProtocol,
   names,
   ports,
+  projectFiles,
   promises,
   protoFiles,
   raftProtocol,
@@ -343,7 +344,11 @@ const hostnames = v.pipe(names, v.minLength(1, 'at least one name'), v.maxLength
 
 /** A system whose nodes the tester starts. */
 export const systemFile = object({
-  ...startFields,
+  startTimeoutMs: described(
+    'Milliseconds within which the system must start. Default: 30000, or twice defaults.recoveryMs if that is more.',
+    v.optional(wholeAbove0),
+  ),
+  projectFiles,
   ports: described(
     'The ports of each node by name. Each value says who connects (clients, peers or both), or is a port number, or lists the port of each node on localhost. With numbers, the first port serves clients.',
     ports,
@@ -366,6 +371,7 @@ export const systemFile = object({
     'Whether each node starts only when the one before it is ready. Default: false.',
     v.nullish(v.boolean()),
   ),
+  ...startFields,
   ...stopFields,
   upgrade: described('The second version, for the fault upgrade.', v.optional(upgradeField(v.string(), v.string()))),
   files: described(

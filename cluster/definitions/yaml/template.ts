@@ -54,7 +54,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
   const nodes = fields.nodes ?? (Array.isArray(hostname) ? hostname.length : undefined)
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
-  const { expectedCrashes, stopSignal, stopTimeoutMs, upgrade } = fields
+  const { expectedCrashes, projectFiles, startTimeoutMs, stopSignal, stopTimeoutMs, upgrade } = fields
   const second = upgrade?.start === undefined ? undefined : words(upgrade.start)
   if (second && members?.start !== undefined)
     throw new DefinitionError(
@@ -69,6 +69,8 @@ export function templateDefinition(text: string, directory = process.cwd(), file
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
     // Split before filling in, so that a value with spaces stays one argument.
     start: (node) => fillWords(node.joins ? join : start, withLists(node, lists)),
+    ...(projectFiles && { projectFiles }),
+    ...(startTimeoutMs && { startTimeoutMs }),
     ...(stopSignal && { stopSignal }),
     ...(stopTimeoutMs && { stopTimeoutMs }),
     ...(expectedCrashes && { expectedCrashes }),

@@ -19,7 +19,8 @@ export function programOf(command: CommandLine, cwd: string): Program {
   const { env, rest } = withoutWrappers(all)
   const [file = '', ...given] = rest
   const name = basename(file)
-  if (/^(npm|pnpm|yarn)$/.test(name)) refuse('runs a package manager. Write the command of its script instead')
+  if (/^(npm|pnpm|yarn)$/.test(name))
+    refuse('runs a package manager, and no script that ends in a plain Node.js command. Write that command instead')
   if (!areHarmless(env.NODE_OPTIONS)) refuse('sets NODE_OPTIONS')
   let launcher = launcherNamed(name.replace(/-(esm|transpile-only)$/, ''))
   if (launcher === undefined && !/^node(js)?$/.test(name) && file !== process.execPath) {

@@ -1,5 +1,6 @@
 /** One simulated node: starts its programs, waits until they are ready, and lets faults hit them. */
 
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cancel, Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
@@ -10,6 +11,7 @@ import { checksOf, commandsOf } from '../../definitions/check-definition.ts'
 import type { CommandLine, DefinedNode, ReadyCheck, SystemDefinition } from '../../definitions/definition.ts'
 import { hostnamesOf, hostTable } from '../../definitions/host-names.ts'
 import { ownHostname, prepareDirectory } from '../../definitions/nodes.ts'
+import { projectFilesOf } from '../../definitions/project/project-files.ts'
 import { MachineClock } from '../../faults/clock.ts'
 import type { Exit } from '../../processes/children.ts'
 import { lineSplitter, readable } from '../../processes/program-output.ts'
@@ -26,6 +28,7 @@ import { programOf } from './command.ts'
 import { standardInput } from './guest/globals.ts'
 import type { Loop } from './guest/loop.ts'
 import type { Process } from './guest/process.ts'
+import { outside } from './guest/replace.ts'
 import type { Log } from './log.ts'
 import { Disk, type DiskFault } from './machine/disk.ts'
 import type { Machine } from './machine/machine.ts'
@@ -229,7 +232,10 @@ export class SimulatedNode implements Machine {
     const definition = this.#upgraded()
     const goesOn = (): boolean => this.#life === life && life.stopping === undefined
     if (goesOn()) prepareDirectory(definition, view)
-    for (const [name, command] of Object.entries(commandsOf(definition.start(view)))) {
+    const commands = commandsOf(definition.start(view))
+    const projectFiles = goesOn() ? outside(() => projectFilesOf(definition, commands)) : []
+    for (const [name, source] of projectFiles) this.files.provide(join(view.dir, name), source)
+    for (const [name, command] of Object.entries(commands)) {
       if (!goesOn()) return
       const bootUs = this.#options.random.between(30_000, 90_000)
       this.#spawn(life, { name, command, bootUs })

@@ -4,6 +4,7 @@ import { commandsOf } from '../../definitions/check-definition.ts'
 import { fieldsWithCommands } from '../../definitions/command-words.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import type { Roster } from '../../definitions/nodes.ts'
+import { projectFilesOf } from '../../definitions/project/project-files.ts'
 import {
   type ClusterSettings,
   type Reasons,
@@ -99,6 +100,9 @@ function checkPrograms(
   { workingDirectory = process.cwd(), ...more }: { readonly workingDirectory?: string; readonly roster?: Roster } = {},
 ): void {
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
-  for (const node of simulatedNodes(definition, { ...more, nodes, options }))
-    for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, workingDirectory)
+  for (const node of simulatedNodes(definition, { ...more, nodes, options })) {
+    const commands = commandsOf(definition.start(node))
+    for (const command of Object.values(commands)) programOf(command, workingDirectory)
+    projectFilesOf(definition, commands) // This process stores the run, so it must know the secrets in them.
+  }
 }

@@ -103,11 +103,23 @@ export function runProgram(self: Process, { envFiles = [], launcher, preloads, s
   loadEnvFiles(self, envFiles)
   if (launcher) compileTypeScript()
   const load = async (): Promise<void> => {
-    for (const name of preloads) await esmLoader().import(name, pathToFileURL(script).href, Object.create(null))
+    for (const name of preloads)
+      await esmLoader().import(preloadOf(name, script), pathToFileURL(script).href, Object.create(null))
     // Not within this promise job, because ticks run before promise jobs after the main module.
     self.post(() => Module.runMain(script))
   }
   load().catch((error: unknown) => self.fail(error))
+}
+
+/** `--require` allows a name without an extension, also within a package that has no `exports`. */
+function preloadOf(name: string, script: string): string {
+  if (!/^(@[^/]+\/)?[^/@]+\/(.*\/)?[^./]+$/.test(name)) return name
+  try {
+    const file = Module.createRequire(script).resolve(name)
+    return file.endsWith(`/${name}.js`) ? pathToFileURL(file).href : name
+  } catch {
+    return name // The loader reports the error.
+  }
 }
 
 /** The environment wins over the files, and a later file over an earlier one. */

@@ -1,9 +1,9 @@
 /** Runs small programs on simulated machines. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { onTestFinished } from 'vitest'
+import { join } from 'node:path'
+import { projectWith } from '../../../definitions/project/project.fixture.ts'
 import { Machines, type Started } from './machines.fixture.ts'
+
+export { projectWith }
 
 export type Require = NodeJS.Process['getBuiltinModule']
 
@@ -11,17 +11,6 @@ export type Require = NodeJS.Process['getBuiltinModule']
 export type Main = (require: Require) => unknown
 
 export const sourceOf = (main: Main): string => `(${main})(require)`
-
-/** Returns a directory with these files, which is removed after the test. */
-export function projectWith(files: Readonly<Record<string, string>>): string {
-  const directory = mkdtempSync(join(tmpdir(), 'faultline-guest-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(directory, name)), { recursive: true })
-    writeFileSync(join(directory, name), text)
-  }
-  return directory
-}
 
 export async function simulated(main: Main, seed?: string): Promise<Started> {
   const machines = new Machines(seed)

@@ -128,6 +128,17 @@ export class FileTree {
     return entry
   }
 
+  /** Puts a copy of a real file at this path, unless the path exists. No time passes, and no fault hits the copy. */
+  provide(path: string, source: string): void {
+    if (this.find(path) !== undefined) return
+    let directory = '/'
+    for (const name of namesIn(dirname(path))) {
+      directory = join(directory, name)
+      if (this.find(directory) === undefined) this.add(directory, new Directory())
+    }
+    this.add(path, new File()).write(this.#real.read(source), 0)
+  }
+
   /** Removes a file, or a directory with all its entries. */
   remove(path: string): void {
     this.get(path).links--

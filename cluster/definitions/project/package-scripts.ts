@@ -1,0 +1,157 @@
+/**
+ * Replaces `npm start` and its relatives by the Node.js command in which the script ends. A package manager would run all
+ * nodes in the project's directory, where they share their data files, and it cannot be simulated.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { split } from 'shlex'
+import { DefinitionError } from '../../base/definition-error.ts'
+import { environmentVariable } from '../../base/secrets.ts'
+
+type Variables = Readonly<Record<string, string>>
+
+/** A command, and what the scripts before it have prepared. */
+export interface Launch {
+  readonly words: readonly string[]
+  readonly env: Variables
+  /** Its paths start here. */
+  readonly directory: string
+  /** The commands that come before it. They are not run, because each start of each node would repeat them. */
+  readonly skipped: readonly string[]
+}
+
+/** A package manager that is asked to run a script. */
+interface Call {
+  readonly name: string
+  readonly args: readonly string[]
+  /** The value of `--prefix`. */
+  readonly prefix: string
+}
+
+const deepestCall = 10
+
+/**
+ * Returns `undefined` if the command runs no script, or one that does not end in a Node.js command. Throws a
+ * `DefinitionError` if the script is missing.
+ */
+export function scriptLaunch(command: readonly string[], directory: string): Launch | undefined {
+  let launch: Launch | undefined = withoutVariables({ words: command, env: {}, directory, skipped: [] })
+  for (let depth = 0; launch !== undefined && depth < deepestCall; depth++) {
+    const call = callIn(launch.words)
+    if (call === undefined) return depth > 0 ? asNodeCommand(launch) : undefined
+    launch = lastCommandOf(call, launch)
+  }
+  return undefined
+}
+
+/** The nearest directory with this file, from `directory` upwards. */
+export function directoryWith(name: string, directory: string): string | undefined {
+  if (existsSync(join(directory, name))) return directory
+  return dirname(directory) === directory ? undefined : directoryWith(name, dirname(directory))
+}
+
+function callIn([program = '', ...given]: readonly string[]): Call | undefined {
+  const manager = basename(program)
+  if (!['npm', 'pnpm', 'yarn'].includes(manager)) return undefined
+  const plain: string[] = []
+  let prefix = '.'
+  const hasName = (): boolean => plain.length > (/^run(-script)?$/.test(plain[0] ?? '') ? 1 : 0)
+  // npm reads its flags up to `--`. The others pass on all words after the name of the script.
+  while (given.length > 0 && given[0] !== '--' && (manager === 'npm' || !hasName())) {
+    const word = given.shift() ?? ''
+    const [, flag, value] = /^(--prefix|--dir|--cwd|-C)(?:=(.*))?$/.exec(word) ?? []
+    if (flag !== undefined) prefix = value ?? given.shift() ?? '.'
+    else if (!word.startsWith('-')) plain.push(word)
+    else if (!/^(-s|--silent|-q|--quiet|--loglevel=\w+)$/.test(word)) return undefined
+  }
+  const isRun = /^run(-script)?$/.test(plain[0] ?? '')
+  const [name, ...args] = [...plain.slice(isRun ? 1 : 0), ...given.slice(given[0] === '--' ? 1 : 0)]
+  const isScript = isRun || (manager === 'npm' ? name === 'start' : !/^(exec|dlx|node|workspace)$/.test(name ?? ''))
+  return name !== undefined && isScript ? { name, args, prefix } : undefined
+}
+
+function lastCommandOf({ args, name, prefix }: Call, outer: Launch): Launch | undefined {
+  const from = resolve(outer.directory, prefix)
+  const directory = directoryWith('package.json', from)
+  if (directory === undefined)
+    throw new DefinitionError(`start runs the script '${name}', but there is no package.json in ${from} or above it`)
+  const scripts = scriptsIn(directory)
+  const script = scripts[name]
+  if (script === undefined) {
+    const names = Object.keys(scripts).join(', ') || 'none'
+    throw new DefinitionError(`${join(directory, 'package.json')} has no script '${name}'. Its scripts: ${names}`)
+  }
+  const lines = commandsIn(script)
+  const before = scripts[`pre${name}`]
+  let launch: Launch = { ...outer, directory, skipped: [...outer.skipped, ...(before ? [before] : [])] }
+  for (const [at, line] of lines.entries()) {
+    const words = wordsOf(line, launch.env)
+    if (words === undefined && at === lines.length - 1) return undefined
+    const [first, ...others] = words ?? []
+    if (at === lines.length - 1) launch = withoutVariables({ ...launch, words: [...(words ?? []), ...args] })
+    else if (first === 'cd') launch = { ...launch, directory: resolve(launch.directory, others[0] ?? '.') }
+    else if (first === 'export' || first === 'set') launch = withoutVariables({ ...launch, words: others })
+    else launch = { ...launch, skipped: [...launch.skipped, line] }
+  }
+  return launch
+}
+
+function scriptsIn(directory: string): Readonly<Record<string, string | undefined>> {
+  const path = join(directory, 'package.json')
+  try {
+    const { scripts } = JSON.parse(readFileSync(path, 'utf8'))
+    return { ...(existsSync(join(directory, 'server.js')) && { start: 'node server.js' }), ...scripts }
+  } catch (cause) {
+    throw new DefinitionError(`${path} cannot be read: ${cause}`, { cause })
+  }
+}
+
+const quoted = /'[^']*'|"(?:\\.|[^"\\])*"|\\./.source
+
+/** Splits a script at `&&` and `;`. */
+function commandsIn(script: string): string[] {
+  const lines = script.match(new RegExp(`(?:${quoted}|[^&;]|(?<!&)&(?!&))+`, 'g')) ?? []
+  const commands = lines.map((line) => line.trim()).filter(Boolean)
+  return commands.length > 0 ? commands : ['']
+}
+
+/** Fills in `$NAME`, `${NAME}` and `${NAME:-default}`. Returns `undefined` if the line needs more of a shell. */
+function wordsOf(line: string, env: Variables): string[] | undefined {
+  const variable = /\$(\w+)|\$\{(\w+)(?::?-([^}$]*))?\}/g
+  const plain = line.replace(variable, '')
+  const hasSubstitution = /[$`]/.test(plain.replace(/'[^']*'/g, ''))
+  if (hasSubstitution || /[|&<>()*?'"]/.test(plain.replace(new RegExp(quoted, 'g'), ''))) return undefined
+  const fill = (text: string): string =>
+    text.replace(variable, (_found, short?: string, long = '', fallback = '') => {
+      const name = short ?? long
+      return (env[name] ?? (process.env[name] && environmentVariable(name))) || fallback
+    })
+  const parts = /'[^']*'|\\.|("(?:\\.|[^"\\])*")|([^'"\\]+)/g
+  return split(line.replace(parts, (part, inQuotes, bare) => (inQuotes || bare ? fill(part) : part)))
+}
+
+/** Moves leading assignments into `env`. */
+function withoutVariables(launch: Launch): Launch {
+  const [first = '', ...words] = launch.words
+  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(first) ?? []
+  if (name !== undefined) return withoutVariables({ ...launch, words, env: { ...launch.env, [name]: value } })
+  const isWrapper = /^(env|cross-env|exec)$/.test(basename(first)) || (first === 'npx' && words[0] === 'cross-env')
+  return isWrapper ? withoutVariables({ ...launch, words }) : launch
+}
+
+/** Leaves out watchers, which would restart a node that has crashed or has written a file. */
+function asNodeCommand(launch: Launch): Launch | undefined {
+  const [program = '', ...args] = launch.words.slice(launch.words[0] === 'npx' ? 1 : 0)
+  const [first = ''] = args
+  const command = (...words: string[]): Launch => ({ ...launch, words })
+  const without = (flags: RegExp): string[] => {
+    const script = args.findIndex((word) => /\.[cm]?[jt]sx?$/.test(word))
+    return args.filter((word, at) => !flags.test(word) || (script >= 0 && at > script))
+  }
+  if (program === 'node') return command('node', ...without(/^--watch(-path=.*|-preserve-output)?$/))
+  if (program === 'tsx') return command('npx', 'tsx', ...args.slice(first === 'watch' ? 1 : 0))
+  if (/^ts-node(-esm|-transpile-only)?$/.test(program)) return command('npx', program, ...args)
+  if (program === 'ts-node-dev') return command('npx', 'ts-node', ...without(/^--(respawn|clear|exit-child|poll)$/))
+  if (program !== 'nodemon' || !/\.[cm]?[jt]s$/.test(first)) return undefined
+  return first.endsWith('ts') ? command('npx', 'ts-node', ...args) : command('node', ...args)
+}
