@@ -5,6 +5,7 @@
  */
 
 import { DefinitionError } from './definition-error.ts'
+import { parseExact, stringifyExact } from './exact-json.ts'
 import { isObject } from './schema.ts'
 import { addSecret, environmentVariable } from './secrets.ts'
 import { nearest } from './usage.ts'
@@ -21,7 +22,7 @@ export function fill(text: string, context: object): string {
     const isForeign = /[$%{]/.test(text.charAt(at - 1)) && root !== 'env' && !isKnown(root)
     if (isForeign) return whole
     const found = lookUp(placeholder, context)
-    return typeof found === 'object' ? JSON.stringify(found) : String(found)
+    return typeof found === 'object' ? stringifyExact(found) : String(found)
   })
 }
 
@@ -105,7 +106,7 @@ function lookUp(placeholder: string, context: object): unknown {
 }
 
 function isScalar(value: unknown): boolean {
-  return value === null || ['string', 'number', 'boolean'].includes(typeof value)
+  return value === null || ['string', 'number', 'bigint', 'boolean'].includes(typeof value)
 }
 
 /** The placeholders for a context, such as `id` and `all.shown.http`. They have at most three names. */
@@ -161,8 +162,9 @@ function membersOf(owner: unknown, paths: readonly string[], context?: object): 
 }
 
 const filters: Readonly<Record<string, (value: unknown) => unknown>> = {
-  json: (value) => JSON.stringify(value),
-  unjson: (value) => (Array.isArray(value) ? value.map((each) => parsed(String(each))) : parsed(String(value))),
+  json: (value) => stringifyExact(value),
+  unjson: (value) =>
+    Array.isArray(value) ? value.map((each) => parsedExactly(String(each))) : parsedExactly(String(value)),
   lines: (value) =>
     String(value)
       .split('\n')
@@ -190,4 +192,9 @@ export function parsed(text: string): unknown {
   } catch {
     return text
   }
+}
+
+/** Like `parsed`, but an integer from 2^53 on becomes a bigint. `plain` is the result of `parsed`, if that is known. */
+export function parsedExactly(text: string, plain = parsed(text)): unknown {
+  return typeof plain !== 'string' && /\d{16}/.test(text) ? parseExact(text) : plain
 }

@@ -21,7 +21,7 @@ export interface ClientConnectionOptions {
   /** In the trial before a run, each result of the wrong type is a mistake of the definition. */
   readonly isTrial?: boolean
   /** The definition itself is wrong, for example because a read returned an object. */
-  onMistake(what: string, cause?: unknown): void
+  onMistake(what: string, error?: DefinitionError): void
 }
 
 interface Progress {
@@ -95,7 +95,7 @@ class Channel {
     delivery?: Delivery,
   ): void {
     let isMalformed = false
-    const responses = new RawResponses(this.#options.node, delivery)
+    const responses = new RawResponses(this.#options.node, delivery, this.#options)
     const progress: Progress = { responses, isSent: false, isOver: false }
     const end = (reply: Reply, { isSurelyFailed = false } = {}): void => {
       if (progress.isOver) return
@@ -126,7 +126,7 @@ class Channel {
         const hasWorked = error instanceof MalformedResult && !this.#options.isTrial && this.#working.has(request.f)
         isMalformed = hasWorked && !looksRefused(responses.last)
         if (error instanceof DefinitionError && !isMalformed)
-          this.#options.onMistake(`${error.message}${hasWorked ? refusalAdvice(responses) : ''}`, error.cause)
+          this.#options.onMistake(`${error.message}${hasWorked ? refusalAdvice(responses) : ''}`, error)
         // No response of a node can cause this error. Most others, such as a `TypeError`, can follow from a fault.
         if (error instanceof ReferenceError) this.#options.onMistake(`${request.f} threw ${describeThrown(error)}`)
         const isDefinite = isSurelyFailed(error, this.#options.definition.retries)

@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot'
 import { DefinitionError } from '../base/definition-error.ts'
+import { stringifyExact } from '../base/exact-json.ts'
 import { extract, fill, fillJson, withoutFilters } from '../base/placeholders.ts'
 import { isObject, object, record } from '../base/schema.ts'
 import type { Received } from '../system/operation.ts'
@@ -130,5 +131,5 @@ function testOf(field: string, expected: unknown): (found: unknown, context: obj
 /** Values are compared as text, so `5` equals `"5"`, and `OK` equals `"OK\n"`. A missing field equals `null`. */
 function textOf(value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined
-  return typeof value === 'string' ? value.trim() : JSON.stringify(value)
+  return typeof value === 'string' ? value.trim() : stringifyExact(value)
 }

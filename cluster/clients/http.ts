@@ -2,8 +2,9 @@
 import assert from 'node:assert'
 import type { Client } from 'undici'
 import { DefinitionError } from '../base/definition-error.ts'
+import { stringifyExact } from '../base/exact-json.ts'
 import { undici } from '../base/lazy-packages.ts'
-import { parsed } from '../base/placeholders.ts'
+import { parsed, parsedExactly } from '../base/placeholders.ts'
 import { masked } from '../base/secrets.ts'
 import { lineSplitter } from '../processes/program-output.ts'
 import type { Received } from '../system/operation.ts'
@@ -82,7 +83,7 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
   const given = Object.entries(options.headers ?? {})
   const headers = Object.fromEntries(given.map(([name, value]) => [name.toLowerCase(), value]))
   const send = ({ body, headers: more, method, path, text }: HttpRequest) => {
-    const content = text ?? (body === undefined ? undefined : JSON.stringify(body))
+    const content = text ?? (body === undefined ? undefined : stringifyExact(body))
     const type = content === undefined ? {} : { 'content-type': text === undefined ? 'application/json' : 'text/plain' }
     return client.request({ method, path, headers: { ...type, ...headers, ...more }, body: content ?? null })
   }
@@ -186,7 +187,7 @@ export async function requireSuccess(
       if (!isSuccess(statusCode)) throw new Error(`status ${statusCode}`)
     } else {
       const text = await body.text()
-      if (!isHealthy({ status: statusCode, body: parsed(text) })) throw new HttpError(statusCode, text, false)
+      if (!isHealthy({ status: statusCode, body: parsedExactly(text) })) throw new HttpError(statusCode, text, false)
     }
   } catch (cause) {
     throw new Error(`GET ${address}${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })

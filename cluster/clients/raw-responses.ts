@@ -19,12 +19,16 @@ export function noteResponse(text: string, address?: string, received?: Received
 }
 
 /** How the present operation is to be sent, and where its client notes the ids. Absent outside of an operation. */
-export function presentOperation(): Pick<RawResponses, 'delivery' | 'ids' | 'isOnlyReading'> | undefined {
+export function presentOperation():
+  | Pick<RawResponses, 'delivery' | 'ids' | 'isOnlyReading' | 'isTrial' | 'texts'>
+  | undefined {
   return current.getStore()
 }
 
 export class RawResponses {
   readonly delivery: Delivery
+  /** The operation belongs to the trial before a run, in which no other client sends requests. */
+  readonly isTrial: boolean
   /** Set by a client that has sent a client id and a serial. */
   ids: RequestIds | undefined
   /** Set by a client while an operation that changes data has not begun its change. */
@@ -34,7 +38,8 @@ export class RawResponses {
   #responder: NodeId | undefined
   #last: Received | undefined
 
-  constructor(asked: DefinedNode, delivery: Delivery = {}) {
+  constructor(asked: DefinedNode, delivery: Delivery = {}, { isTrial = false } = {}) {
+    this.isTrial = isTrial
     this.delivery = delivery
     this.#asked = asked
   }

@@ -108,7 +108,7 @@ function defineSecret(owner: object, name: string, value: unknown, ownerPath: st
   const copy = Array.isArray(value) ? [] : value?.constructor === Object ? {} : undefined
   if (copy) for (const [inner, each] of Object.entries(Object(value))) defineSecret(copy, inner, each, path)
   const get = (): unknown => {
-    if (typeof value === 'string' || typeof value === 'number') addSecret(String(value), `{${path}}`)
+    if (['string', 'number', 'bigint'].includes(typeof value)) addSecret(String(value), `{${path}}`)
     return copy ?? value
   }
   Object.defineProperty(owner, name, { get, enumerable: true, configurable: true })

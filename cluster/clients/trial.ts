@@ -1,7 +1,7 @@
 /** Tries each operation of a definition once, so that mistakes in it are found before the run begins. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { DefinitionError } from '../base/definition-error.ts'
+import { DefinitionError, MalformedResult } from '../base/definition-error.ts'
 import { setting, UsageError } from '../base/usage.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { servingNodes } from '../definitions/nodes.ts'
@@ -211,9 +211,9 @@ function trialClient(
 async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | Unwritten | undefined> {
   const { definition, workload } = subject
   const { node, number } = attempt
-  let mistake: { readonly what: string; readonly cause: unknown } | undefined
-  const { close, send } = trialClient(subject, attempt, (what, cause) => {
-    mistake = { what, cause }
+  let mistake: { readonly what: string; readonly error: Error | undefined } | undefined
+  const { close, send } = trialClient(subject, attempt, (what, error) => {
+    mistake = { what, error }
   })
   const values = trialValues(number)
   try {
@@ -231,7 +231,10 @@ async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | 
         sent = await send(request)
       }
       const { reply } = sent
-      if (mistake !== undefined) throw errorOfMistake(workload, `${mistake.what}${wrongForm(sent)}`, mistake.cause)
+      if (mistake !== undefined) {
+        const advice = mistake.error instanceof MalformedResult ? wrongForm(sent) : ''
+        throw errorOfMistake(workload, `${mistake.what}${advice}`, mistake.error?.cause)
+      }
       if (reply.type !== 'ok') return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent }
       if (isMissing())
         return { text: otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent }), isMissing: true }

@@ -1,7 +1,8 @@
 /** Faults that are described by commands or requests, as in YAML. Each step runs once for each node that is hit. */
 import { dirname } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
-import { extract, parsed } from '../base/placeholders.ts'
+import { stringifyExact } from '../base/exact-json.ts'
+import { extract, parsedExactly } from '../base/placeholders.ts'
 import { commandFor } from '../definitions/command-words.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import { AttemptFailed, type FaultCode, type FaultContext } from '../system/fault-code.ts'
@@ -93,7 +94,7 @@ async function perform<Client>(
 }
 
 function evidenceIn(output: string, { pattern, value }: EvidenceRule, { id }: DefinedNode): string {
-  const text = (value === undefined ? output : textOf(extract(parsed(output), value))).trim()
+  const text = (value === undefined ? output : textOf(extract(parsedExactly(output), value))).trim()
   const found = pattern === undefined ? text : pattern.exec(text)?.[0]
   if (found) return `${id}: ${value === undefined ? '' : `${value} is `}${found}`
   if (output.trim() === '') throw new AttemptFailed(`${id}: there was no output to use as evidence`)
@@ -102,5 +103,5 @@ function evidenceIn(output: string, { pattern, value }: EvidenceRule, { id }: De
 }
 
 function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : value === null ? '' : (JSON.stringify(value) ?? '')
+  return typeof value === 'string' ? value : (value ?? null) === null ? '' : stringifyExact(value)
 }

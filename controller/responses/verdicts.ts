@@ -1,6 +1,7 @@
 /** Judges the experiments of `healthy.ts` and `isolated.ts`, and words what a definition lacks. */
 
 import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../cluster/clients/calls.ts'
+import { isSuccess } from '../../cluster/clients/http.ts'
 import { unwrittenAdvice } from '../../cluster/clients/trial-messages.ts'
 import {
   acknowledgedCondition,
@@ -107,12 +108,28 @@ export function judgeRegister(observed: readonly Observed<RegisterKind>[], write
       if (each.request.f === 'cas') return wrongSwap(each, mismatch, all) ?? []
       return wrongEffect(each, registerKinds[each.kind], all) ?? []
     })
-  if (wrong.length > 0 || mismatch === undefined) return wrong
-  if (mismatch.reply.type === 'ok') return [{ type: 'passed', text: `${registerKinds.mismatch} returned false` }]
+  if (wrong.length > 0) return wrong
+  const unread = observed.find((each) => each.reply.type === 'info' && hasEffect(each) && looksAcknowledged(each))
+  return [...(mismatch ? [judgeMismatch(mismatch, all)] : []), ...(unread ? [unreadSuccess(unread)] : [])]
+}
+
+function judgeMismatch(mismatch: Observed, all: readonly Observed[]): Finding {
+  if (mismatch.reply.type === 'ok') return { type: 'passed', text: `${registerKinds.mismatch} returned false` }
   const lines = swapAdvice(mismatch, all)
   const advice = lines && `If no other error has this response, the checker can learn from it. ${lines}`
   const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
-  return [{ type: 'warning', text: paragraph(what, [], advice) }]
+  return { type: 'warning', text: paragraph(what, [], advice) }
+}
+
+function looksAcknowledged(call: Call): boolean {
+  return isSuccess(call.response?.last?.status) && !isRefusal(call)
+}
+
+/** `ok` is too narrow, as when it lacks the status 201 of a created key. */
+function unreadSuccess(observed: Observed<RegisterKind>): Finding {
+  const what = `${registerKinds[observed.kind]} took effect, but counts as indeterminate, which weakens a run`
+  const advice = `If this response always means a success, let operations.${observed.request.f}.ok match it too`
+  return { type: 'warning', text: paragraph(what, [['its response', observed]], advice) }
 }
 
 /** Nodes that forward requests refuse none while they are healthy. The calls are reads, and repetitions of one change. */

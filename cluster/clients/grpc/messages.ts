@@ -2,9 +2,11 @@
  * Converts between the JSON values of a definition and Protocol Buffers. protobufjs would drop an unknown field and
  * truncate or round a number without an error, and the node would be blamed for the result. So each value is checked first.
  */
+
 import { isUtf8 } from 'node:buffer'
 import type { Field, Type } from 'protobufjs'
 import { DefinitionError } from '../../base/definition-error.ts'
+import { stringifyExact } from '../../base/exact-json.ts'
 import { isObject } from '../../base/schema.ts'
 import { masked } from '../../base/secrets.ts'
 import { nearest } from '../../base/usage.ts'
@@ -113,7 +115,7 @@ function elementOf(place: string, { resolvedType, type }: Field, value: unknown)
 }
 
 function scalarOf(place: string, type: string, value: unknown): unknown {
-  const text = typeof value === 'string' ? value : JSON.stringify(value)
+  const text = typeof value === 'string' ? value : stringifyExact(value)
   if (type === 'string') return text
   if (type === 'bytes') return Buffer.from(text)
   if (type === 'bool') {
@@ -212,5 +214,5 @@ function unknownField(type: Type, name: string): string {
 }
 
 function wrongValue(place: string, value: unknown, expected: string): DefinitionError {
-  return new DefinitionError(`${place} is ${masked(JSON.stringify(value))}; expected ${expected}`)
+  return new DefinitionError(`${place} is ${masked(stringifyExact(value))}; expected ${expected}`)
 }

@@ -37,3 +37,18 @@ test('an option that YAML changes gets a warning', () => {
   collectingWarnings(warnings, () => read('{ request: PUT / }', "options: { a: 1.10, b: '1.10', c: 1.5 }"))
   expect(warnings).toEqual([expect.stringContaining('options.a is 1.10, which is read as the number 1.1')])
 })
+
+test.each<[string, string, string, number]>([
+  ['body', '{ other.id }', '{other.id}', 0],
+  ['body', '{ value }', '{value}', 0],
+  ['body', 'http://{other.shown.api }/{ key|json}', 'http://{other.shown.api}/{key|json}', 0],
+  ['request', 'PUT /kv/{ key }', 'PUT /kv/{key}', 0],
+  ['text', 'SET { key } 1', 'SET { key } 1', 1],
+  ['text', '{ get(key: "{key}") { value } }', '{ get(key: "{key}") { value } }', 0],
+  ['text', '{{ env.HOME }} { print } const { id } = a', '{{ env.HOME }} { print } const { id } = a', 0],
+])('the %s %s is read as %s, with %i warnings', (field, given, expected, count) => {
+  const warnings: string[] = []
+  const write = JSON.stringify({ request: 'PUT /', [field]: given })
+  const { operations } = collectingWarnings(warnings, () => read(write))
+  expect([Object(operations).write[field], warnings.length]).toEqual([expected, count])
+})

@@ -1,6 +1,6 @@
 /** Parses a definition in YAML or JSON, and checks it against the schema of its kind. */
 import type * as v from 'valibot'
-import type { Document } from 'yaml'
+import type { Document, Scalar } from 'yaml'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { yaml } from '../../base/lazy-packages.ts'
 import { fillEnvironment } from '../../base/placeholders.ts'
@@ -26,7 +26,7 @@ export function parseText(text: string, check?: (document: Document) => void): u
 const placeholderName =
   /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|hostname|address|joins|generation|version)($|[.|])|^(port|listen|shown|shownPort|options|env|steps|all|others?|members)\./
 
-/** Finds the values that YAML reads differently than they look. */
+/** Finds the values that would be read differently than they look, and corrects those whose meaning is clear. */
 function checkValues(document: Document): void {
   const { isPair, isScalar, visit } = yaml()
   const fieldAt = (path: readonly unknown[]): string =>
@@ -41,14 +41,49 @@ function checkValues(document: Document): void {
         `${field} has {${name}} without quotes, which YAML reads as an object; write '{${name}}'`,
       )
     },
-    Scalar(_role, { source, value }, path) {
+    Scalar(_role, scalar, path) {
       const field = fieldAt(path)
+      keepDigits(scalar, field)
+      closeUpPlaceholders(scalar, field)
+      const { source, value } = scalar
       if (/(^|\.)(start|command|client|request)$/.test(field) && oddSpace.test(String(value)))
         warn(`In the definition, ${field} has a no-break or invisible space. Replace it with an ordinary space.`)
       if (typeof value !== 'number' || String(value) === source || !/(^|\.)(options|headers)\./.test(field)) return
       const change = isSecretName(field) ? 'is read as a number' : `is ${source}, which is read as the number ${value}`
       warn(`In the definition, ${field} ${change}. Put it in quotes to keep it as it is written.`)
     },
+  })
+}
+
+/** A number would round an integer from 2^53 on. JSON gets it as a bigint, and the fields that hold text as a string. */
+function keepDigits(scalar: Scalar, field: string): void {
+  const { source = '', value } = scalar
+  if (typeof value !== 'number' || Number.isSafeInteger(value) || !/^([-+]?\d+|0x[\da-f]+|0o[0-7]+)$/i.test(source))
+    return
+  const [, owner] =
+    /(?:^|\.)(body|line|headers|options|ok|absent|mismatch|when|surelyFailed|follow)(?:\.|$)/.exec(field) ?? []
+  if (owner === 'body' || owner === 'line') scalar.value = BigInt(source)
+  else if (owner !== undefined && owner !== 'options') scalar.value = String(BigInt(source))
+}
+
+/** Leaves out the braces of other languages, as `fill` does, and the destructuring of JavaScript. */
+const spacedPlaceholder = /(?<![$%{])\{(?= |[\w.|-]+ ) *([a-zA-Z][\w.|-]*) *\}(?! += | +from )/g
+
+/**
+ * Reads `{ other.id }` as `{other.id}`. Within a longer string, a single word such as `{ value }` may be meant for jq or
+ * a shell, so it only gets a warning. GraphQL is left as it is.
+ */
+function closeUpPlaceholders(scalar: Scalar, field: string): void {
+  const { value } = scalar
+  if (typeof value !== 'string' || /^(summary|install)$|\.summary$/.test(field)) return
+  const isGraphQl = /(^|\.)query$/.test(field) || /\b(query|mutation)\b.*\{|\) *\{ /s.test(value)
+  scalar.value = value.replace(spacedPlaceholder, (whole, name: string) => {
+    if (!placeholderName.test(name)) return whole
+    if (/[.|]/.test(name)) return `{${name}}`
+    if (isGraphQl && !field.endsWith('request')) return whole
+    if (whole === value || (field.endsWith('request') && !/[?&]query=/.test(value))) return `{${name}}`
+    warn(`In the definition, ${field} has ${whole}, which is sent as it is. If it is a placeholder, write {${name}}.`)
+    return whole
   })
 }
 

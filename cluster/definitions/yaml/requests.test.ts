@@ -298,3 +298,36 @@ test('a command finds the files beside its definition, unless the current direct
   expect(await outputOf('sh read.sh')).toMatchObject({ output: { value: 5 } })
   expect(await outputOf("sh -c 'read line <package.json; echo $line'")).toMatchObject({ output: { value: '{' } })
 })
+
+const large = '1152921504606846977'
+
+test('an integer above 2^53 keeps its digits in a body and a header', async () => {
+  const fields = `operations: { write: { request: PUT /, body: { a: [${large}, -${large}] }, headers: { b: ${large} } } }`
+  const { call, seen } = await httpNodes(fields, () => [200, ''])
+  await call(write)
+  expect(seen).toMatchObject([{ body: `{"a":[${large},-${large}]}`, headers: { b: large } }])
+})
+
+test.each([
+  [large, 'ok'],
+  ['1152921504606846978', 'info'],
+])('a condition on an integer above 2^53 takes %s for %s', async (id, type) => {
+  const fields = `operations: { write: { request: PUT /, ok: { id: ${large} } } }`
+  const { call } = await httpNodes(fields, () => [200, `{"id":${id}}`])
+  expect((await call(write)).type).toBe(type)
+})
+
+test('ids above 2^53 keep their digits, from a step to a request, and in a list of members', async () => {
+  const { definition, node, seen } = await httpNodes(
+    `steps: { init: { request: POST /init } }
+members: { list: { request: GET /, value: all, id: id, node: name }, remove: { request: DELETE /, body: '{steps.init.id}' } }
+operations: { read: { request: GET / } }`,
+    () => [200, `{"id":${large},"all":[{"id":${large},"name":"n1"}]}`],
+  )
+  const client = await definition.connect(node)
+  onTestFinished(() => void definition.close?.(client))
+  Object.assign(node.steps ?? {}, { init: await definition.steps?.init?.run(client, node) })
+  expect(await definition.members?.list(client, node)).toMatchObject([{ id: large }])
+  await definition.members?.remove(client, large, node)
+  expect(seen.at(-1)?.body).toBe(large)
+})

@@ -1,6 +1,7 @@
 /** Turns the requests of a definition in YAML into functions. They send the request, and return its result or throw. */
 
 import { DefinitionError } from '../../base/definition-error.ts'
+import { stringifyExact, withNumbers } from '../../base/exact-json.ts'
 import { contextOf, extract } from '../../base/placeholders.ts'
 import type { Methods } from '../../base/proto-files.ts'
 import { conditionsOf } from '../../clients/conditions.ts'
@@ -43,12 +44,12 @@ export function operationsOf(
   )
 }
 
-/** `field` is the path to `fields` in the definition. `resultOf` may add to the value of a success. */
+/** `field` is the path to `fields` in the definition. `resultOf` converts the value of a success, which may contain bigints. */
 export function senderOf(
   field: string,
   fields: OperationFields,
   { follow, methods, placeholdersOf, surelyFailed }: Shared,
-  resultOf: (value: unknown, exchange: Exchange, context: object) => unknown = (value) => value,
+  resultOf: (value: unknown, exchange: Exchange, context: object) => unknown = rounded,
 ): Send {
   const transport = transportOf(field, fields, methods)
   const meaningFor = meaningOf(field, fields, surelyFailed)
@@ -88,9 +89,15 @@ export function questionOf<Result>(
   field: string,
   fields: Sender,
   methods: Methods,
+  resultOf = rounded,
 ): (client: Client) => Promise<Result> {
-  const send = senderOf(field, fields, { methods })
+  const send = senderOf(field, fields, { methods }, resultOf)
   return (client) => send(client, {}) as Promise<Result>
+}
+
+/** For results that are ids. Rounding could make two of them equal, so a large integer becomes the string of its digits. */
+export function withExactIds(value: unknown): unknown {
+  return withNumbers(value, (number) => (typeof number === 'bigint' ? String(number) : number))
 }
 
 /** The role and the term come from one response, so that they belong together. */
@@ -112,7 +119,7 @@ export function leadsOf(fields: NonNullable<ClientFields['leads']>, methods: Met
     const isLeader = when
       ? holdsFor(conditions, exchange, call.context)
       : extract(body, fields.value ?? '', call.context)
-    if (isLeader !== true || termPath === undefined) return isLeader as Leadership // The trial checks its type.
+    if (isLeader !== true || termPath === undefined) return rounded(isLeader) as Leadership // The trial checks its type.
     const term = Number(extract(body, termPath, call.context))
     return Number.isSafeInteger(term) ? { term } : true
   }
@@ -130,7 +137,7 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   if (fields.mismatch && (fields.ok ?? fields.value) === undefined)
     throw new DefinitionError(`${field} has mismatch; expected ok too, which says when the value was replaced`)
   if (fields.stream) return streamOf(field, fields, shared)
-  const send = senderOf(field, fields, shared)
+  const send = senderOf(field, fields, shared, name === 'generate' ? withExactIds : rounded)
   const { fromAbsent, mismatch, ok, surelyFailed, value } = fields
   const meanings = { mismatch, ok, surelyFailed, value }
   const create = typeof fromAbsent === 'object' ? senderOf(field, { ...meanings, ...fromAbsent }, shared) : send
@@ -171,8 +178,13 @@ async function* batchesIn(
   for await (const line of lines) {
     const batch = extract(line, value, context)
     const isUnset = grpc !== undefined && (batch === null || (Array.isArray(batch) && batch.length === 0))
-    if (batch !== undefined && !isUnset) yield batch
+    if (batch !== undefined && !isUnset) yield rounded(batch)
   }
+}
+
+/** A history stores only JSON, which has no bigints. */
+function rounded(value: unknown): unknown {
+  return withNumbers(value, Number)
 }
 
 type CallAt = (node: DefinedNode) => Call
@@ -182,8 +194,8 @@ function callerOf(
   fields: Sender,
   placeholdersOf = (node: DefinedNode): object => node,
 ): (client: Client, args: Arguments, nodes?: object) => CallAt {
-  const hasSerial = /(?<!\$)\{serial[|}]/.test(JSON.stringify(fields))
-  const hasClientId = /(?<!\$)\{clientId[|}]/.test(JSON.stringify(fields))
+  const hasSerial = /(?<!\$)\{serial[|}]/.test(stringifyExact(fields))
+  const hasClientId = /(?<!\$)\{clientId[|}]/.test(stringifyExact(fields))
   return (client, args, nodes) => {
     // The context of an operation outlasts it in the timers that it has started, so questions to a node must ignore it.
     const operation = hasSerial && hasClientId && 'key' in args ? presentOperation() : undefined

@@ -35,7 +35,7 @@ import { type HttpAccess, httpAccess } from './http-access.ts'
 import { isolationField } from './isolation.ts'
 import { holdsFor, statusesIn } from './meaning.ts'
 import { parseText, readFields } from './read-fields.ts'
-import { leadsOf, operationsOf, questionOf, senderOf } from './requests.ts'
+import { leadsOf, operationsOf, questionOf, senderOf, withExactIds } from './requests.ts'
 import {
   type ClientFields,
   type MaelstromFields,
@@ -144,7 +144,7 @@ export function clientFields(
     ...(fields.promises && { promises: fields.promises }),
     ...(fields.audit !== undefined && { audit: fields.audit as AuditSettings | false }),
     ...(leads && { leads: leadsOf(leads, methods) }),
-    ...(group && { group: questionOf<Group>('group', group, methods) }),
+    ...(group && { group: questionOf<Group>('group', group, methods, withExactIds) }),
     ...(servesClients && { servesClients: isAmong(servesClients) }),
     ...(applied && { applied: questionOf<number>('applied', applied, methods) }),
     ...(version !== undefined && { version: versionOf(version) }),
@@ -228,7 +228,8 @@ function stepsOf({ follow, lists, steps = {} }: SystemFields, methods: Methods):
     // JavaScript puts such a name before all others.
     if (!/^[a-zA-Z][\w-]*$/.test(name))
       throw new DefinitionError(`steps has the name '${name}'; expected a word that begins with a letter`)
-    const send = senderOf(`steps.${name}`, request, { methods, placeholdersOf, ...(once && follow && { follow }) })
+    const shared = { methods, placeholdersOf, ...(once && follow && { follow }) }
+    const send = senderOf(`steps.${name}`, request, shared, (value) => value) // Later requests send it unrounded.
     return { once, run: (client) => send(client, {}) }
   })
   noteCommands(defined, Object.values(steps))
@@ -236,7 +237,7 @@ function stepsOf({ follow, lists, steps = {} }: SystemFields, methods: Methods):
 }
 
 function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields, methods: Methods): Members<Client> {
-  const list = questionOf<unknown>('members.list', fields.list, methods)
+  const list = questionOf<unknown>('members.list', fields.list, methods, withExactIds)
   const beforeList = fields.beforeList && questionOf<unknown>('members.beforeList', fields.beforeList, methods)
   const change = (name: string, request: Sender) => senderOf(`members.${name}`, request, { methods, surelyFailed })
   const [add, remove] = [fields.add && change('add', fields.add), change('remove', fields.remove)]
@@ -245,7 +246,7 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields,
   if (promote && isLearner === undefined)
     throw new DefinitionError('members.promote needs members.list.isLearner, which shows the members to promote')
   const memberOf = (entry: unknown) => ({
-    id: extract(entry, id),
+    id: withExactIds(extract(entry, id)),
     node: extract(entry, node),
     isLearner: isLearner !== undefined && extract(entry, isLearner) === true,
   })

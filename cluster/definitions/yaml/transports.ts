@@ -2,8 +2,9 @@
 import { existsSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
+import { stringifyExact } from '../../base/exact-json.ts'
 import { execa } from '../../base/lazy-packages.ts'
-import { contextOf, fill, fillJson, parsed } from '../../base/placeholders.ts'
+import { contextOf, fill, fillJson, parsed, parsedExactly } from '../../base/placeholders.ts'
 import type { Method, Methods } from '../../base/proto-files.ts'
 import { masked } from '../../base/secrets.ts'
 import { GrpcError } from '../../clients/grpc/connection.ts'
@@ -20,7 +21,7 @@ import { headersOf } from './http-access.ts'
 import type { Answer } from './meaning.ts'
 import type { Sender } from './schema.ts'
 
-export type Arguments = Readonly<Record<string, Json>>
+export type Arguments = Readonly<Record<string, Json | bigint>>
 
 export interface Call {
   readonly client: Client
@@ -32,6 +33,7 @@ export interface Call {
   readonly args: Arguments
 }
 
+/** In its body, an integer from 2^53 on is a bigint. */
 export interface Exchange extends Answer {
   /** The target of an HTTP redirect. */
   readonly location?: string | undefined
@@ -88,7 +90,7 @@ function httpTransport(field: string, fields: Sender): Transport {
         status,
         location,
         headers: response.headers,
-        body: status === 204 ? undefined : response.body,
+        body: status === 204 ? undefined : parsedExactly(response.text, response.body),
         isSuccess: isSuccess(status),
         isNotFound: status === 404 && method === 'GET' && !changes.includes(field) && !field.startsWith('steps.'),
         describe: () => `status ${status}: ${quotedBody(response.text)}`,
@@ -153,11 +155,11 @@ function lineTransport(field: string, fields: Sender): Transport {
   return {
     async send({ client, context, node }) {
       const address = addressOf(field, fields, node)
-      const sent = typeof line === 'string' ? fill(line, context) : JSON.stringify(fillJson(line, context))
+      const sent = typeof line === 'string' ? fill(line, context) : stringifyExact(fillJson(line, context))
       const text = await exchangeLine(address, sent, client.signal)
       const received = { body: parsed(text) }
       noteResponse(text, address, received)
-      return { ...received, isSuccess: true, describe: () => quotedBody(text) }
+      return { body: parsedExactly(text, received.body), isSuccess: true, describe: () => quotedBody(text) }
     },
   }
 }
@@ -185,7 +187,7 @@ function commandTransport(command: readonly string[]): Transport {
       const received = { status, body: stdout.trim() === '' ? null : parsed(stdout) } // No output: an absent key.
       noteResponse(`exit code ${status} ${stdout}`.trim(), call.node.address, received)
       const describe = (): string => (failed ? exitText(file, exit) : `${file} printed ${quotedBody(stdout)}`)
-      return { ...received, isSuccess: !failed, describe }
+      return { status, body: parsedExactly(stdout, received.body), isSuccess: !failed, describe }
     },
     async stream(call, surelyFailed) {
       const [file = '', ...rest] = wordsOf(call)
@@ -225,7 +227,7 @@ function addressOf(field: string, { port }: Sender, node: DefinedNode): string {
   return address
 }
 
-function urlEncoded(value: Json): Json {
+function urlEncoded(value: unknown): Json {
   if (typeof value !== 'object' || value === null) return encodeURIComponent(String(value))
   if (Array.isArray(value)) return value.map(urlEncoded)
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, urlEncoded(each ?? null)]))

@@ -1,5 +1,8 @@
 import { createServer } from 'node:http'
-import { expect, test } from 'vitest'
+import { text } from 'node:stream/consumers'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { prepareSystem } from '../../clients/trial.ts'
+import { workload } from '../../fixtures/workload.ts'
 import { clientOf, listening } from './client.fixture.ts'
 import { templateDefinition } from './template.ts'
 
@@ -57,4 +60,42 @@ test.each([
 ])('a mistake is named: %s', (right, wrong, expected) => {
   const text = `ports: { api: both }\nstart: store\n${operations.replace(right, wrong)}`
   expect(() => templateDefinition(text)).toThrow(expected)
+})
+
+/** A store of one key, whose version never changes. Returns the end of the trial, and the requests of `cas`. */
+async function trial(fields: string, version: string, casStatus: number) {
+  const sent: string[] = []
+  const server = createServer(async (request, response) => {
+    if (request.method === 'GET')
+      return void response.writeHead(200, { ETag: version }).end(`{"value":5,"index":${version}}`.replace(/W\//, ''))
+    sent.push(`${request.url} ${await text(request)}`)
+    response.writeHead(casStatus).end()
+  })
+  const { definition, node } = clientOf(fields, [await listening(server)])
+  const subject = {
+    definition: { ...definition, retries: true },
+    workload: { ...workload, trial: () => [{ request: { f: 'cas', key: 'k', value: [5, 6] } }] },
+  }
+  // Each reading of the clock takes a second, so that a failing trial soon gives up.
+  let nowMs = 0
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 1000))
+  onTestFinished(() => clock.mockRestore())
+  const end = await prepareSystem(subject, [node]).then(() => 'passed', String)
+  return { end, sent }
+}
+
+test('a version of 64 bits is sent with all its digits, and as a number', async () => {
+  const fields = operations.replace('ok:', "body: { expected: '{version}' }, ok:")
+  expect(await trial(fields, '1152921504606846977', 200)).toEqual({
+    end: 'passed',
+    sent: ['/k?cas=1152921504606846977&to=6 {"expected":1152921504606846977}'],
+  })
+})
+
+test.each([
+  ['$headers.ETag', 'W/"1"', /version W\/"1", .*\(status 409\)\. .*If-Match never matches a weak tag[^\n]*$/],
+  ['index', '17', /version 17, .*\(status 409\)\. Check operations.read.version[^\n]*$/],
+  ['index', '1.5', /operations.read.version is 'index', but no string or whole number[^\n]*$/],
+])('the trial explains a failure with the version %s of %s, and gives no other advice', async (path, version, end) => {
+  expect((await trial(operations.replace('version: index', `version: ${path}`), version, 409)).end).toMatch(end)
 })

@@ -3,6 +3,7 @@
  * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  */
 import { MalformedResult } from '../../base/definition-error.ts'
+import { withNumbers } from '../../base/exact-json.ts'
 import { isObject } from '../../base/schema.ts'
 import {
   type AnyOperations,
@@ -12,7 +13,6 @@ import {
   type SystemDefinition,
 } from '../../definitions/definition.ts'
 import type { Json, TxnPart } from '../../system/operation.ts'
-import { withNumbers } from './exact-json.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
 

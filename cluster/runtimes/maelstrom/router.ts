@@ -4,6 +4,7 @@
  * No message is ever duplicated: a correct node would execute a forwarded request twice.
  */
 import type { Clock } from '../../base/clock.ts'
+import { parseExact, stringifyExact } from '../../base/exact-json.ts'
 import type { Random } from '../../base/random.ts'
 import { drawAction, type WeatherCounts } from '../../faults/weather.ts'
 import type { WireListener } from '../../messages/wire.ts'
@@ -14,7 +15,6 @@ import type { MessageCounts, NodeId } from '../../system/system.ts'
 import type { ProtocolError } from '../../system/system-event.ts'
 import type { LineInput, LineRouter } from '../third-party/process.ts'
 import { Backlog } from './backlog.ts'
-import { parseExact, stringifyExact } from './exact-json.ts'
 import { extraField, protocolErrorText } from './protocol-errors.ts'
 import { type Body, createServices, type Service } from './services.ts'
 import { RoutedWire } from './wire.ts'

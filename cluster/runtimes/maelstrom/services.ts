@@ -3,8 +3,8 @@
  * and a source of timestamps. See https://github.com/jepsen-io/maelstrom/blob/main/doc/services.md
  */
 import { isDeepStrictEqual } from 'node:util'
+import { stringifyExact } from '../../base/exact-json.ts'
 import type { Random } from '../../base/random.ts'
-import { stringifyExact } from './exact-json.ts'
 
 export interface Body {
   /** Messages between nodes may have none. */

@@ -1,5 +1,5 @@
 /**
- * JSON in which integers keep all their digits, as they do in Maelstrom. `JSON.parse` rounds those above 2^53, and before
+ * JSON in which integers keep all their digits, as they do in Go and Java. `JSON.parse` rounds those above 2^53, and before
  * Node.js 21 its reviver cannot see their digits. So they pass through it as marked strings, and become bigints.
  */
 import { randomUUID } from 'node:crypto'
