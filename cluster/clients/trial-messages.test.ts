@@ -18,13 +18,21 @@ function read(body: { readonly result?: string | null }, status = 200): Call {
 }
 
 test.each<[string, Call[], string[]]>([
-  ['a refusal and an absent key', [read(refused), read(absent)], ['add { success: false }', "absent: { result: '' }"]],
-  ['an absent key and a refusal', [read(absent), read(refused)], ['add { success: false }', "absent: { result: '' }"]],
+  [
+    'a refusal and an absent key',
+    [read(refused), read(absent)],
+    ['surelyFailed: { success: false }', "absent: { result: '' }"],
+  ],
+  [
+    'an absent key and a refusal',
+    [read(absent), read(refused)],
+    ['surelyFailed: { success: false }', "absent: { result: '' }"],
+  ],
   ['only refusals', [read(refused), read(refused)], ['ok: { success: true }']],
   ['only absent keys', [read(absent), read(absent)], ["absent: { result: '' }"]],
   ['two forms of an absent key', [read(absent), read({}, 404)], ["absent: [{ result: '' }, { $status: 404 }]"]],
 ])('the advice for %s fits all responses', (_title, reads, lines) => {
-  expect(unwrittenAdvice(reads)?.match(/(add|ok:|absent:) [[{].*[}\]]/g)).toEqual(lines)
+  expect(unwrittenAdvice(reads)?.match(/(surelyFailed:|ok:|absent:) [[{].*[}\]]/g)).toEqual(lines)
 })
 
 test('the trial waits for a leader before it advises on a refusal with the status 200', async () => {
@@ -38,7 +46,7 @@ test('the trial waits for a leader before it advises on a refusal with the statu
   const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })
   const workload = { ...base, trial: () => [{ request, expected: [null] }] }
   await expect(prepareSystem({ definition, workload }, nodes)).rejects.toThrow(
-    /read at n1 ← .*"success":false.*read at n2 ← .*"success":true.*add \{ success: false \} to surelyFailed/s,
+    /read at n1 ← .*"success":false.*read at n2 ← .*"success":true.*give operations.read this line:\s+surelyFailed: \{ success: false \}/s,
   )
 })
 
@@ -50,12 +58,12 @@ test.each<[string, Call[], RegExp]>([
   [
     'matches a success too',
     [failed('n1', refused), failed('n2', absent)],
-    /all nodes\. That of n2 does not .* `success` tells them apart.* by \{ success: false \}$/,
+    /all nodes\. That of n2 does not .* `success` tells them apart.* by \{ success: false \}\. It must not match/,
   ],
   [
     'matches only the success',
     [failed('n1', refused, { isSurelyFailed: false }), failed('n2', absent)],
-    /responses of n2\. .* by \{ success: false \}$/,
+    /responses of n2\. .* by \{ success: false \}\. It must not match/,
   ],
   [
     'matches only refusals',

@@ -7,6 +7,7 @@ import {
   absentCondition,
   acknowledgedCondition,
   conditionOn,
+  onlyIfCertain,
   otherProtocolAdvice,
   pathTo,
   refusalCondition,
@@ -64,7 +65,9 @@ export function unwrittenAdvice(unwritten: readonly Sent[], served: readonly Sen
   if (refusals.length === 0) return absentLine && `This seems to ${absentLine}`
   const lines = absentLine ? [`The response of a serving node seems to ${absentLine}`] : []
   const refusal = refusalCondition(responsesOf(refusals), responsesOf([...absences, ...served]))
-  if (refusal !== undefined) return [`For refusals, add ${refusal} to surelyFailed`, ...lines].join('\n  ')
+  // A write that may still take effect can get the same response, so the condition is only for reads.
+  if (refusal !== undefined)
+    return [`Some of these are refusals. ${yamlAdvice(field, `surelyFailed: ${refusal}`)}`, ...lines].join('\n  ')
   const success = acknowledgedCondition(responsesOf(absences), responsesOf(refusals))
   if (success === undefined) return 'This seems to be a refusal, which must not count as a success (in YAML: `ok`)'
   return [`This seems to be a refusal. ${yamlAdvice(field, `ok: ${success}`)}`, ...lines].join('\n  ')
@@ -84,7 +87,7 @@ export function failuresAdvice(failures: readonly Call[], limitMs: number): stri
   const doubt = `${matches} That of ${namesOf(served)} does not look like a refusal`
   return condition === undefined
     ? `${doubt}. surelyFailed must match only refusals`
-    : `${doubt}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. In surelyFailed, replace the condition by ${condition}`
+    : `${doubt}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. In surelyFailed, replace the condition by ${condition}. ${onlyIfCertain}`
 }
 
 export function changedValue(read: unknown, written: unknown, sent: Sent): string {

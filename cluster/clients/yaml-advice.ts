@@ -10,6 +10,10 @@ type Fields = ReadonlyMap<string, Scalar>
 export const otherProtocolAdvice =
   'For gRPC, add `proto: FILE.proto`, and replace `request` by `grpc: SERVICE/METHOD` (docs/definitions.md#grpc). For other protocols, write a `client` program (docs/definitions.md#a-client-in-any-language)'
 
+/** Follows each condition that is proposed for the `surelyFailed` of changes. No experiment sees all errors of a store. */
+export const onlyIfCertain =
+  'It must not match the response to a change that may still take effect, as after a timeout of its commit'
+
 /** The names of the fields in which APIs say how a request has ended, in the order in which they suit a success. */
 const tellingNames = [
   /^\$status$/,

@@ -129,8 +129,8 @@ test.each<[string, Quirk, Record<string, string>, string, Record<string, string>
     'a refusal with an empty value',
     refusing([200, { success: false, value: '' }], 'read'),
     {},
-    'add { success: false } to surelyFailed',
-    { all: 'surelyFailed: { success: false }', cas: 'ok: { success: true }' },
+    'operations.read this line:\n    surelyFailed: { success: false }',
+    { read: 'surelyFailed: { success: false }' },
   ],
   [
     'a refusal that reads as a mismatch',

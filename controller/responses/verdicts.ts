@@ -6,6 +6,7 @@ import { unwrittenAdvice } from '../../cluster/clients/trial-messages.ts'
 import {
   acknowledgedCondition,
   differsFromAbsent,
+  onlyIfCertain,
   refusalCondition,
   successCondition,
   yamlAdvice,
@@ -259,7 +260,7 @@ function wrongSwap(
       ? noAbsent
       : refusal === undefined
         ? 'If a refusal looks like a mismatch, describe only a success: in YAML, give operations.cas `ok`, without `value` and `mismatch`'
-        : `If this is a refusal, add ${refusal} to surelyFailed`
+        : `If this is a refusal, add ${refusal} to surelyFailed. ${onlyIfCertain}`
   return misread(
     `${title} returned false at ${node}`,
     [own, [`a true mismatch at ${mismatch?.node}`, mismatch]],
@@ -288,7 +289,7 @@ function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
   const advice =
     typeof status === 'number' && status >= 300 && status < 400
       ? yamlAdvice('the definition', 'follow: true')
-      : refusal && `If the store sends this response only when a request had no effect, add ${refusal} to surelyFailed`
+      : refusal && `If this is a refusal, add ${refusal} to surelyFailed. ${onlyIfCertain}`
   const what = `${write.request.f} through ${write.node} had no effect, but counts as indeterminate, which weakens a run`
   return { type: 'warning', text: paragraph(what, [['its response', write]], advice) }
 }
