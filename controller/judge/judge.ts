@@ -2,7 +2,6 @@
 import type { CheckOptions } from 'porcupine-ts'
 import type { Matched } from 'porcupine-ts/formats'
 import type { AuditResult } from '../../cluster/system/system.ts'
-import { undoneNameNotes } from '../../nemesis/disk-steps/fault.ts'
 import { effectsText } from '../../nemesis/faults/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { originOf } from '../../results/origin/origin.ts'
@@ -41,6 +40,7 @@ import {
 import { withRepetitions } from './repetitions.ts'
 import { coverageOf } from './rules/message-notes.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
+import { undoneNameNotes } from './undone-names.ts'
 import { warningsOf } from './warnings.ts'
 
 /** Without final reads, two stale reads just before the end of a history look the same as a lost write. */
@@ -154,7 +154,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...notes,
       ...progressNotes(result),
       ...shortenedNotes(result, plan),
-      ...(problems.length > 0 ? [...undoneNameNotes(result.events), ...segmentNotes(plan)] : []),
+      ...(problems.length > 0 ? [...undoneNameNotes(problems, result.events), ...segmentNotes(plan)] : []),
       ...reasons
         .slice(1)
         .filter((each) => !isProblem(each))

@@ -1,7 +1,6 @@
 /** The fault `disk-step`. `step-deaths.ts` carries it out. */
 import { defineFault } from '../../cluster/faults/define-fault.ts'
 import { knownPick, resolveAt, type StepDeath } from '../../cluster/system/fault.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
 
 /** `names` is never drawn, because common file systems keep more names than POSIX promises. */
 const picks: Readonly<Record<StepDeath, number>> = { power: 3, kill: 1, names: 0 }
@@ -26,14 +25,3 @@ export const diskStep = defineFault({
   // The events do not say which of two overlapping faults has killed a node, so `StepDeaths` records the evidence.
   effect: () => undefined,
 })
-
-/** A note for a failed run in which power cuts have undone changes of names. */
-export function undoneNameNotes(events: readonly SystemEvent[]): string[] {
-  const cuts = events.filter((event) => event.type === 'node-dead')
-  const changes = [...new Set(cuts.flatMap(({ undoneNames = [] }) => undoneNames))]
-  if (changes.length === 0) return []
-  const list = changes.slice(0, 4).join(', ') + (changes.length > 4 ? ` and ${changes.length - 4} more` : '')
-  return [
-    `this failure may need a file system that keeps only what POSIX promises. Power cuts undid changes whose directory was not synced (${list}). With disk-step:power, they stay`,
-  ]
-}
