@@ -239,10 +239,17 @@ export class RaftReader {
     // The most telling example has the most fields, or may matter although it was not understood.
     const pathsBefore = seen.paths.size
     if (kind !== 'other' && !wire.library) for (const path of this.#finder.found) seen.paths.add(path)
-    for (const { path, value } of fields.unread)
-      if (seen.count <= 1_000 && seen.unread.size < maxUnread) seen.unread.set(path, value)
+    if (seen.count <= 1_000 && seen.unread.size < maxUnread)
+      for (const { path, value } of withoutStoredKeys(fields.unread))
+        if (seen.unread.size < maxUnread) seen.unread.set(path, value)
     if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire
   }
+}
+
+/** A snapshot may hold the store's data as an object. The keys of a test show which one that is. */
+function withoutStoredKeys(unread: Fields['unread']): Fields['unread'] {
+  const maps = unread.flatMap(({ path }) => /^(.+?\.)(k\d+(\.|$)|faultline-|recovery-probe)/.exec(path)?.[1] ?? [])
+  return unread.filter(({ path }) => !maps.some((map) => path.startsWith(map)))
 }
 
 /** hashicorp/raft has `LastLogIndex` in snapshots and in vote requests. Naming it for the first leaves it to the second too. */

@@ -37,7 +37,7 @@ const usualNames: Readonly<Record<FieldRole, string>> = {
   round: 'round',
   success: 'success ok succeeded successful issuccess accepted',
   match: 'match matchindex matchidx matchedindex ack',
-  refusedIndex: 'refused rejectedindex prevlogindexfromrequest',
+  refusedIndex: 'refused refusedindex rejectedindex prevlogindexfromrequest',
   entryCount: 'numberofentriessentinrequest',
   snapshotIndex: 'lastincludedindex lastincludeindex snapshotindex snaplastidx snaplastindex chunk.index',
   snapshotTerm: 'lastincludedterm lastincludeterm snapshotterm snaplastterm chunkterm',

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
 import { Script } from '../../../cluster/audit/messages/script.fixture.ts'
+import { parseYaml } from '../../../cluster/base/yaml-text.ts'
+import type { AuditSettings } from '../../../cluster/system/audit-settings.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { judgeMessages } from './messages.ts'
 
@@ -20,7 +22,7 @@ test('with the protocol, the mapping is shown, and so is what is missing in it',
   expect(mapping?.text).toMatch(/^3 of 3 messages.*\n +vote +1 +term, lastIndex: lastLogIndex, lastTerm: lastLogTerm\n/)
   expect(problems).toContainEqual({
     works: false,
-    text: expect.stringContaining('`audit: { fields: { prevIndex: before, prevTerm: FIELD } }`'),
+    text: expect.stringContaining('`audit: { fields: { success: FIELD, prevIndex: before, prevTerm: FIELD } }`'),
   })
 })
 
@@ -50,4 +52,41 @@ test('the rules that the check itself limits by a change of the members are not 
   s.append('n1', 'n2', { term: 1, prev: '12/1', commit: 12 })
   expect(notesWith([])).toHaveLength(1)
   expect(notesWith([removal])).toEqual([])
+})
+
+function adviceAfter(audit: AuditSettings, play: (s: Script) => void): string {
+  const s = new Script(true, audit).begin()
+  play(s)
+  const verdicts = judgeMessages(s.audit, { protocol: 'raft', audit })
+  return verdicts.flatMap(({ text, works }) => (works ? [] : text)).join('\n')
+}
+
+test('several proposals make one line, which keeps the settings of the definition and ends the notes', () => {
+  const gossip = (s: Script): void => {
+    for (const path of ['/a', '/b', '/c', '/d']) s.send('n1', 'n2', { term: 1, n: 4 }, { path })
+  }
+  const lines = [...adviceAfter({ kinds: { other: '/a' }, durable: false }, gossip).matchAll(/`(audit: .*?)`/g)]
+  expect(lines.map(([, line]) => line)).toEqual([
+    'audit: { kinds: { other: ["/a", "/b", "/c", "/d"] }, durable: false }',
+  ])
+  expect(adviceAfter(parseYaml(lines[0]?.[1] ?? '').toJS().audit, gossip)).toBe('')
+})
+
+test('a field with the name of its role needs no mapping', () => {
+  const s = new Script().begin()
+  s.send('n2', 'n1', { type: 'AppendResp', term: 1, success: false, refusedIndex: 3 })
+  expect(s.audit.reader.summary().find(({ kind }) => kind === 'append-reply')?.fields.refusedIndex).toBe('refusedIndex')
+})
+
+test.each([
+  ['keys', (at: number) => `k${at}`, 3],
+  ['many keys', (at: number) => (at % 2 ? `k${at}` : `faultline-trial-${at}`), 20],
+  ['sessions', (at: number) => `client${at}`, 12],
+])('the %s in a snapshot are no candidates for its index', (_title, nameAt, length) => {
+  const data = Object.fromEntries(Array.from({ length }, (_none, at) => [nameAt(at), at + 1]))
+  const advice = adviceAfter({}, (s) => {
+    const request = s.send('n1', 'n2', { term: 1, data, baseIndex: 5, baseTerm: 1 }, { path: '/snapshot' })
+    s.answer(s.deliver(request))
+  })
+  expect(advice).toContain('{ snapshotIndex: baseIndex, snapshotTerm: baseTerm }')
 })

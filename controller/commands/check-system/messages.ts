@@ -1,8 +1,10 @@
 /** The step of `check-system` that shows how the messages between the nodes were read, or suggests `protocol: raft`. */
-import type { MessageAudit } from '../../../cluster/audit/messages/audit.ts'
+import type { MessageAudit, MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
+import { auditLine, withProposals } from '../../../cluster/audit/messages/doubts/audit-line.ts'
 import { quoteOf } from '../../../cluster/audit/messages/quote.ts'
+import { masked } from '../../../cluster/base/secrets.ts'
 import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
-import { messageKinds } from '../../../cluster/system/audit-settings.ts'
+import { type AuditSettings, messageKinds } from '../../../cluster/system/audit-settings.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { SystemKind } from '../../../cluster/system/system-kind.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
@@ -38,7 +40,8 @@ export function judgeMessages(
   if (kind.audit === false) return []
   const own = ownBlindSpots(audit, events)
   const switchedOff = result.switchedOff.filter(({ why }) => !own.includes(why))
-  const notes = auditNotes({ ...result, switchedOff }).map((text) => ({ works: false, text: visible(text) }))
+  const texts = withOneLine({ ...result, switchedOff }, kind.audit ?? {})
+  const notes = texts.map((text) => ({ works: false, text: visible(text) }))
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
   const isKnown = kinds.some(({ example }) => example.library)
@@ -52,6 +55,22 @@ export function judgeMessages(
       works: false,
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,
     })),
+  ]
+}
+
+/** A definition has only one field `audit`. If several notes or the definition have a part of it, a last note joins them. */
+function withOneLine(result: MessageAuditResult, settings: AuditSettings): string[] {
+  const proposals = result.switchedOff.flatMap(({ mapping }) => mapping ?? [])
+  const isJoined = proposals.length > (Object.keys(settings).length > 0 ? 0 : 1)
+  if (!isJoined) return auditNotes(result)
+  const switchedOff = result.switchedOff.map(({ advice, ...spot }) => {
+    const line = spot.mapping && auditLine(spot.mapping)
+    return { ...spot, ...(advice && { advice: line ? advice.replace(line, 'the line below') : advice }) }
+  })
+  const line = masked(auditLine(withProposals(settings, proposals)))
+  return [
+    ...auditNotes({ ...result, switchedOff }),
+    `a definition has only one \`audit\`, so this line has all its settings. Remove those that do not apply: ${line}`,
   ]
 }
 

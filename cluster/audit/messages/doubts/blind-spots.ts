@@ -1,8 +1,9 @@
 /** Lists the rules that the audit did not check in full, with the reason and the line of a definition that changes it. */
 import type { KindSummary, RaftReader } from '../../../messages/raft/reader.ts'
 import { rolesOfKind, valueAs } from '../../../messages/raft/roles.ts'
-import type { FieldRole, MessageRule } from '../../../system/audit-settings.ts'
+import type { FieldRole, MessageRule, RaftMapping } from '../../../system/audit-settings.ts'
 import { type Assumptions, assumptionsOf, type Doubt, type Fix, type Habits, helpful, needing } from './assumptions.ts'
+import { auditLine } from './audit-line.ts'
 
 export interface BlindSpot {
   /** A clause. */
@@ -16,7 +17,11 @@ export interface BlindSpot {
   readonly weakened: readonly MessageRule[]
   /** A sentence. Absent if no setting helps. */
   readonly advice?: string
+  /** The settings that the advice proposes, which it quotes as their `auditLine`. */
+  readonly mapping?: RaftMapping
 }
+
+type Advice = Pick<BlindSpot, 'advice' | 'mapping'>
 
 export function blindSpots(assumptions: Assumptions, checked: readonly MessageRule[], reader: RaftReader): BlindSpot[] {
   const end = Number.POSITIVE_INFINITY
@@ -41,7 +46,7 @@ export function blindSpots(assumptions: Assumptions, checked: readonly MessageRu
       ...(fromUs !== undefined && { fromUs }),
       rules: items.flatMap(({ rule, isOff }) => (isOff ? rule : [])),
       weakened: items.flatMap(({ rule, isOff }) => (isOff ? [] : rule)),
-      ...(fix && !isMapped && { advice: adviceFor(fix, reader) }),
+      ...(fix && !isMapped && adviceFor(fix, reader)),
     }
   })
 }
@@ -74,7 +79,7 @@ export function blindness(rules: readonly MessageRule[], reader: RaftReader, gap
   const hasNumbers = [...other.unread.values()].some((value) => valueAs('term', value) !== undefined)
   const fix: Fix =
     fields.term !== undefined ? { label: label.name } : hasNumbers ? { roles: ['term'] } : { decodes: true }
-  return { ...off, why: 'it understood none of the messages between the nodes', advice: adviceFor(fix, reader) }
+  return { ...off, why: 'it understood none of the messages between the nodes', ...adviceFor(fix, reader) }
 }
 
 function missingTerms({ hasEntryTerms, lacksEntryTerms }: Habits, { termPosition }: RaftReader): Doubt | undefined {
@@ -85,27 +90,36 @@ function missingTerms({ hasEntryTerms, lacksEntryTerms }: Habits, { termPosition
   return lacksEntryTerms ? { why: 'some entries had no term' } : undefined
 }
 
-function adviceFor(fix: Fix, reader: RaftReader): string {
-  if ('decodes' in fix) return 'Unpack them with `messages: { decode: FILE }` (docs/audit.md#other-formats)'
-  if ('hasOneGroup' in fix) return 'If there is only one group, add `audit: { fields: { group: false } }`'
+function adviceFor(fix: Fix, reader: RaftReader): Advice {
+  if ('decodes' in fix) return { advice: 'Unpack them with `messages: { decode: FILE }` (docs/audit.md#other-formats)' }
+  if ('hasOneGroup' in fix)
+    return proposing({ fields: { group: false } }, (line) => `If there is only one group, add ${line}`)
   if ('roles' in fix && fix.roles[0] === 'entryTerm' && reader.termPosition?.hasArrays)
     return adviceOnPosition(reader.termPosition.position)
   if ('roles' in fix) return adviceOnFields(fix.roles, reader)
-  if (fix.label === undefined) return 'Name the field that tells their kind with `audit: { fields: { type: FIELD } }`'
-  const line = `\`audit: { kinds: { ${fix.kind ?? 'other'}: ${JSON.stringify(fix.label)} } }\``
-  if (fix.kind === undefined) return `If they are no part of Raft, add ${line}. Otherwise list them under their kind`
-  return `If they are plain messages of the kind ${fix.kind}, add ${line}`
+  if (fix.label === undefined)
+    return proposing({ fields: { type: 'FIELD' } }, (line) => `Name the field that tells their kind with ${line}`)
+  return proposing({ kinds: { [fix.kind ?? 'other']: fix.label } }, (line) =>
+    fix.kind === undefined
+      ? `If they are no part of Raft, add ${line}. Otherwise list them under their kind`
+      : `If they are plain messages of the kind ${fix.kind}, add ${line}`,
+  )
 }
 
-function adviceOnPosition(position: number | undefined): string {
-  const line = `\`audit: { fields: { entryTerm: ${position ?? 'POSITION'} } }\``
-  return position === undefined
-    ? `If the arrays have a term, add ${line}, counting from 0`
-    : `If an entry has its term at position ${position}, add ${line}`
+function proposing(mapping: RaftMapping, sentence: (line: string) => string): Advice {
+  return { advice: sentence(auditLine(mapping)), mapping }
+}
+
+function adviceOnPosition(position: number | undefined): Advice {
+  return proposing({ fields: { entryTerm: position ?? 'POSITION' } }, (line) =>
+    position === undefined
+      ? `If the arrays have a term, add ${line}, counting from 0`
+      : `If an entry has its term at position ${position}, add ${line}`,
+  )
 }
 
 /** Fills in the field of a role if only one is likely. */
-function adviceOnFields(roles: readonly FieldRole[], reader: RaftReader): string {
+function adviceOnFields(roles: readonly FieldRole[], reader: RaftReader): Advice {
   const kinds = reader.summary()
   const all = roles.map((role) => {
     const own = kinds.findLast(({ kind }) => kind === kindWith(role))
@@ -118,13 +132,15 @@ function adviceOnFields(roles: readonly FieldRole[], reader: RaftReader): string
     // Only a guess of `success` becomes more certain if the definition repeats it.
     paths: role === 'success' && guess !== undefined ? [...new Set([guess, ...paths])] : paths,
   }))
-  const pairs = wanted.map(({ role, paths }) => `${role}: ${paths.length === 1 ? paths[0] : 'FIELD'}`)
+  const fields = Object.fromEntries(wanted.map(({ role, paths }) => [role, paths.length === 1 ? paths[0] : 'FIELD']))
   const choices = new Set(wanted.flatMap(({ paths }) => (paths.length === 1 ? [] : paths)))
-  const lead = wanted.some(({ paths }) => paths.length > 0)
-    ? 'Name the fields'
-    : 'If the messages have such fields, name them'
-  const line = `${lead}, as in \`audit: { fields: { ${pairs.join(', ')} } }\``
-  return choices.size === 0 ? line : `${line}. FIELD may be ${[...choices].join(' or ')}`
+  const lead = wanted.every(({ role }) => fields[role] === role)
+    ? 'If the fields mean what docs/audit.md says, confirm them'
+    : wanted.some(({ paths }) => paths.length > 0)
+      ? 'Name the fields'
+      : 'If the messages have such fields, name them'
+  const choice = choices.size === 0 ? '' : `. FIELD may be ${[...choices].join(' or ')}`
+  return proposing({ fields }, (line) => `${lead}, as in ${line}${choice}`)
 }
 
 function kindWith(role: FieldRole): string | undefined {
@@ -135,6 +151,8 @@ function kindWith(role: FieldRole): string | undefined {
 const ofRouting = /(^|\.)(from|to|src|dest)$|id$/i
 /** Fields that mean something else than any role: an inverted flag, or a position that the follower asks for. */
 const misleading = /reject|den[iy]|fail|next|conflict|hint|chunk|offset/i
+const ofPosition = /(index|idx|term|last)[^.]*$/i
+const maxCandidates = 6
 
 function candidates(role: FieldRole, unread: KindSummary['unread'] = new Map()): string[] {
   if (role === 'entryTerm') return []
@@ -143,5 +161,8 @@ function candidates(role: FieldRole, unread: KindSummary['unread'] = new Map()):
   )
   const isOfTerm = (name: string): boolean => /term|epoch/i.test(name)
   const named = typed.filter((path) => isOfTerm(path) === isOfTerm(role))
-  return named.length > 0 || typed.length === 1 ? named : typed
+  const likely = named.length > 0 || typed.length === 1 ? named : typed
+  // A long list comes from a map, such as the sessions of clients, and differs from run to run.
+  const few = likely.length <= maxCandidates ? likely : likely.filter((path) => ofPosition.test(path))
+  return few.length <= maxCandidates ? few : []
 }
