@@ -8,7 +8,7 @@ import { PassThrough, Writable } from 'node:stream'
 import { parseEnv } from 'node:util'
 import { stopSignals } from '../../../processes/process-tree.ts'
 import { Directory } from '../machine/files.ts'
-import { binding, builtin, builtinModule, newUndici, resetAsyncContext } from './internals.ts'
+import { binding, builtin, builtinModule, errno, newUndici, resetAsyncContext } from './internals.ts'
 import { exited, Process } from './process.ts'
 import { separateProperties } from './properties.ts'
 import { refuse } from './refusals.ts'
@@ -34,8 +34,8 @@ export function separateProcessObjects(): void {
   perProgram(process, 'stdin', standardInput)
   perProgram(process, 'stdout', (self) => output(self, 1))
   perProgram(process, 'stderr', (self) => output(self, 2))
-  perProgram(process, '_events', () => Object.create(null))
-  perProgram(process, '_eventsCount', () => 0)
+  perProgram(process, '_events', () => Object.assign(Object.create(null), { newListener: checkSignal }))
+  perProgram(process, '_eventsCount', () => 1)
   replace(process, 'cwd', (self) => self.cwd)
   replace(process, 'chdir', (self, path: string) => {
     if (!(self.machine.files.find(resolve(self.cwd, path)) instanceof Directory))
@@ -51,14 +51,20 @@ export function separateProcessObjects(): void {
     const text = builtin<typeof import('node:fs')>('node:fs').readFileSync(path, 'utf8')
     for (const [name, value] of Object.entries(parseEnv(text))) process.env[name] ??= value
   })
-  perProgram(process, 'exit', (self) => (exitCode?: number) => exit(self, Number(exitCode ?? process.exitCode ?? 0)))
+  // The original calls the listeners, and then `reallyExit`.
+  const { exit: exitWithListeners } = process
+  perProgram(process, 'exit', (self) => (...given: Parameters<typeof process.exit>) => {
+    if (self.isDead) throw exited
+    exitWithListeners(...given)
+  })
+  perProgram(process, '_exiting', () => false)
   replace(process, 'reallyExit', exit)
   perProgram(process, 'reallyExit') // `signal-exit` replaces it during each write of `write-file-atomic`.
   replace(process, 'hasUncaughtExceptionCaptureCallback', (self) => self.capture !== null)
   replace(process, 'setUncaughtExceptionCaptureCallback', (self, capture: Process['capture']) => {
     self.capture = capture
   })
-  replace(process, 'abort', (self) => exit(self, 134))
+  replace(process, 'abort', (self) => signalItself(self, 'SIGABRT', { isForced: true }))
   replace(process, 'kill', (self, pid: number, signal: unknown = 'SIGTERM') => {
     if (self.options.program && Number(pid) === self.options.pid && signal !== 0) return signalItself(self, signal)
     if (signal !== 0) refuse(self, 'sends a signal')
@@ -81,16 +87,25 @@ export function separateProcessObjects(): void {
   replace(binding('util'), 'sleep', (self, ms: number) => self.block(ms * 1000))
 }
 
-function exit(self: Process, exitCode: number): never {
-  self.exit(exitCode)
+function exit(self: Process, exitCode?: number): never {
+  self.exit(exitCode ?? 0)
   throw exited
 }
 
+/** No process can handle these signals, so Node.js rejects a listener. */
+function checkSignal(name: unknown): void {
+  if (name !== 'SIGKILL' && name !== 'SIGSTOP') return
+  const details = { errno: errno('EINVAL'), code: 'EINVAL', syscall: 'uv_signal_start' }
+  throw Object.assign(new Error('uv_signal_start EINVAL'), details)
+}
+
 /** Libraries raise a signal again when they have handled it, so that the process dies of it. */
-function signalItself(self: Process, given: unknown): true {
-  const name = [...stopSignals, 'SIGKILL' as const].find((each) => given === each || given === constants.signals[each])
+function signalItself(self: Process, given: unknown, { isForced = false } = {}): true {
+  const name = [...stopSignals, ...(['SIGKILL', 'SIGABRT'] as const)].find(
+    (each) => given === each || given === constants.signals[each],
+  )
   if (name === undefined) refuse(self, 'sends a signal')
-  if (process.listenerCount(name) > 0) self.signal(name)
+  if (!isForced && process.listenerCount(name) > 0) self.signal(name)
   else self.dieOf(name)
   if (self.isDead) throw exited
   return true

@@ -4,9 +4,13 @@ import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import type { Exit } from '../../../processes/children.ts'
+import { deathAfter, stopOf } from '../../exits.ts'
+import { lastWordsIn } from '../../last-words.ts'
 import { programOf } from '../command.ts'
 import { guestFlags } from './flags.ts'
 import { Machines } from './machines.fixture.ts'
+import { endingProbes } from './probes/ending.fixture.ts'
 import { fileProbes } from './probes/file.fixture.ts'
 import { http2Probes } from './probes/http2.fixture.ts'
 import { processProbes } from './probes/process.fixture.ts'
@@ -63,6 +67,29 @@ test.each(Object.entries(signalProbes))('%s', async (_name, probe) => {
   })
   const [exitCode, signal] = await once(child, 'close')
   expect(started).toEqual({ process: started.process, output, ...(signal ? { signal } : { exitCode }) })
+})
+
+/** A shutdown may end with any exit code, so the error in the log decides whether it is a crash. */
+test.for(endingProbes)('the end of $probe is judged as on Node.js', { tags: ['slow'] }, async ({ name, source }) => {
+  const cwd = projectWith({ [name]: source })
+  const judged = (log: string, end: Pick<Exit, 'exitCode' | 'signal'>) => {
+    const exit = { ...end, how: '' }
+    const lines = log.trimEnd().split('\n')
+    const circumstances = { stop: stopOf({}), hasBadDisk: false, isJoining: false, expectedCrashes: [] }
+    const { error, wanted } = deathAfter(exit, { ...circumstances, lastWords: () => lastWordsIn(lines, exit) })
+    return { ...end, error, wanted }
+  }
+  const machines = new Machines()
+  const started = machines.start(join(cwd, name))
+  await machines.run(100)
+  const { exitCode, output, signal } = started
+
+  const line = 'ulimit -c 0; exec "$0" "$1"'
+  const real = spawnSync('sh', ['-c', line, process.execPath, name], { cwd, encoding: 'utf8', timeout: 50_000 })
+  expect(output.replace(/^\w*Error: .*^Node\.js v.*/ms, '')).toBe(real.stdout)
+  expect(judged(output, signal ? { signal } : { exitCode: exitCode ?? -1 })).toEqual(
+    judged(real.stdout + real.stderr, real.signal ? { signal: real.signal } : { exitCode: real.status ?? -2 }),
+  )
 })
 
 test.each(Object.entries(http2Probes))('%s', { tags: ['slow'] }, (_name, probe) => {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import Module from 'node:module'
 import { dirname } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { runMainModule } from './endings.ts'
 import { areHarmless } from './flags.ts'
 import { builtin } from './internals.ts'
 import { Process, type Program } from './process.ts'
@@ -106,7 +107,7 @@ export function runProgram(self: Process, { envFiles = [], launcher, preloads, s
     for (const name of preloads)
       await esmLoader().import(preloadOf(name, script), pathToFileURL(script).href, Object.create(null))
     // Not within this promise job, because ticks run before promise jobs after the main module.
-    self.post(() => Module.runMain(script))
+    self.post(() => runMainModule(self, script))
   }
   load().catch((error: unknown) => self.fail(error))
 }

@@ -9,6 +9,7 @@ import type { Cancel } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { SimulationRefused } from '../../../system/runtime.ts'
 import type { Machine } from '../machine/machine.ts'
+import { endIfIdle, handleUncaught } from './endings.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
 
 /** What a command asks Node.js to run. */
@@ -112,7 +113,6 @@ export class Process {
   /** While one of these exists, it gets the refusals of this process, and the simulation goes on. */
   readonly guards = new Set<(refusal: SimulationRefused) => void>()
   readonly #cleanups: (() => void)[] = []
-  #isExiting = false
   readonly #timing: Random
   readonly #startUs: number
   readonly #timers = priorityQueue<Task>(
@@ -258,45 +258,20 @@ export class Process {
     if (!this.isDead) this.refuse(`${this.machine.id} hits an internal error of Node.js or of the simulator: ${stack}`)
   }
 
-  /** Must be called as this process. */
+  /** Ends the process at once. The listeners of `exit` have run, if they do at all. */
   exit(exitCode: number, error?: unknown): void {
-    if (this.isDead) return
-    if (this.options.program) process.exitCode = exitCode
-    const hasListeners = this.options.program !== undefined && !this.#isExiting
-    this.#isExiting = true
-    try {
-      if (hasListeners) process.emit('exit', exitCode)
-    } catch {
-      // The process exits anyway.
-    }
     if (this.isDead) return
     const refusal = exitCode === 0 ? undefined : this.options.host.refusalForExit(this, error)
     if (refusal !== undefined) return this.refuse(refusal)
     this.kill()
-    this.options.onExit(Number(process.exitCode ?? exitCode) & 255, error)
+    this.options.onExit(exitCode & 255, error)
   }
 
   /** Handles an uncaught exception as Node.js does. Must be called as this process. */
   fail(error: unknown, origin: NodeJS.UncaughtExceptionOrigin = 'uncaughtException'): void {
     if (this.isDead) return
     if (this.options.program === undefined) return this.options.onExit(1, error)
-    let last = error
-    try {
-      const events: NodeJS.EventEmitter = process
-      if (error instanceof Error) void error.stack // Lets `watchErrors` see it.
-      if (this.isDead) return
-      events.emit('uncaughtExceptionMonitor', error, origin)
-      const { capture } = this
-      capture?.(error)
-      const isHandled = capture !== null || events.emit('uncaughtException', error, origin)
-      if (isHandled && !this.isDead) this.options.onIgnoredError?.(error)
-      if (isHandled) return
-    } catch (second) {
-      last = second
-    }
-    if (this.isDead) return
-    this.options.onOutput(2, Buffer.from(`${inspect(last)}\n\nNode.js ${process.version}\n`))
-    this.exit(1, last)
+    handleUncaught(this, error, origin)
   }
 
   /** Runs the callbacks that are ready. */
@@ -384,9 +359,7 @@ export class Process {
   }
 
   #exitIfIdle(): void {
-    process.emit('beforeExit', Number(process.exitCode ?? 0))
-    drain()
-    if (this.#isIdle()) this.exit(Number(process.exitCode ?? 0))
+    endIfIdle(this, () => this.#isIdle())
   }
 
   /** Plans the next step, unless an earlier one is planned. */
