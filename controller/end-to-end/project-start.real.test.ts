@@ -58,3 +58,14 @@ test.for(['run', 'simulate'])(
     expect(existsSync(join(cwd, 'config/own'))).toBe(false)
   },
 )
+
+test.for([
+  ['run', 'a file that is not listed', '', /does not find .*`projectFiles: \[config\/store.json\]`/],
+  ['simulate', 'a file that is not listed', '', /does not find .*`projectFiles: \[config\/store.json\]`/],
+  ['run', 'too little time', 'projectFiles: [config]\nstartTimeoutMs: 20', /\(0.02 s\).*`startTimeoutMs: 40`/s],
+  ['simulate', 'too little time', 'projectFiles: [config]\nstartTimeoutMs: 20', /\(0.02 s\).*`startTimeoutMs: 40`/s],
+] as const)('%s names %s as the cause of a failed start', { tags: ['slow'], timeout: 120_000 }, async (given) => {
+  const [command, , fields, message] = given
+  const { stderr, stdout } = await launch([command, ...flags], { cwd: project(fields) })
+  expect(stdout + stderr).toMatch(message)
+})

@@ -29,6 +29,7 @@ import {
 import type { SystemEvent } from '../../system/system-event.ts'
 import { changeControls } from '../change-controls.ts'
 import type { StopOptions } from '../exits.ts'
+import { lateAfterReady } from '../failed-start.ts'
 import { NodeChild, type NodeEvent } from './node-child.ts'
 import type { NodeRunner, RunnerSite } from './node-runner.ts'
 
@@ -54,6 +55,8 @@ export interface ProcessSystemOptions extends StopOptions {
   readonly startsInOrder?: boolean
   /** Time within which all nodes must be ready. Default: 15 s. */
   readonly startTimeoutMs?: number
+  /** Says how the user can raise that limit. */
+  readonly timeAdvice?: string
   /** See `SystemDefinition`. Default: none. */
   readonly expectedCrashes?: readonly string[] | undefined
   /** May replace the error of a failed start, for example by a `UsageError`. */
@@ -90,6 +93,7 @@ class ProcessSystem implements System {
   readonly #damaged = new Set<NodeId>()
   readonly #upgrades = new Map<NodeId, 'at next start' | 'done'>()
   readonly #wiped = new Set<NodeId>()
+  #lastReadyUs = 0
   /** The nodes that have been ready at least once. */
   readonly #readyNodes = new Set<NodeId>()
   #proxies: LinkProxies | undefined
@@ -174,7 +178,10 @@ class ProcessSystem implements System {
   start(done: (error?: Error) => void): void {
     if (this.#stopped) return void setImmediate(done, wasStopped)
     const { clock, explainStart = (error) => error, startTimeoutMs = 15_000 } = this.#options
-    const cancel = setDeadline(clock, startTimeoutMs * 1000, () => this.#failStart(this.#whyNotReady()))
+    const beganUs = clock.monotonicUs()
+    const cancel = setDeadline(clock, startTimeoutMs * 1000, () =>
+      this.#failStart(this.#whyLate(beganUs, startTimeoutMs)),
+    )
     const failed = new Promise<never>((_, reject) => {
       this.#failStart = reject
     })
@@ -388,7 +395,10 @@ class ProcessSystem implements System {
 
   #onNodeEvent(node: NodeId, event: NodeEvent): void {
     this.#emit(event.type === 'harness' ? event : { ...event, node })
-    if (event.type === 'node-ready') this.#readyNodes.add(node)
+    if (event.type === 'node-ready') {
+      this.#readyNodes.add(node)
+      this.#lastReadyUs = this.#options.clock.monotonicUs()
+    }
     if (event.type !== 'node-dead' || event.wanted) return
     if (isCrashAtStart({ ...event, node }, this.#readyNodes)) {
       const what = `${node} exited during startup (${event.how}). Its log ${this.#log(node)} ends with:\n${event.logEnd ?? ''}`
@@ -398,15 +408,18 @@ class ProcessSystem implements System {
     this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`))
   }
 
-  #whyNotReady(
-    node = this.nodes.find((each) => !this.#child(each).takesRequests),
-    what = 'was not ready in time',
-  ): Error {
-    if (node === undefined)
-      return new Error('all nodes were ready, but the preparation of the run did not finish in time')
+  #whyLate(beganUs: number, limitMs: number): Error {
+    const node = this.nodes.find((each) => !this.#child(each).takesRequests)
+    const why = node
+      ? this.#whyNotReady(node, `was not ready in time (${limitMs / 1000} s)`).message
+      : lateAfterReady({ limitMs, readyMs: (this.#lastReadyUs - beganUs) / 1000 })
+    return new Error(`${why}\n${this.#options.timeAdvice ?? ''}`.trimEnd())
+  }
+
+  #whyNotReady(node: NodeId, what: string): Error {
     const log = this.#log(node)
     const logEnd = tailOf(log)
-    const startAdvice = this.#runner?.startAdvice?.(logEnd) ?? ''
+    const startAdvice = this.#runner?.startAdvice?.(logEnd, node) ?? ''
     return new Error(`${node} ${what}. Its log ${log} ends with:\n${logEnd}\n\n${startAdvice}`.trimEnd())
   }
 

@@ -35,6 +35,7 @@ import type { SystemEvent } from '../../system/system-event.ts'
 import { describeThrown } from '../../system/user-code.ts'
 import { changeControls } from '../change-controls.ts'
 import { definedChanges } from '../defined-changes.ts'
+import { lateAfterReady, missingFileAdvice, startLimitMs, timeAdvice } from '../failed-start.ts'
 import { unnamedSecondVersion } from '../third-party/second-version.ts'
 import { holdMapping, requestMapping } from '../unsupported-faults.ts'
 import { realFiles } from './guest/fs.ts'
@@ -42,6 +43,7 @@ import { inspectAt } from './guest/inspect.ts'
 import { Loop } from './guest/loop.ts'
 import { Process } from './guest/process.ts'
 import { guarded } from './guest/refusals.ts'
+import { outside } from './guest/replace.ts'
 import { Log } from './log.ts'
 import { Disk } from './machine/disk.ts'
 import { FileTree } from './machine/files.ts'
@@ -56,7 +58,6 @@ export interface Site {
   log(node: NodeId, line: string): void
 }
 
-const defaultStartMs = 30_000
 /** Virtual time is cheap, so the first election may be slow without any setting. */
 const firstElectionMs = 120_000
 /** The tester's modules outlive the run. This time lets them close their connections and finish their timers. */
@@ -239,7 +240,8 @@ class NodeSystem implements System {
 
   start(done: (error?: Error) => void): void {
     this.clock.after(0, () => {
-      const { startsInOrder, startTimeoutMs = defaultStartMs } = this.#programs.definition
+      const { definition } = this.#programs
+      let readyMs = 0
       const ready = new Set<NodeId>()
       const end = (error?: Error): void => {
         if (unsubscribe === undefined) return
@@ -249,12 +251,16 @@ class NodeSystem implements System {
         done(error && !(error instanceof CrashAtStart) ? (this.#programs.explainStart?.(error) ?? error) : error)
       }
       let unsubscribe: (() => void) | undefined = this.subscribe((event) => {
-        if (event.type === 'node-ready') ready.add(event.node)
+        if (event.type === 'node-ready') {
+          ready.add(event.node)
+          readyMs = event.timeUs / 1000
+        }
         if (event.type === 'harness') end(new Error(event.what))
-        if (event.type === 'node-dead' && !event.wanted) end(deathAtStart(event, ready))
+        if (event.type === 'node-dead' && !event.wanted)
+          end(this.#withFileAdvice(deathAtStart(event, ready), event.node))
       })
-      const limitUs = startTimeoutMs * 1000 * (startsInOrder ? this.nodes.length : 1)
-      const giveUp = (): void => end(this.#whyNotReady())
+      const limitUs = startLimitMs(definition) * 1000 * (definition.startsInOrder ? this.nodes.length : 1)
+      const giveUp = (): void => end(this.#whyLate(readyMs))
       let cancel = this.clock.after(limitUs, () => {
         if (ready.size < this.nodes.length) giveUp()
         else cancel = this.clock.after((firstElectionMs + slowTrialMs(this.#setup)) * 1000, giveUp)
@@ -275,12 +281,21 @@ class NodeSystem implements System {
     await prepareSystem({ definition, workload, opTimeoutMs, signal, patienceMs: firstElectionMs }, this.#views)
   }
 
-  #whyNotReady(): Error {
+  /** The start begins at time 0. */
+  #whyLate(readyMs: number): Error {
+    const { definition, router } = this.#programs
+    const limitMs = Math.round(this.clock.monotonicUs() / 1000)
+    const advice = router ? '' : `\n${timeAdvice(definition)}`
     const node = [...this.#nodes.values()].find(({ isReady }) => !isReady)
-    if (node === undefined)
-      return new Error('all nodes were ready, but the preparation of the run did not finish in time')
+    if (node === undefined) return new Error(lateAfterReady({ limitMs, readyMs }) + advice)
     const tail = readable(this.#log(node.id).since(0, 30).join('\n'), 10_000)
-    return new Error(`${node.id} was not ready in time: ${node.problem}. Its log ends with:\n${tail}`)
+    const what = `${node.id} was not ready in time (${limitMs / 1000} s): ${node.problem}. Its log ends with:\n${tail}`
+    return new Error(this.#withFileAdvice(new Error(what), node.id).message + advice)
+  }
+
+  #withFileAdvice(error: Error, id: NodeId): Error {
+    const advice = outside(() => missingFileAdvice(error.message, this.#programs.definition, this.#view(id)))
+    return advice === undefined || error instanceof CrashAtStart ? error : new Error(`${error.message}\n\n${advice}`)
   }
 
   stop(done: () => void): void {
