@@ -4,6 +4,7 @@ import { checkDefinition, definitionWarnings } from './check-definition.ts'
 import type { SystemDefinition } from './definition.ts'
 import { hostnameAdvice, hostTable, unknownHostIn, unknownHosts } from './host-names.ts'
 import { assignPorts, definedNodes } from './nodes.ts'
+import { isAt } from './yaml/requests.ts'
 import { templateDefinition } from './yaml/template.ts'
 
 const defined = (fields: string, start = 'store'): SystemDefinition =>
@@ -60,6 +61,17 @@ test('a definition in TypeScript that has its own string in this field still loa
   checkDefinition(definition)
   expect(definitionWarnings(definition).join()).toContain('hostname')
   expect(nodesOf(definition as SystemDefinition).map(({ hostname }) => hostname)).toEqual(['n1', 'n2'])
+})
+
+test.each([
+  [8080, 'http://raft-2:8080/kv/a', ['n2']],
+  [8080, 'n1:8080', ['n1']],
+  [80, 'http://raft-2/kv/a', ['n2']],
+  [8080, 'http://raft-2/kv/a', []],
+  [80, '/raft-2', []],
+])('with the port %i, a redirect to %s leads to %j', (http, location, ids) => {
+  const nodes = nodesOf({ ...defined("hostname: 'raft-{number}'"), ports: { http } })
+  expect(nodes.filter((node) => isAt(node, { location })).map(({ id }) => id)).toEqual(ids)
 })
 
 test('a list of members may use the names', () => {

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { freePorts } from '../network/free-ports.ts'
 import type { NodePorts, SharedPort } from '../network/links.ts'
+import { isListening } from '../network/socket-table.ts'
 import type { NodeId } from '../system/system.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
 import { checkHostNames } from './host-names.ts'
@@ -109,16 +110,28 @@ export interface NodeViews {
 }
 
 /**
- * The two views differ only with fixed ports, which may be in use on the tester's machine. Outside, `port`, `listen` and
- * `address` are then free ports that lead to the fixed ones, and `shown` keeps the fixed numbers.
+ * The two views differ only with fixed ports, and with numbers that the tester cannot open on its machine. Outside, `port`,
+ * `listen` and `address` are then free ports that lead to those of the node, and `shown` keeps the numbers.
  */
 export function nodeViews(given: NodeViewOptions): NodeViews {
   const subnet = subnetFor(given)
   const inside = definedNodes(given, subnet)
-  if (!hasFixedPorts(given.definition)) return { inside, outside: inside }
+  if (
+    !hasFixedPorts(given.definition) &&
+    !(given.areHosts && hasNumbers(given.definition) && inside.some(hasUnavailablePort))
+  )
+    return { inside, outside: inside }
   const unnumbered = Object.fromEntries(Object.keys(given.definition.ports).map((name) => [name, 'both'] as const))
   const ports = assignPorts({ ports: unnumbered }, Object.keys(given.ports))
   return { inside, outside: definedNodes({ ...given, ports, shared: given.ports }, subnet) }
+}
+
+/** Only root may open the ports below this one. */
+const firstUnprivilegedPort = 1024
+
+function hasUnavailablePort({ host, port: ports }: DefinedNode): boolean {
+  const isRoot = process.getuid?.() === 0
+  return Object.values(ports).some((port) => (port < firstUnprivilegedPort && !isRoot) || isListening({ host, port }))
 }
 
 /** All addresses that begin with 127 belong to every machine. But many programs listen only at the first one. */
