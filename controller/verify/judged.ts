@@ -2,7 +2,7 @@
  * Decides whether one try of a reproducer failed, passed, or says nothing about its bug. A proof asks whether the bug is
  * gone in all its forms. If another failure stands in its way, `verify` asks only whether the cause in its name is gone.
  */
-import { causeOf } from '../../results/findings/causes.ts'
+import { causesOf, isAmong } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
@@ -113,7 +113,7 @@ function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
 
 /** A failure may have counted as a symptom when the rate was measured, and become a separate finding since. */
 function isInRate(failure: RunFailure, { counted, finding, rate }: Reproducer): boolean {
-  if (counted) return counted.some((signature) => causeOf(signature) === causeOf(failure.signature))
+  if (counted) return isAmong(failure.signature, counted)
   return rate !== undefined && shows(failure, { ...finding, otherCauses: [] })
 }
 
@@ -122,7 +122,8 @@ function mayHide(failure: RunFailure, { finding, operations = fewOks }: Reproduc
   const { counts, isInterrupted, verdict } = finished.outcome
   const isCutShort = finished.mainMs !== undefined || isInterrupted || counts.ok * 2 < operations
   if (isCutShort || verdict === 'unknown' || !isOfSystem(failure)) return true
-  return failure.explains.some((signature) => causeOf(signature) === causeOf(finding.signature))
+  // A run shows only one kind of stall, so each kind can hide the others.
+  return [failure.signature, ...failure.explains].some((signature) => isAmong(signature, causesOf(finding.signature)))
 }
 
 /** Says what a try lacks that the failed run had. */

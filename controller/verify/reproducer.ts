@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { effectiveKinds, type Plan } from '../../nemesis/plan/plan.ts'
-import { causeOf, findingNamed } from '../../results/findings/causes.ts'
+import { causeOf, causesOf, findingNamed } from '../../results/findings/causes.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { Example, Finding, Rate, Sighting } from '../../results/findings/finding.ts'
 import { hasRecurred } from '../../results/findings/reproducers.ts'
@@ -91,7 +91,8 @@ export function noteShrunk(dir: string, { signature }: Wanted, example: Example)
 
 /** The reproducer that a search has made from this one, if it is still stored. */
 export function shrunkFrom({ finding, plan, planFile }: Reproducer, root: string): Reproducer | undefined {
-  const name = planFile && shrunkRuns(dirname(planFile))[causeOf(finding.signature)]
+  const shrunk = planFile === undefined ? {} : shrunkRuns(dirname(planFile))
+  const [name] = causesOf(finding.signature).flatMap((cause) => shrunk[cause] ?? [])
   if (!planFile || typeof name !== 'string') return undefined
   const dir = [root, dirname(dirname(planFile))]
     .map((parent) => join(parent, basename(name)))

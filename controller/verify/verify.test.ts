@@ -161,6 +161,14 @@ test('an older finding whose failures are a part of the rate gives no proof', as
   expect((await verified(inTurn({}, crash), { reproducer })).answer).toBe('undecided')
 })
 
+test('another kind of stall gives no pass, even if it is an older finding', async () => {
+  const [finding, older] = [wantedNamed('raft-kv/stuck/no-leader'), wantedNamed('raft-kv/stuck/hung-node')]
+  const problem = { type: 'recovery', outcome: 'stuck', name: 'hung node', cause: '', count: 1, timesUs: [] } as const
+  const reproducer = { ...measured, finding, older: [older] }
+  const { answer, text } = await verified(() => ({ ...stuck, problems: [problem] }), { reproducer })
+  expect([answer, text]).toEqual(['undecided', expect.stringContaining('hung-node, which may hide this bug')])
+})
+
 test('an older bug that stops most operations gives no pass', async () => {
   const { answer } = await verified(() => ({ ...crash, counts: few.counts }), { reproducer: besideCrash })
   expect(answer).toBe('undecided')

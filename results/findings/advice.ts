@@ -6,6 +6,7 @@ import { outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
 import type { Example, Finding, FindingStatus } from './finding.ts'
 import { failureNamed, originalSignatureOf, word } from './signatures.ts'
+import { stallTitles } from './stalls.ts'
 
 type Named = Pick<Finding, 'signature' | 'outcome'>
 
@@ -16,6 +17,7 @@ const causeTitles = new Map([
   ['stale-read-from-follower', 'Stale read from a follower'],
   ['missing-write', 'Missing write'],
   ['missing-write-after-power-cut', 'Missing write after a power cut'],
+  ...stallTitles,
 ])
 
 const invariants = new Set(['state-machine-safety', ...Object.values(rules).map(({ invariant }) => invariant)])

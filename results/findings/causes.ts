@@ -7,6 +7,7 @@ import type { OutcomeName } from '../store/outcome.ts'
 import type { Finding } from './finding.ts'
 import { worstOutcomeOf } from './relation.ts'
 import { failureNamed, signatureOf } from './signatures.ts'
+import { generalStall } from './stalls.ts'
 
 export const worstFirst: readonly OutcomeName[] = ['illegal', 'invariant', 'node-crash', 'harness', 'stuck', 'unknown']
 
@@ -18,6 +19,19 @@ export function isWorse(one: Pick<Finding, 'outcome'>, other: Pick<Finding, 'out
 export function causeOf(signature: string): string {
   const failure = failureNamed({ signature })
   return signatureOf({ ...failure, outcome: worstOutcomeOf(failure) })
+}
+
+/** The keys that stand for a failure: its own, and then the general one if it is a kind of stall. */
+export function causesOf(signature: string): string[] {
+  const failure = failureNamed({ signature })
+  const general = generalStall(failure.cause)
+  return [causeOf(signature), ...(general ? [signatureOf({ ...failure, ...general })] : [])]
+}
+
+/** Whether one of these names stands for the failure with this signature. */
+export function isAmong(signature: string, names: readonly string[]): boolean {
+  const causes = causesOf(signature)
+  return names.some((name) => causes.includes(causeOf(name)))
 }
 
 export function findingNamed(findings: readonly Finding[], signature: string | undefined): Finding | undefined {

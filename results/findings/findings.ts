@@ -1,6 +1,6 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
-import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
+import { causeOf, findingNamed, isAmong, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
@@ -118,8 +118,9 @@ function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined)
   if (own.length === 0) return undefined
   const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
   const { signature, formerSignature = signature, outcome } = failures[0]
+  const older = isAmong(signature, [cause]) ? cause : formerSignature
   return {
-    signature: causeOf(signature) === cause ? signature : formerSignature,
+    signature: causeOf(signature) === cause ? signature : older,
     outcome,
     example: exampleIn(run, failures[0]),
   }
@@ -131,22 +132,24 @@ export function exampleIn(run: CampaignRun, { headline }: RunFailure): Example {
   return { mode, ...(title && { title }), cause, ...(repeat !== undefined && { repeat }) }
 }
 
-/** The finding that a user means: by its name, a joined cause, or an anomaly that is a symptom of no other open finding. */
+/** The finding that a user means: by its name, a joined cause, or a symptom or general name of no other open finding. */
 export function findingCalled(findings: readonly Finding[], name: string): Finding | undefined {
   const cause = causeOf(name)
-  const withSymptom = findings.filter(({ signature, sightings }) =>
-    sightings
-      .flatMap(({ symptoms = {} }) => Object.keys(symptoms))
-      .some(
-        (symptom) =>
-          signatureOf({ ...failureNamed({ signature }), outcome: 'illegal', cause: anomalyWord(symptom) }) === cause,
-      ),
+  const withSymptom = findings.filter(
+    ({ signature, sightings }) =>
+      isAmong(signature, [name]) ||
+      sightings
+        .flatMap(({ symptoms = {} }) => Object.keys(symptoms))
+        .some(
+          (symptom) =>
+            signatureOf({ ...failureNamed({ signature }), outcome: 'illegal', cause: anomalyWord(symptom) }) === cause,
+        ),
   )
   const open = withSymptom.filter((finding) => statusOf(finding) !== 'gone')
   const latest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
   return (
     findingNamed(findings, name) ??
-    findings.find((finding) => joinedCauses(finding).includes(cause)) ??
+    findings.find((finding) => isAmong(name, [finding.signature, ...joinedCauses(finding)])) ??
     [open, latest].find(({ length }) => length === 1)?.[0]
   )
 }

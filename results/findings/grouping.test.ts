@@ -108,7 +108,11 @@ test.each<[string, Problem[], string[]]>([
     ['illegal/missing-write', 'illegal/stale-read-from-deposed-leader'],
   ],
   ['a stale read explains no lost write', [early, lost], ['illegal/stale-read-from-follower', 'illegal/missing-write']],
-  ['a stale read explains no failed recovery', [stale, stuck], ['illegal/stale-read-from-deposed-leader', 'stuck']],
+  [
+    'a stale read explains no failed recovery',
+    [stale, stuck],
+    ['illegal/stale-read-from-deposed-leader', 'stuck/no-service'],
+  ],
   [
     'a write of a deposed leader went missing',
     [anomaly('no order', 1, 'outdated-node', [outdated(false)])],

@@ -4,7 +4,7 @@
  * their limits.
  */
 
-import { causeOf, findingNamed } from './causes.ts'
+import { causeOf, findingNamed, isAmong } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
 import { mayAllBe } from './origins.ts'
@@ -48,10 +48,9 @@ const enoughRuns = 10
 
 /** `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. */
 export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]): Group[] {
-  const former = known.filter((finding) => !finding.isByCause)
   const all = runs.flatMap((run) =>
     failuresIn(run).map((failure) => {
-      const { signature } = former.find((finding) => isOwn(failure, finding)) ?? failure
+      const { signature } = known.find((finding) => hasOlderName(failure, finding)) ?? failure
       return { run, failure, cause: causeOf(signature) }
     }),
   )
@@ -102,7 +101,7 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
     const earlier =
       isStored || own.isBeforeFaults || own.runs.size >= enoughRuns
         ? undefined
-        : known.find((finding) => joinedCauses(finding).includes(own.cause))
+        : known.find((finding) => isAmong(own.cause, joinedCauses(finding)))
     const cause = earlier ? causeOf(earlier.signature) : target?.cause
     if (cause === undefined) findings.push(own)
     else joinedTo.set(own.cause, cause)
@@ -158,23 +157,30 @@ export function failuresIn({ failures, outcome, signature }: CampaignRun): reado
 
 /** The finding to which a failure belongs. */
 export function findingOf(failure: RunFailure, findings: readonly Finding[]): Finding | undefined {
-  const own = findings.filter((finding) => isOwn(failure, finding))
   const cause = causeOf(failure.signature)
   return (
-    own.find((finding) => !finding.isByCause) ??
-    own[0] ??
+    findings.find((finding) => hasOlderName(failure, finding)) ??
+    findings.find((finding) => isOwn(failure, finding)) ??
     findings.find(({ sightings }) => sightings.at(-1)?.joined?.[cause] !== undefined) ??
-    findings.find((finding) => joinedCauses(finding).includes(cause))
+    findings.find((finding) => isAmong(cause, joinedCauses(finding)))
   )
 }
 
-/** Whether a failure has the cause after which a finding is named. A finding of an older release keeps its anomaly. */
+/** Whether the finding keeps this failure under the name that an older release gave it. */
+function hasOlderName(failure: RunFailure, finding: Finding): boolean {
+  return isOwn(failure, finding) && (!finding.isByCause || causeOf(finding.signature) !== causeOf(failure.signature))
+}
+
+/**
+ * Whether a failure has the cause after which a finding is named. A finding of an older release keeps its anomaly, or all
+ * its kinds of stall.
+ */
 export function isOwn(
   { formerSignature, signature }: RunFailure,
   finding: Pick<Finding, 'signature' | 'isByCause'>,
 ): boolean {
   const names = finding.isByCause || formerSignature === undefined ? [signature] : [signature, formerSignature]
-  return names.some((name) => relate(failureNamed({ signature: name }), failureNamed(finding)) === 'same')
+  return names.some((name) => isAmong(name, [finding.signature]))
 }
 
 /** The reproducer of a finding has the cause and the outcome in its name. */

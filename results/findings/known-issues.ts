@@ -1,5 +1,5 @@
 /** Decides which failures a known issue excuses. It comes from `issue --known`, or from the user's file. */
-import { causeOf } from './causes.ts'
+import { causesOf, isAmong } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { type Figures, figuresOf } from './figures.ts'
 import type { CampaignRun, Finding, KnownIssue, Sighting } from './finding.ts'
@@ -15,10 +15,10 @@ export function listingOf(
   seen: Sighting,
   issues: ListedIssues,
 ): Pick<Sighting, 'listedIssue' | 'outdatedIssue'> {
-  const name = issues.get(causeOf(finding.signature))
+  const [name] = causesOf(finding.signature).flatMap((cause) => issues.get(cause) ?? [])
   if (name === undefined) return {}
   if (isOutdated(name, finding, seen)) return { outdatedIssue: name }
-  const joined = Object.keys(seen.joined ?? {}).filter((cause) => issues.has(cause))
+  const joined = Object.keys(seen.joined ?? {}).filter((cause) => isAmong(cause, [...issues.keys()]))
   return { listedIssue: { name, workloads: workloadsOf([seen]), joined } }
 }
 
@@ -60,7 +60,7 @@ export function unexplainedBy(issue: KnownIssue, sighting: Figures): string[] {
     ...workloadsOf([sighting]).filter((workload) => !workloads.includes(workload)),
     ...(sighting.traits ?? []).filter((trait) => traits?.includes(trait) === false),
     ...Object.entries(sighting.joined ?? {}).flatMap(([cause, times]) =>
-      times === 0 || joined.includes(cause) ? [] : `runs with ${cause}`,
+      times === 0 || isAmong(cause, joined) ? [] : `runs with ${cause}`,
     ),
   ]
 }

@@ -8,6 +8,7 @@ import { isOnlyStale, type Origin, type OriginKind } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Layer } from './relation.ts'
 import { anomalyWord, word } from './signatures.ts'
+import { recoveryWord } from './stalls.ts'
 
 export interface Cause {
   /** The last part of a signature; empty if the outcome says all. */
@@ -30,8 +31,9 @@ const missingWrites: readonly KnownKind[] = [
 const lossKinds: readonly OriginKind[] = ['two-leaders', 'outdated-node', 'power-cut', 'election', 'restart']
 
 export function causeOfProblem(problem: Problem): Cause {
-  const { anomaly, name, origin, outcome, type } = problem
-  if (type === 'recovery') return { name: '', layer: type }
+  const { anomaly, name, origin, outcome, stall, type } = problem
+  if (type === 'recovery') return { name: recoveryWord(problem), layer: type }
+  if (stall !== undefined) return { name: `no-progress-${stall}`, layer: 'anomaly' }
   // Releases up to 0.2.0 did not name crashes.
   if (type === 'crash') return { name: name === outcome ? '' : word(name).replace(/^-|-$/g, ''), layer: type }
   // A change of members is a write too, which a system may lose like any other.

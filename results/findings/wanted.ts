@@ -1,6 +1,6 @@
 /** Decides whether a run shows a finding, for the searches that repeat or shrink a plan. */
 
-import { causeOf, isWorse } from './causes.ts'
+import { causeOf, causesOf, isAmong, isWorse } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { Finding } from './finding.ts'
 import { findingOf, isOwn, joinedCauses } from './grouping.ts'
@@ -39,10 +39,13 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
 
 /** Whether a failure shows this finding, under any symptom. */
 export function shows(failure: RunFailure, wanted: Wanted): boolean {
-  const symptoms = (wanted.symptomSignatures ?? []).map(causeOf).filter((cause) => !wanted.otherCauses?.includes(cause))
+  const { otherCauses = [], symptomSignatures = [] } = wanted
+  const { isTransient, signature } = failure
+  if (relationTo(wanted, failure) !== 'unrelated' || isAmong(signature, joinedCauses(wanted))) return true
   // As within a run, a read from a node that was only behind is no symptom, although it may have the name of one.
-  const others = [...joinedCauses(wanted), ...(failure.isTransient ? [] : symptoms)]
-  return relationTo(wanted, failure) !== 'unrelated' || others.includes(causeOf(failure.signature))
+  if (isTransient || isAmong(signature, otherCauses)) return false
+  // One bug can stall a cluster in several ways.
+  return isAmong(signature, symptomSignatures.flatMap(causesOf))
 }
 
 /**
@@ -66,7 +69,7 @@ export function reproduces(failure: RunFailure, sought: Sought, ofRun: readonly 
  */
 function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   if (isOwn(tried, wanted)) return 'same'
-  if (tried.isBeforeFaults || wanted.otherCauses?.includes(causeOf(tried.signature))) return 'unrelated'
+  if (tried.isBeforeFaults || isAmong(tried.signature, wanted.otherCauses ?? [])) return 'unrelated'
   const finding = failureNamed(wanted)
   // The definition may have been renamed since the finding was stored.
   const failure = { ...failureNamed(tried), system: finding.system }

@@ -128,6 +128,8 @@ export interface Problem extends Reason {
   readonly name: string
   /** Which rule of the invariant `name` was broken. Absent for other problems, and for invariants without rules. */
   readonly rule?: string
+  /** What is known about a majority that made no progress. Absent for other problems, and in older releases. */
+  readonly stall?: StallKind
   /** How many occurrences were found. There may have been more. */
   readonly count: number
   /** When they occurred, ascending: the first, and a sample of the others. Empty if that is unknown. */
@@ -139,6 +141,9 @@ export interface Problem extends Reason {
   /** The cause of the example, or of the first occurrence. Absent if the run has no events. */
   readonly origin?: Origin
 }
+
+/** `of-writes`: the system does not report its leaders. */
+export type StallKind = 'of-reads' | 'under-leader' | 'in-partial-partition' | 'without-leader' | 'of-writes'
 
 /** What a valid run has hardly tested, or has shown without proving a failure. */
 export type Warning =

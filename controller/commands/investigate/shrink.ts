@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { causeOf } from '../../../results/findings/causes.ts'
+import { isAmong } from '../../../results/findings/causes.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import type { Example, RunSize } from '../../../results/findings/finding.ts'
 import { findingCalled, rateText } from '../../../results/findings/findings.ts'
@@ -129,7 +129,7 @@ function soughtByName(name: string, run: RunWithoutHistory & { outcome: Outcome 
   const failures = failuresOf(run.plan.system.name, run.outcome)
   const finding = findingCalled(findings, name)
   const failure =
-    failures.find(({ signature }) => causeOf(signature) === causeOf(name)) ??
+    failures.find(({ signature }) => isAmong(signature, [name])) ??
     failures.find((each) => finding !== undefined && findingOf(each, findings) === finding)
   if (failure !== undefined) return soughtOf(failure, findings)
   const names = failures.map(({ signature }) => signature)

@@ -83,6 +83,17 @@ describe('a majority acknowledges no write for 12 s', () => {
     events: [...events, ...states.map((state, at) => member('n2', state, 9 + at))],
   })
 
+  test.each<[string, Partial<Absence>, SystemEvent[]]>([
+    ['of-reads', { lacksOnlyReads: true }, events],
+    ['under-leader', { isPartial: true }, [leads('n2', 2, 3), ...cut('n1', 30, 42, ['n3'])]],
+    ['in-partial-partition', { isPartial: true }, [leads('n1', 2, 3), ...cut('n1', 30, 42, ['n2'])]],
+    ['without-leader', {}, [leads('n1', 2, 3), ...cut('n1', 30, 42)]],
+    ['of-writes', {}, cut('n1', 30, 42)],
+  ])('and the stall in an examination has the kind %s', (stall, more, all) => {
+    const run = { plan, endUs: 60e6, changes, evidence: [], events: all.toSorted((a, b) => a.timeUs - b.timeUs) }
+    expect(livenessOf({ ...run, ...examined(more) }, { protocol: 'raft' }).problems).toMatchObject([{ stall }])
+  })
+
   test.each<[string, Case, string]>([
     ['in a Raft store', {}, stalls],
     ['and none in an examination', examined({}), 'fails: no progress'],

@@ -3,7 +3,7 @@ import { type Absence, hasFailed } from '../../../nemesis/plan/examination.ts'
 import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import { duration, moment } from '../../../results/report/wording/figures.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
-import type { Problem, Warning } from '../../../results/store/outcome.ts'
+import type { Problem, StallKind, Warning } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
 import { overlap } from '../../../results/timeline/timeline.ts'
 import { type Promising, whyUnpromised } from './excuses.ts'
@@ -43,7 +43,17 @@ function noProgress(absence: Absence, periods: RunPeriods): Problem {
   const core = failed.map(shownOperation).sort((a, b) => a.callUs - b.callUs)
   const guarantee = `a connected majority ${absence.lacksOnlyReads ? 'serves reads' : 'acknowledges writes'}`
   const sentence = stallText(absence, periods)
-  return anomalyProblem({ key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }, [toUs])
+  const anomaly = { key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }
+  return { ...anomalyProblem(anomaly, [toUs]), stall: kindOf(absence, periods) }
+}
+
+/** A leader inside the majority should serve under any partition, so that fact comes first. */
+function kindOf({ isPartial, lacksOnlyReads, nodes, toUs }: Absence, { reigns }: RunPeriods): StallKind {
+  if (lacksOnlyReads) return 'of-reads'
+  if (reigns.some((reign) => nodes.includes(reign.node) && reign.fromUs < toUs && toUs <= reign.toUs))
+    return 'under-leader'
+  if (isPartial) return 'in-partial-partition'
+  return reigns.length > 0 ? 'without-leader' : 'of-writes'
 }
 
 function stallText(stall: Stall & Partial<Absence>, { reigns }: RunPeriods): string {
