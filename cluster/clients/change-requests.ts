@@ -24,11 +24,21 @@ export interface RequestOptions {
   onMistake(what: string): void
 }
 
-type Response<Value> = { readonly type: 'ok'; readonly value: Value } | Exclude<ChangeReply, { type: 'ok' }>
+type Response<Value> =
+  | { readonly type: 'ok'; readonly value: Value }
+  | (Exclude<ChangeReply, { type: 'ok' }> & {
+      /** The request was sent, and no response arrived. */
+      readonly isUnanswered?: true
+    })
+
+/** The codes and messages with which clients report that a request was cut off before its response. */
+const lostResponse =
+  /ECONNRESET|EPIPE|ETIMEDOUT|UND_ERR_(SOCKET|\w+_TIMEOUT)|ERR_HTTP2_|ERR_STREAM_PREMATURE_CLOSE|TimeoutError|socket hang up|connection (was )?(closed|lost|dropped|reset|terminated)|ended (without a status|within a message)|exited with code undefined/i
 
 export function memberRequests(options: RequestOptions & { readonly members: Members<unknown> }): MemberRequests {
   const { members, nodes } = options
-  const change = (response: Response<unknown>): ChangeReply => (response.type === 'ok' ? { type: 'ok' } : response)
+  const change = (response: Response<unknown>): ChangeReply =>
+    response.type === 'ok' ? { type: 'ok' } : { type: response.type, error: response.error }
   const about =
     (name: 'remove' | 'promote'): MemberRequests['remove'] =>
     (via, { id, node }, done) =>
@@ -113,7 +123,8 @@ export function sendChange<Value>(
       closeClient(definition, client)
       resolve(response)
     }
-    const giveUp = (): void => end({ type: isSent ? 'info' : 'fail', error: 'time-out' })
+    const giveUp = (): void =>
+      end(isSent ? { type: 'info', error: 'time-out', isUnanswered: true } : { type: 'fail', error: 'time-out' })
     const cancelTimeout = clock.after(via.timeoutMs * 1000, giveUp)
     signal.addEventListener('abort', giveUp)
     const perform = async (): Promise<void> => {
@@ -127,7 +138,15 @@ export function sendChange<Value>(
       if (error instanceof DefinitionError) onMistake(error.message)
       // No response of a node can cause this error.
       if (error instanceof ReferenceError) onMistake(`${field} threw ${describeThrown(error)}`)
-      end({ type: !isSent || isSurelyFailed(error, definition.retries) ? 'fail' : 'info', error: textOf(error) })
+      if (!isSent || isSurelyFailed(error, definition.retries)) return end({ type: 'fail', error: textOf(error) })
+      end({ type: 'info', error: textOf(error), ...(hasLostResponse(error) && { isUnanswered: true }) })
     })
   })
+}
+
+/** A definition in TypeScript may use any client, and throw any error for a refusal. */
+function hasLostResponse(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  const code = 'code' in error ? String(error.code) : ''
+  return lostResponse.test(`${error.name} ${code} ${error.message}`) || hasLostResponse(error.cause)
 }

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { masked } from '../base/secrets.ts'
 import { clientOf, listening } from '../definitions/yaml/client.fixture.ts'
 import { performSteps, performStepsAgain } from './steps.ts'
@@ -15,14 +15,16 @@ steps:
 headers: { X-Token: '{steps.init.token}' }
 `
 
-/** Three nodes. Each request appears in `seen` as its node, path, token and body. */
+/** Three nodes. Each request appears in `seen` as its node, path, token and body. The status 0 drops the connection. */
 async function cluster(fields: string, statusOf = (_node: string, _url?: string) => 200) {
   const seen: string[] = []
   const serverOf = (node: string) =>
     createServer(async (request, response) => {
       seen.push([node, request.url, request.headers['x-token'], await text(request)].filter(Boolean).join(' '))
       const body = { keys: ['key-4711'], token: 'token-0815', state: 'standby' }
-      response.writeHead(statusOf(node, request.url)).end(JSON.stringify(body))
+      const status = statusOf(node, request.url)
+      if (status === 0) request.socket.destroy()
+      else response.writeHead(status).end(JSON.stringify(body))
     })
   const ports = await Promise.all(['n1', 'n2', 'n3'].map((node) => listening(serverOf(node))))
   const { definition, node } = clientOf(fields, ports)
@@ -65,6 +67,33 @@ test('a step with once goes to the next node after a refusal', async () => {
   const { node, options, seen } = await cluster(vaultLike, (id, url) => (url === '/mount' && id === 'n1' ? 503 : 200))
   await performSteps(options, node.all)
   expect(seen.slice(4)).toEqual(['n1 /mount token-0815', 'n2 /mount token-0815'])
+})
+
+test('a step with once stays with a node that has dropped the connection, also after a later refusal', async () => {
+  const statuses = [0, 503]
+  const { node, options, seen } = await cluster(vaultLike, () => statuses.shift() ?? 200)
+  await performSteps(options, node.all)
+  expect(seen.filter((each) => each.includes('/init'))).toEqual(['n1 /init', 'n1 /init', 'n1 /init'])
+})
+
+test('the error says why only one node was asked', async () => {
+  const { node, options } = await cluster(vaultLike, () => 0)
+  await expect(performSteps({ ...options, limitMs: 0 }, node.all)).rejects.toThrow(
+    /\n {2}n1: .*\. It may have performed the step, so no other node was asked$/,
+  )
+})
+
+test.each([
+  [{}, 20],
+  [{ recoveryMs: 60_000 }, 60],
+])('with the defaults %j, an attempt has %i s, and the error states that time', async (defaults, seconds) => {
+  const { node, options } = await cluster(vaultLike)
+  const definition = { ...options.definition, defaults, steps: { init: { run: () => new Promise(() => {}) } } }
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const error = performSteps({ ...options, definition, limitMs: 15_000 }, node.all).catch(String)
+  await vi.runAllTimersAsync()
+  expect(await error).toContain(`steps.init did not succeed within ${seconds} s`)
 })
 
 test('a step that keeps failing is named with the last responses, also for a GET request with 404', async () => {

@@ -23,7 +23,7 @@ interface Attempts extends StepsOptions {
 }
 
 /** A step that is repeated while its first attempt is still at work may do harm, so an attempt gets much time. */
-const attemptMs = 20_000
+const shortestAttemptMs = 20_000
 const retryMs = 200
 
 /** The clusters that have had all their steps, by their nodes. */
@@ -35,11 +35,11 @@ export async function performSteps(
   nodes: readonly DefinedNode[],
 ): Promise<void> {
   for (const [name, step] of Object.entries(options.definition.steps ?? {})) {
-    const endMs = performance.now() + options.limitMs
+    const startMs = performance.now()
     const errors = new Map<string, string>()
     const goesOn = ({ id }: DefinedNode, error: string): boolean => {
       errors.set(id, error)
-      return performance.now() < endMs
+      return performance.now() - startMs < options.limitMs
     }
     const groups = step.once ? [nodes] : nodes.map((node) => [node])
     const results = await Promise.all(groups.map((group) => repeat({ ...options, name, step, goesOn }, group)))
@@ -48,8 +48,10 @@ export async function performSteps(
     const hint = results.includes(true)
       ? '\nIt succeeded on another node. If a cluster needs it only once, add `once: true`'
       : ''
-    if (failed.length > 0)
-      throw new Error(`steps.${name} did not succeed within ${options.limitMs / 1000} s:${lines.join('')}${hint}`)
+    if (failed.length === 0) continue
+    // The last attempt may have ended after the limit.
+    const seconds = Math.floor((performance.now() - startMs) / 1000)
+    throw new Error(`steps.${name} did not succeed within ${seconds} s:${lines.join('')}${hint}`)
   }
   for (const { all } of nodes) prepared.add(all)
 }
@@ -80,20 +82,22 @@ async function repeat({ goesOn, name, step, ...options }: Attempts, nodes: reado
     mistake = what
   }
   const requests = { ...options, clock: realClock(), nodes, onMistake }
+  const timeoutMs = Math.max(shortestAttemptMs, options.definition.defaults?.recoveryMs ?? 0)
   // A node that has not responded may have done the step, and another node would do it a second time.
   let silent: DefinedNode | undefined
   for (let turn = 0; !options.signal.aborted; turn++) {
     const node = silent ?? nodes[turn % nodes.length]
     if (node === undefined) break
-    const via = { node: node.id, timeoutMs: attemptMs }
+    const via = { node: node.id, timeoutMs }
     const response = await sendChange(requests, `steps.${name}`, via, (client) => step.run(client, node))
     if (mistake !== undefined) throw new DefinitionError(`steps.${name}: ${mistake}`)
     if (response.type === 'ok') {
       for (const { steps = {} } of nodes) defineSecret(steps, name, response.value, 'steps')
       return true
     }
-    if (response.error === 'time-out') silent = node
-    if (options.signal.aborted || !goesOn(node, response.error)) break
+    if (response.isUnanswered) silent = node
+    const why = silent && nodes.length > 1 ? '. It may have performed the step, so no other node was asked' : ''
+    if (options.signal.aborted || !goesOn(node, `${response.error}${why}`)) break
     await sleep(retryMs)
   }
   return false
