@@ -207,6 +207,39 @@ describe('after a burst of faults', () => {
   })
 })
 
+describe('a node that needs long to catch up', () => {
+  const restart = (examination?: Examination) => [fault('kill', 'n3', 1000, 1000, examination)]
+  const slow = (seconds: number): Model => ({
+    follows: (_node, { hasRestarted, sinceRestartMs }) => !hasRestarted || sinceRestartMs > seconds * 1000,
+  })
+  const promised = { protocol: 'raft', promises: { catchesUpIdle: true } } as const
+
+  test.each<[string, ModelRun]>([
+    ['in an examination', { plan: { faults: restart([catchUp]) } }],
+    ['on an idle cluster', { plan: { faults: restart([{ task: 'idle' }]) }, kind: promised }],
+    ['in the recovery', { plan: { faults: restart() } }],
+    ['after another run of the campaign has used the bound', { plan: { faults: restart() }, majorityWaitMs: 8000 }],
+  ])('has the whole bound %s', (_name, run) => {
+    const { outcome, shortened } = runModel({ ...run, model: slow(110), plan: { ...run.plan, hasOpenRecovery: true } })
+    expect([outcome.outcome, shortened]).toEqual(['valid', undefined])
+  })
+
+  test('has it after a majority has not served', () => {
+    const plan = { examination: [away('leader-away', 'kill')], hasOpenRecovery: true }
+    expect(verdictOf({ plan, model: { ...slow(110), toElect: 3 } })).toBe(noProgress)
+  })
+
+  test.each([true, false])('is reported with the time that it really had. Open recovery: %s', (hasOpenRecovery) => {
+    const plan = { faults: restart([catchUp]), hasOpenRecovery }
+    const { evidence, history, outcome } = runModel({ model: slow(Infinity), plan })
+    const seconds = Number(/^(\d+) s after the last fault, some nodes/.exec(outcome.cause)?.[1])
+    // The final reads begin one second after the recovery.
+    const readUs = history.find(({ timeUs }) => timeUs > 5e6)!.timeUs
+    expect((readUs - 1e6 - evidence[0]!.endedUs!) / 1e6 - seconds).toBeCloseTo(0.5, 0)
+    expect(seconds > 120).toBe(hasOpenRecovery)
+  })
+})
+
 describe('a plan without examinations', () => {
   const long = { durationMs: 25_000, faults: [fault('kill', 'n1', 1500, 20_000)] }
   const longOfFollower = { ...long, faults: [fault('kill', 'n2', 1500, 20_000)] }

@@ -24,6 +24,11 @@ export interface FinalReadsOptions {
   readonly kind: Pick<SystemKind, 'operations' | 'isBlackBox' | 'promises' | 'protocol' | 'audit'>
 }
 
+interface Limits {
+  readonly opTimeoutMs?: number | undefined
+  readonly convergeMs?: number | undefined
+}
+
 /** Maximum duration of one round of final ops, unless the history has more keys than one batch. */
 export const finalMs = 15_000
 /** Time without ops before the final reads are repeated for a node that has served none. */
@@ -55,8 +60,12 @@ export class FinalReads {
     const { events, opsByKey } = this.#clients.history
     const [before, wanted] = [events.length, [...opsByKey.keys()]]
     const untilUs = clock.monotonicUs() + boundMs * 1000
-    const readRound = (round: number, of = events): void =>
-      this.#readAll(round === 1 ? 'final' : `final ${round}`, of, this.#timeoutMs(), () => afterRound(round))
+    // Nodes that all serve reads have the whole time of the recovery to converge. Otherwise such reads never end early.
+    const convergeMs = readsEveryNode && baseline?.refusals.length === 0 ? boundMs : undefined
+    const readRound = (round: number, of = events): void => {
+      const limits = { opTimeoutMs: this.#timeoutMs(), convergeMs: round === 1 ? convergeMs : undefined }
+      this.#readAll(round === 1 ? 'final' : `final ${round}`, of, limits, () => afterRound(round))
+    }
     const afterRound = (round: number): void => {
       if (this.#isInterrupted() || final === undefined) return this.#compareReplicas(done)
       const reads = events.slice(before)
@@ -83,17 +92,18 @@ export class FinalReads {
 
   /** Reads all keys once more. `label` names the stream of random numbers. */
   readAgain(label: string, done: () => void): void {
-    this.#readAll(label, this.#clients.history.events, undefined, done)
+    this.#readAll(label, this.#clients.history.events, {}, done)
   }
 
   /** Reads the keys of `events`. */
-  #readAll(label: string, events: readonly HistoryEvent[], opTimeoutMs: number | undefined, done: () => void): void {
+  #readAll(label: string, events: readonly HistoryEvent[], limits: Limits, done: () => void): void {
     const { plan, system } = this.#options
+    const { convergeMs = 0, opTimeoutMs } = limits
     const random = seededRandom(plan.seed).fork(label)
     const generator = this.#workload.final?.(plan.workload.options, random, events, servingNodesOf(system).length)
     if (!generator) return done()
     // For other workloads, a system has recovered only when its nodes have converged.
-    const limitMs = keyValueModelOf(this.#workload) !== undefined ? finalMs : plan.recoveryMs
+    const limitMs = keyValueModelOf(this.#workload) !== undefined ? finalMs : Math.max(plan.recoveryMs, convergeMs)
     this.#clients.run({ generator, opTimeoutMs, limitMs, needsMoreTime: this.#watchProgress() }, done)
   }
 

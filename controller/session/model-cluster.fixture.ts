@@ -22,7 +22,7 @@ export interface Model {
   /** After how long without a leader the node stands for election. Default: 0.8 s. */
   electionMs?(node: NodeId): number
   /** Whether the node receives entries now. Default: if it reaches the leader. */
-  follows?(node: NodeId, state: { hasRestarted: boolean; isWriting: boolean }): boolean
+  follows?(node: NodeId, state: { hasRestarted: boolean; sinceRestartMs: number; isWriting: boolean }): boolean
   /** The leader is lost after this time without requests. Default: never. */
   readonly idleMs?: number
   /** Replaces the response of a node that runs. */
@@ -93,7 +93,8 @@ class ModelCluster {
   readonly #clock: Scheduler
   readonly #away = new Set<NodeId>()
   readonly #cuts = new Set<string>()
-  readonly #restarted = new Set<NodeId>()
+  /** When each node last restarted. */
+  readonly #restarted = new Map<NodeId, number>()
   readonly #applied = new Map<NodeId, number>()
   readonly #data = new Map<string, unknown>()
   #leader: NodeId | undefined = 'n1'
@@ -123,7 +124,7 @@ class ModelCluster {
   #observe(event: SystemEvent): void {
     if (event.type === 'node-dead' || event.type === 'node-paused') this.#away.add(event.node)
     if (event.type === 'node-ready' || event.type === 'node-resumed') this.#away.delete(event.node)
-    if (event.type === 'node-ready') this.#restarted.add(event.node)
+    if (event.type === 'node-ready') this.#restarted.set(event.node, this.#clock.monotonicUs())
     if (event.type === 'link-cut') this.#cuts.add(`${event.link.from} ${event.link.to}`)
     if (event.type === 'link-healed') this.#cuts.delete(`${event.link.from} ${event.link.to}`)
   }
@@ -176,7 +177,9 @@ class ModelCluster {
 
   #replicate({ isWriting }: { isWriting: boolean }): void {
     for (const node of this.#peersOf(this.#leader)) {
-      const follows = this.#model.follows?.(node, { hasRestarted: this.#restarted.has(node), isWriting }) ?? true
+      const sinceRestartMs = (this.#clock.monotonicUs() - (this.#restarted.get(node) ?? 0)) / 1000
+      const state = { hasRestarted: this.#restarted.has(node), sinceRestartMs, isWriting }
+      const follows = this.#model.follows?.(node, state) ?? true
       if (follows || node === this.#leader) this.#applied.set(node, this.#writes)
     }
   }

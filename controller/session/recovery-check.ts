@@ -45,6 +45,12 @@ export class RecoveryCheck {
   begin(done: (recovery: Recovery) => void): Cancel {
     const { baseline, clients, clock, patience, probes, schedule, startUs, system, timeoutMs } = this.#options
     let cancel: Cancel
+    const end = (recovery: Recovery): void => {
+      const hasFailed = !hasRecovered(recovery) || recovery.absent !== undefined
+      const boundMs = recovery.boundMs + (hasFailed ? patience.waitedMs : 0)
+      patience.sawRecovery({ hasFailed })
+      done({ ...recovery, boundMs })
+    }
     const check = (): void => {
       this.#healedUs = clock.monotonicUs() - startUs
       cancel =
@@ -59,7 +65,7 @@ export class RecoveryCheck {
               timeoutMs,
               baseline,
               unsettled: () => schedule.unsettled(),
-              done,
+              done: end,
             })
     }
     check()
@@ -84,7 +90,7 @@ export class RecoveryCheck {
       healthyUntilUs: Math.min(plan.durationMs * 1000, ...faultsUs),
       restarted: events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])),
       boundMs: patience.recoveryMs(),
-      shortBoundMs: patience.catchUpMs(0),
+      shortBoundMs: patience.briefMs(0),
     }
     const suspects = suspectsOf(options)
     return suspects.length === 0 ? undefined : checkHungNodes(suspects, { ...options, done })

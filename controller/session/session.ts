@@ -274,7 +274,7 @@ export class Session {
       isSimulated,
       majorityWaitMs,
       timeoutMs: probes.timeoutMs,
-      expectsIdleCatchUp: kind.promises?.catchesUpIdle !== false,
+      catchesUpIdle: kind.promises?.catchesUpIdle,
       backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - this.#startUs),
     })
     const startUs = this.#startUs

@@ -52,7 +52,7 @@ export function* takeBeside(exam: ActiveExamination, task: FaultTask, faulted: N
 /** Keeps the faults that are active until their majority serves. */
 export function* prolong(exam: ActiveExamination, majority: Majority, fromUs: number): Waiting {
   const absence = yield* awaitMajority(exam, majority, fromUs)
-  if (absence && hasFailed(absence)) exam.giveUp(failure)
+  if (absence && hasFailed(absence)) giveUp(exam)
 }
 
 /** Returns whether the others have served while a fault keeps this node dead. */
@@ -62,14 +62,17 @@ export function* serveWithout(exam: ActiveExamination, dead: NodeId, leader: Nod
   const nodes = membersOf(exam.context.system).filter((node) => node !== dead)
   const majority = { nodes, absent: [dead], faults: [{ fault: 'kill', text: dead }], ...(leader && { leader }) }
   const absence = yield* awaitMajority(exam, majority, fromUs)
-  if (absence && hasFailed(absence)) return exam.giveUp(failure)
+  if (absence && hasFailed(absence)) return giveUp(exam)
   return absence?.servedBy !== undefined
 }
 
-const failure = 'a connected majority did not serve'
+/** The faults were active during this wait, so the whole time for the recovery remains. */
+function giveUp(exam: ActiveExamination): false {
+  return exam.giveUp('a connected majority did not serve', exam.nowUs)
+}
 
 function* ended(exam: ActiveExamination, absence: Absence | undefined): Waiting<boolean> {
-  return absence && hasFailed(absence) ? exam.giveUp(failure) : yield* exam.heal()
+  return absence && hasFailed(absence) ? giveUp(exam) : yield* exam.heal()
 }
 
 /** Returns 0 if the task could show nothing. */

@@ -61,12 +61,14 @@ export class ActiveExamination {
   readonly #faults: Pick<DirectedFault, 'end'>[] = []
   readonly #cleanups: Cancel[]
   #endSilence: Cancel | undefined
+  /** When its last fault ended, or else when it began. */
+  #healedUs: number
 
   /** Stops the time of the plan, and silences the clients. */
   constructor(id: string, context: Context) {
     this.context = context
     this.#id = id
-    this.#fromUs = this.nowUs
+    this.#fromUs = this.#healedUs = this.nowUs
     this.#cleanups = [context.schedule.hold(), () => this.#endSilence?.()]
     this.#silence()
   }
@@ -91,10 +93,13 @@ export class ActiveExamination {
     }
   }
 
-  /** Ends the main phase, so that no later write or election cures the system before its recovery is checked. */
-  giveUp(reason: string): false {
+  /**
+   * Ends the main phase, so that no later write or election cures the system before its recovery is checked. The time since
+   * `healedUs` counts as a part of that recovery.
+   */
+  giveUp(reason: string, healedUs = this.#healedUs): false {
     this.isLast = true
-    this.context.patience.waitedInVain()
+    this.context.patience.waitedInVain((this.nowUs - healedUs) / 1000)
     this.context.endMain(reason)
     return false
   }
@@ -174,12 +179,13 @@ export class ActiveExamination {
   *heal(): Waiting<boolean> {
     const { health, patience, schedule, system, examinationDelayMs = 0 } = this.context
     for (const fault of this.#faults) fault.end()
+    this.#healedUs = this.nowUs
     this.servedBy = undefined
     yield { ms: settleMs + examinationDelayMs }
     const isSettled = (node: NodeId): boolean =>
       ['member', 'removed', 'wiped'].includes(system.memberState?.(node) ?? 'member')
     const canWork = (): boolean =>
       system.nodes.every(isSettled) && membersOf(system).every((node) => health.isFit(node))
-    return (yield* polling(() => schedule.isCalm() || !canWork(), patience.catchUpMs(0))) && canWork()
+    return (yield* polling(() => schedule.isCalm() || !canWork(), patience.briefMs(0))) && canWork()
   }
 }

@@ -46,7 +46,7 @@ export function* stayIdle(exam: ActiveExamination): Waiting<boolean> {
   if (health.elections > elections)
     yield { ms: (idleFailovers.longest - idleFailovers.usual) * patience.idleFailoverMs }
   const isCompared = health.catchesUp && patience.expectsIdleCatchUp && !health.hasLaggedIdle
-  const limitMs = patience.catchUpMs(awayMs(exam))
+  const limitMs = patience.idleCatchUpMs(awayMs(exam))
   const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []
   health.hasLaggedIdle ||= behind.length > 0
   if (health.changesOf(system.nodes) === changes) exam.idle = { fromUs, toUs: exam.nowUs, behind }

@@ -8,7 +8,7 @@ test('after a broken rule the waits are short, and a majority that misses them i
     startMs: 100,
     timeoutMs: 1000,
     isSimulated: true,
-    expectsIdleCatchUp: true,
+    catchesUpIdle: undefined,
     backoffMs: () => 0,
   })
   const waits = () => [patience.majorityMs({ isCalm: true } as Majority, { isExcused: false }), patience.recoveryMs()]

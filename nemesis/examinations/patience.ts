@@ -11,8 +11,8 @@ export interface PatienceOptions {
   /** The time limit of a request to a healthy system. */
   readonly timeoutMs: number
   readonly isSimulated: boolean
-  /** Whether a node that lags on an idle cluster is worth a hint. */
-  readonly expectsIdleCatchUp: boolean
+  /** The promise that members catch up on an idle cluster. If it is neither made nor denied, a lag is worth a hint. */
+  readonly catchesUpIdle: boolean | undefined
   /**
    * How long a campaign on real processes lets this run wait for a majority, from what earlier runs have measured. With 0,
    * no minority is taken away. Default: the run decides.
@@ -28,7 +28,10 @@ export class Patience {
   readonly #options: PatienceOptions
   /** Only half of the start counts as an election, because it includes the start of the processes. */
   #slowestMs: number
-  #hasWaitedInVain = false
+  /** Present if an examination has given up, and the recovery has yet to decide. See `waitedMs`. */
+  #waitedMs: number | undefined
+  /** The recovery has failed, and this run or its campaign had already used the whole bound before. */
+  #isStuck = false
   #hasFailed = false
 
   constructor(options: PatienceOptions) {
@@ -56,7 +59,12 @@ export class Patience {
   }
 
   get expectsIdleCatchUp(): boolean {
-    return this.#options.expectsIdleCatchUp
+    return this.#options.catchesUpIdle !== false
+  }
+
+  /** For how long a cluster without faults has already kept an examination waiting. The recovery continues that wait. */
+  get waitedMs(): number {
+    return this.#waitedMs ?? 0
   }
 
   /** Whether the campaign expects no failover any more. */
@@ -82,13 +90,23 @@ export class Patience {
 
   /** How long a cluster without faults may serve no request. */
   recoveryMs(): number {
-    const { backoffMs, majorityWaitMs = Infinity, plan } = this.#options
-    const isGenerous = plan.hasOpenRecovery && !this.#hasWaitedInVain && majorityWaitMs >= this.#boundMs
-    return isGenerous ? this.#boundMs + backoffMs() : this.catchUpMs(0)
+    const { backoffMs, plan } = this.#options
+    const isGenerous = plan.hasOpenRecovery && !this.#hasFailed && !this.#isStuck && this.waitedMs === 0
+    return isGenerous ? this.#boundMs + backoffMs() : this.briefMs(0)
   }
 
-  /** How long a node may need to catch up after it has been away for `awayMs`. Its return may cause elections. */
+  /** How long a node may need to catch up after it has been away for `awayMs`. */
   catchUpMs(awayMs: number): number {
+    return Math.max(this.recoveryMs(), this.briefMs(awayMs))
+  }
+
+  /** The same on an idle cluster, where only a promise makes a lag a failure. */
+  idleCatchUpMs(awayMs: number): number {
+    return this.#options.catchesUpIdle ? this.catchUpMs(awayMs) : this.briefMs(awayMs)
+  }
+
+  /** The limit of a wait for a node if its end proves nothing, or the bound is used up. Its return may cause elections. */
+  briefMs(awayMs: number): number {
     const { backoffMs, plan } = this.#options
     if (this.#hasFailed && plan.hasOpenRecovery) return this.stallMs + backoffMs()
     const electionsMs = plan.hasOpenRecovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
@@ -100,14 +118,21 @@ export class Patience {
     if (isTelling) this.#slowestMs = Math.max(this.#slowestMs, (absence.toUs - absence.fromUs) / 1000)
   }
 
-  /** The system has had its time, so the check of the recovery need not be generous too. */
-  waitedInVain(): void {
-    this.#hasWaitedInVain = true
+  /** An examination has given up. `calmMs` is the part of its wait in which no fault was active. */
+  waitedInVain(calmMs: number): void {
+    this.#waitedMs = 1000 * Math.floor(calmMs / 1000)
+  }
+
+  /** A system that has recovered gets its full time again. */
+  sawRecovery({ hasFailed }: { readonly hasFailed: boolean }): void {
+    const { majorityWaitMs = Infinity } = this.#options
+    this.#isStuck = hasFailed && (this.#waitedMs !== undefined || majorityWaitMs < this.#boundMs)
+    this.#waitedMs = undefined
   }
 
   /** The run fails in any case. A broken store may flood its links, which makes a long wait expensive even in simulation. */
   sawBrokenRule(): void {
-    this.#hasFailed = this.#hasWaitedInVain = true
+    this.#hasFailed = true
   }
 
   get #boundMs(): number {

@@ -36,5 +36,5 @@ export function* wipeMember(exam: ActiveExamination, due: DueWipe): Waiting<bool
   const behind = yield* isIdle ? catchingUp : exam.withClients(catchingUp)
   if (behind.length === 0) return yield* exam.heal()
   if (isIdle) exam.idle = { fromUs, toUs: exam.nowUs, behind, wiped: node }
-  return exam.giveUp(`a node did not catch up after it had lost its data (${behind.join('; ')})`)
+  return exam.giveUp(`a node did not catch up after it had lost its data (${behind.join('; ')})`, fromUs)
 }

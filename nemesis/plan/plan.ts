@@ -216,6 +216,7 @@ export interface Recovery {
   readonly caughtUpMs?: number
   /** The nodes that had not caught up within `boundMs`, each with its last status. */
   readonly behind: readonly string[]
+  /** The time that the system was given. After a failure, it includes the wait of an examination that gave up. */
   readonly boundMs: number
   /** The nodes that were not back from their faults within `boundMs`. Absent if all were. */
   readonly absent?: {
