@@ -362,7 +362,7 @@ export class Schedule {
     // The first successor may be down, so each attempt draws another.
     const nodes = (attempt: number) =>
       fault.resolve({ ...target, draw: (target.draw + attempt) >>> 0 }, this.#view(planned)).nodes
-    return new Transfer({ control, clock, nodes })
+    return new Transfer({ control, clock, nodes, leader: () => this.#leader(planned) })
   }
 
   #beginCode(entry: Entry, fault: OwnFault, { nodes }: ResolvedTarget): void {

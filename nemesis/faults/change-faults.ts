@@ -27,7 +27,7 @@ export const membership = defineFault({
     return { nodes: [node], links: [], text: `${target.pick}, sent to ${text}` }
   },
   action: ({ pick }) => ({ control: 'members', change: knownPick(changes, pick) }),
-  // Only the responses and lists prove a change: see `Change.evidence`.
+  // Only a list of members proves a change: see `Change.evidence`.
   effect: () => undefined,
 })
 
@@ -46,7 +46,7 @@ export const moveLeader = defineFault({
     return { nodes: [leader.node, to], links: [], text: `from ${leader.text} to ${to}` }
   },
   action: () => ({ control: 'leadership' }),
-  // The response proves it: see `Transfer.evidence`.
+  // Only a new leader proves it: see `Transfer.evidence`.
   effect: () => undefined,
 })
 

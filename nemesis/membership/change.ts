@@ -4,7 +4,7 @@ import { seededRandom } from '../../cluster/base/random.ts'
 import type { MemberChange } from '../../cluster/system/fault.ts'
 import type { ChangeReply, MemberState } from '../../cluster/system/members.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
-import type { Roster } from './roster.ts'
+import type { Movement, Roster } from './roster.ts'
 
 export interface ChangeOptions {
   readonly change: MemberChange
@@ -31,13 +31,17 @@ const retryMs = 50
 const lingerMs = 500
 /** `remove-several` sends the next request after this time, also if the last one is still open. */
 const inRowMs = 30
+const unshown = 'the request succeeded, but no list of members showed the change'
 
 export class Change {
   /** Whether it has done all that it wanted. */
   isDone = false
   /** The requests that were sent, with their latest errors. */
   readonly #errors = new Map<string, string>()
+  /** The requests that need no repetition, because a response or a list has confirmed them. */
   readonly #confirmed = new Set<string>()
+  /** For each request, whether a list has shown its effect. */
+  readonly #isShown = new Map<string, () => boolean>()
   readonly #options: ChangeOptions
   readonly #script: Pausing
   readonly #allowPromotions: Cancel
@@ -57,10 +61,12 @@ export class Change {
   }
 
   get evidence(): { readonly effect: string } | { readonly unconfirmed: string } {
-    const others = [...this.#errors].flatMap(([what, error]) => (this.#confirmed.has(what) ? [] : `${what}: ${error}`))
-    if (this.#confirmed.size > 0)
-      return { effect: [...this.#confirmed, ...others.map((each) => `not ${each}`)].join('; ') }
-    if (others.length > 0) return { unconfirmed: others.map((each) => `not ${each}`).join('; ') }
+    const proven = [...this.#confirmed].filter((what) => this.#isShown.get(what)?.())
+    const others = [...this.#errors]
+      .filter(([what]) => !proven.includes(what))
+      .map(([what, error]) => `not ${what}: ${this.#confirmed.has(what) ? unshown : error}`)
+    if (proven.length > 0) return { effect: [...proven, ...others].join('; ') }
+    if (others.length > 0) return { unconfirmed: others.join('; ') }
     if (this.isDone) return { unconfirmed: 'there was nothing to change' }
     return {
       unconfirmed: this.#options.roster.hasListed ? 'no node could be added or removed' : 'no node listed the members',
@@ -115,7 +121,7 @@ export class Change {
     while (isVoter()) {
       // An overlapping occurrence may have removed another node meanwhile.
       if (!this.#mayShrink()) return
-      yield* this.#send(`removed ${node}`, (to, done) => roster.remove(to, node, done), isVoter)
+      yield* this.#send(this.#watch('removed', node), (to, done) => roster.remove(to, node, done), isVoter)
     }
     if (this.#errors.has(`removed ${node}`)) this.#confirmed.add(`removed ${node}`)
   }
@@ -129,7 +135,7 @@ export class Change {
       const hasShrunk = this.#confirmed.size > 0
       if (hasShrunk && !this.#mayShrink()) return
       if (!this.#voters().includes(node)) continue
-      this.#errors.set(`removed ${node}`, `${to} did not respond`)
+      this.#errors.set(this.#watch('removed', node), `${to} did not respond`)
       roster.remove(to, node, (reply) => this.#record(`removed ${node}`, to, reply))
       yield inRowMs
     }
@@ -144,12 +150,12 @@ export class Change {
     for (; is('removed'); yield stepMs) roster.wipe(node)
     const isOutside = (): boolean => is('wiped', 'joining')
     if (roster.joinsByItself && isOutside()) {
-      this.#errors.set(`added ${node}`, 'it has not joined yet')
+      this.#errors.set(this.#watch('added', node), 'it has not joined yet')
       for (; isOutside(); yield stepMs) roster.letJoin(node)
     }
     while (isOutside() && !this.#confirmed.has(`added ${node}`)) {
       if (!this.#mayGrow()) return
-      yield* this.#send(`added ${node}`, (to, done) => roster.add(to, node, done), isOutside)
+      yield* this.#send(this.#watch('added', node), (to, done) => roster.add(to, node, done), isOutside)
     }
     if (this.#errors.has(`added ${node}`)) this.#confirmed.add(`added ${node}`)
     const awaitsPromotion = this.#options.change !== 'add-learner'
@@ -167,6 +173,13 @@ export class Change {
     })
     while (isOpen && needed()) yield stepMs
     if (needed()) yield retryMs
+  }
+
+  /** Must be called before a request. Returns its name. */
+  #watch(movement: Movement, node: NodeId): string {
+    const what = `${movement} ${node}`
+    if (!this.#isShown.has(what)) this.#isShown.set(what, this.#options.roster.watch(node, movement))
+    return what
   }
 
   #record(what: string, to: NodeId, reply: ChangeReply): void {

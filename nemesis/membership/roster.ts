@@ -23,6 +23,8 @@ export interface RosterOptions {
   start(node: NodeId): void
 }
 
+export type Movement = 'removed' | 'added'
+
 interface Seat {
   state: MemberState
   /** The member that the node's data belongs to. Unknown before the first list, and after a wipe. */
@@ -36,6 +38,10 @@ interface Seat {
   isBeingWiped: boolean
   /** A node that joins by itself was killed for its wipe. */
   isRetired: boolean
+  /** When a node confirmed the removal of `id`, or a list first showed it. A stale list may still name the member. */
+  removedUs?: number | undefined
+  /** How often the lists have shown that it has left, and that it has joined. */
+  shown: Readonly<Record<Movement, number>>
   /** The id before the last wipe, and since when a list has shown it as a learner again. */
   former?: { readonly id: string | undefined; sinceUs?: number } | undefined
 }
@@ -45,6 +51,8 @@ const pollUs = 100_000
 const slowPollUs = 500_000
 /** A learner with the id of its predecessor is removed after this time. */
 const doubtfulLearnerUs = 5_000_000
+/** Lists may show a removed member for this long, before it counts as a member again. */
+const laggingListUs = 3_000_000
 const listTimeoutMs = 1000
 const changeTimeoutMs = 2000
 
@@ -81,6 +89,7 @@ export class Roster {
       isGone: false,
       isBeingWiped: false,
       isRetired: false,
+      shown: { removed: 0, added: 0 },
     } as const
     this.#seats = new Map(options.nodes.map((node) => [node, { ...founder }]))
     this.#listAfter(0)
@@ -99,6 +108,13 @@ export class Roster {
   /** The nodes that are in one of these states, in the order of the pool. */
   in(...states: readonly MemberState[]): readonly NodeId[] {
     return this.#options.nodes.filter((node) => states.includes(this.#seat(node).state))
+  }
+
+  /** Returns a function that says whether a list has shown this change since the call. A response is no proof of it. */
+  watch(node: NodeId, movement: Movement): () => boolean {
+    const seat = this.#seat(node)
+    const before = seat.shown[movement]
+    return () => seat.shown[movement] > before
   }
 
   /** Requests a new list as soon as possible, and calls `done` after one has arrived. */
@@ -132,6 +148,7 @@ export class Roster {
       if (seat.id === id && seat.state === 'leaving') {
         if (reply.type === 'ok') {
           seat.version++
+          seat.removedUs = this.#options.clock.monotonicUs()
           this.#mark(node, 'removed', `${receiver} confirmed its removal`)
         } else if (reply.type === 'fail' && --seat.doubts === 0) this.#mark(node, 'member', `refused: ${reply.error}`)
       }
@@ -179,7 +196,7 @@ export class Roster {
       })
     }
     control.wipe(node, () => {
-      end({ id: undefined, isRetired: false, former: { id: seat.id } })
+      end({ id: undefined, removedUs: undefined, isRetired: false, former: { id: seat.id } })
       if (this.#isStopped) return
       this.#mark(node, 'wiped', 'its data was deleted')
       this.refresh()
@@ -236,7 +253,7 @@ export class Roster {
 
   /** Draws the conclusions for one node from a list. */
   #learn(node: NodeId, { members, onPromotion, receiver }: Listing): void {
-    const { control } = this.#options
+    const { clock, control } = this.#options
     const seat = this.#seat(node)
     const listed = members.filter((member) => member.node === node)
     if (this.joinsByItself && this.#learnOfJoiner(node, listed, receiver)) return
@@ -247,17 +264,25 @@ export class Roster {
     if (!isRunning) {
       if (any === undefined) return
       seat.id = any.id
+      this.#saw(node, 'added')
       this.#mark(node, any.isLearner ? 'learner' : 'member', `${receiver} listed it`)
       this.#start(node, members)
     } else if (own === undefined) {
       // A member that vanishes without a request is the system's mistake, and must not cost the node its data.
-      if (seat.state === 'leaving') this.#mark(node, 'removed', `${receiver} no longer listed it`)
+      if (seat.state === 'leaving' || (seat.state !== 'removed' && seat.removedUs !== undefined))
+        this.#mark(node, 'removed', `${receiver} no longer listed it`)
       seat.isGone = seat.state === 'removed'
+      if (seat.isGone) {
+        this.#saw(node, 'removed')
+        // A node that joins by itself may now return as a member whose removal was never requested.
+        seat.removedUs = this.joinsByItself ? undefined : (seat.removedUs ?? clock.monotonicUs())
+      }
       // A late request has added the node again, under a new id.
       if (any !== undefined) this.wipe(node)
     } else if (seat.state === 'removed') {
       seat.isGone = false
-      this.#mark(node, 'member', `${receiver} listed it again`)
+      const isLagging = clock.monotonicUs() - (seat.removedUs ?? -Infinity) < laggingListUs
+      if (!isLagging) this.#mark(node, 'member', `${receiver} listed it after its removal`)
     } else if (own.isLearner) {
       if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, onPromotion)
     } else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
@@ -277,6 +302,11 @@ export class Roster {
     const hasNewId = seat.id !== undefined && seat.id !== member?.id
     if (member === undefined || !(seat.state === 'removed' || hasNewId)) return false
     const why = `${receiver} listed it ${hasNewId ? 'with a new id' : 'again'}`
+    // Under its old id and as a voter, it has either returned, or the list does not show its removal yet.
+    if (hasNewId || member.isLearner) {
+      if (seat.state === 'removed' || seat.state === 'leaving') this.#saw(node, 'removed')
+      seat.removedUs = undefined
+    }
     Object.assign(seat, { id: member.id, isGone: false, isRetired: false })
     this.#mark(node, member.isLearner ? 'learner' : 'member', why)
     this.#start(node, this.#lastListed)
@@ -298,6 +328,11 @@ export class Roster {
     this.remove(receiver, node, ({ type }) => {
       if (type === 'ok') seat.former = undefined
     })
+  }
+
+  #saw(node: NodeId, movement: Movement): void {
+    const seat = this.#seat(node)
+    seat.shown = { ...seat.shown, [movement]: seat.shown[movement] + 1 }
   }
 
   #start(node: NodeId, members: readonly Member[]): void {

@@ -8,6 +8,8 @@ export interface TransferOptions {
   readonly clock: Clock
   /** The leader and its successor. `attempt` counts from 0. */
   nodes(attempt: number): readonly NodeId[]
+  /** If no living leader is known, `nodes` guesses one. */
+  leader(): NodeId | undefined
 }
 
 const timeoutMs = 2000
@@ -31,15 +33,16 @@ export class Transfer {
   }
 
   #send(attempt: number): void {
-    const { clock, control, nodes } = this.#options
+    const { clock, control, leader, nodes } = this.#options
     const [node, to] = nodes(attempt)
     if (node === undefined || to === undefined) return
+    // Otherwise the successor may have led before, or won an election that was already due.
+    const wasLeader = node === leader()
     control.transfer({ node, timeoutMs }, to, (reply, successor = to) => {
       this.isDone = reply.type === 'ok'
-      this.evidence =
-        reply.type === 'ok'
-          ? { effect: `${successor} took over from ${node}` }
-          : { unconfirmed: `${node} did not hand over to ${to}: ${reply.error}` }
+      if (reply.type !== 'ok') this.evidence = { unconfirmed: `${node} did not hand over to ${to}: ${reply.error}` }
+      else if (wasLeader) this.evidence = { effect: `${successor} took over from ${node}` }
+      else this.evidence = { unconfirmed: `${node} was asked to hand over, but was not known to be the leader` }
       if (!this.isDone && !this.#isEnded) this.#cancel = clock.after(retryUs, () => this.#send(attempt + 1))
     })
   }
