@@ -40,6 +40,7 @@ import {
 import { withRepetitions } from './repetitions.ts'
 import { coverageOf } from './rules/message-notes.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
+import { stoppedReasons } from './stopped-operations.ts'
 import { undoneNameNotes } from './undone-names.ts'
 import { warningsOf } from './warnings.ts'
 
@@ -86,6 +87,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ? livenessOf({ ...result, plan, changes, lagMs, endUs: mainEndUs(plan, result) }, conditions.kind)
       : { problems: [], warnings: [] }
   const malformed = malformedProblem(result, recorded)
+  const untried = workload.trial === undefined ? untriedReasons(recorded) : []
   const hasBegun = history.length > 0 || result.harness.length + result.crashes.length === 0
   const reasons: Reason[] = [
     ...mistakes.map((message) => setupReason('fault', message)),
@@ -101,7 +103,8 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(problem === undefined && !isVacuous && hasBegun ? unknownReasons(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousReasons(verdict, plan, result) : []),
     ...(available.untested ? [reasonFor('vacuous', available.untested, 'availability was not tested')] : []),
-    ...(workload.trial === undefined ? untriedReasons(recorded) : []),
+    ...untried,
+    ...(untried.length === 0 ? stoppedReasons({ plan, recorded, changes, evidence }) : []),
     ...(isVacuous && reason && hasBegun ? [reasonFor('vacuous', reason)] : []),
   ]
   const [worst] = reasons

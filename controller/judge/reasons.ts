@@ -27,7 +27,7 @@ const fewOksShare = 0.05
 const fewServedShare = 0.1
 const fewestFaultSeconds = 10
 /** A healthy system may need longer than a timeout below this one. */
-const shortTimeoutMs = 1000
+export const shortTimeoutMs = 1000
 
 /** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
 const tellingTries = 3

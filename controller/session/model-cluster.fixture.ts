@@ -35,6 +35,7 @@ export interface Model {
 export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'isSimulated'> {
   readonly model?: Model
   readonly plan?: Partial<Plan>
+  readonly workloadOptions?: Readonly<Record<string, number>>
   readonly nodes?: number
   /** Default: `protocol: raft`. */
   readonly kind?: Promising
@@ -43,7 +44,7 @@ export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'isSim
 
 export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {}, nodes = 3, ...given }: ModelRun) {
   const name = given.plan?.workload?.name ?? 'register'
-  const workloadOptions = name === 'register' ? { rate: 5, cas: 0, deletes: 0 } : { rate: 5 }
+  const { workloadOptions = name === 'register' ? { rate: 5, cas: 0, deletes: 0 } : { rate: 5 } } = given
   const drawn = planOf({
     seed: 'v3-plain-1',
     faults: [],
