@@ -51,7 +51,8 @@ export interface MemberRequests {
  * What the tester knows of a node: `member`, `leaving`, `removed`, `wiped`, `joining`, perhaps `learner`, and
  * `member` again.
  *
- * - `leaving`: its removal was requested, and may have happened. It may exit.
+ * - `leaving`: its removal was requested, and may have happened. It may exit. A confirmed removal is in doubt again while
+ *   lists still name the node.
  * - `removed`: its removal is proven. It still has its data, and may run or exit.
  * - `wiped`: it does not run, and has no data.
  * - `joining`: its addition was requested, and may have happened. It is started once a list shows it. A node that joins by

@@ -117,11 +117,11 @@ export class Change {
     const { receiver, roster } = this.#options
     const [node] = this.#options.change === 'remove-leader' ? [receiver()] : this.#removable()
     if (node === undefined) return
-    const isVoter = (): boolean => this.#voters().includes(node)
-    while (isVoter()) {
+    const isNeeded = (): boolean => this.#voters().includes(node) && !roster.isDoubted(node)
+    while (isNeeded()) {
       // An overlapping occurrence may have removed another node meanwhile.
       if (!this.#mayShrink()) return
-      yield* this.#send(this.#watch('removed', node), (to, done) => roster.remove(to, node, done), isVoter)
+      yield* this.#send(this.#watch('removed', node), (to, done) => roster.remove(to, node, done), isNeeded)
     }
     if (this.#errors.has(`removed ${node}`)) this.#confirmed.add(`removed ${node}`)
   }
@@ -143,11 +143,12 @@ export class Change {
 
   *#add(): Pausing {
     const { roster, subjects } = this.#options
+    while (roster.in('leaving').some((each) => roster.isDoubted(each))) yield stepMs
     const named = subjects.find((each) => roster.in('removed', 'wiped').includes(each))
     const node = roster.in('joining')[0] ?? named ?? roster.in('wiped')[0] ?? this.#shuffled(roster.in('removed'))[0]
     if (node === undefined) return
     const is = (...states: MemberState[]): boolean => roster.in(...states).includes(node)
-    for (; is('removed'); yield stepMs) roster.wipe(node)
+    for (; is('removed') || roster.isDoubted(node); yield stepMs) roster.wipe(node)
     const isOutside = (): boolean => is('wiped', 'joining')
     if (roster.joinsByItself && isOutside()) {
       this.#errors.set(this.#watch('added', node), 'it has not joined yet')

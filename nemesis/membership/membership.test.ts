@@ -49,12 +49,12 @@ const unshown = 'the request succeeded, but no list of members showed the change
 
 test.each<[string, Store, string, object]>([
   ['at once', { removesInMs: 0 }, 'leaving removed', removed],
-  ['after a moment', { removesInMs: 100 }, 'leaving removed', removed],
-  ['after a long time', { removesInMs: 8000 }, 'leaving removed member removed', removed],
+  ['after a moment', { removesInMs: 100 }, 'leaving removed leaving removed', removed],
+  ['after a long time', { removesInMs: 8000 }, 'leaving removed leaving member removed', removed],
   [
     'between stale lists',
-    { removesInMs: 0, staleUntilMs: 6000 },
-    'leaving removed member removed member removed',
+    { removesInMs: 0, staleUntilMs: 4000 },
+    'leaving removed leaving removed leaving removed',
     removed,
   ],
   [
@@ -63,7 +63,7 @@ test.each<[string, Store, string, object]>([
     'leaving removed member removed',
     removed,
   ],
-  ['never', { removesInMs: Infinity }, 'leaving removed member', { unconfirmed: `not removed n3: ${unshown}` }],
+  ['never', { removesInMs: Infinity }, 'leaving removed leaving member', { unconfirmed: `not removed n3: ${unshown}` }],
 ])('a confirmed removal that the lists show %s', (_when, store, states, evidence) => {
   expect(changed('remove', store)).toEqual({ states, ...evidence })
 })

@@ -38,8 +38,10 @@ interface Seat {
   isBeingWiped: boolean
   /** A node that joins by itself was killed for its wipe. */
   isRetired: boolean
-  /** When a node confirmed the removal of `id`, or a list first showed it. A stale list may still name the member. */
-  removedUs?: number | undefined
+  /** A response or a list has confirmed the removal of `id`. A stale list may still name the member. */
+  wasRemoved: boolean
+  /** Since when it is `leaving` only because lists still name it. */
+  doubtedUs?: number | undefined
   /** How often the lists have shown that it has left, and that it has joined. */
   shown: Readonly<Record<Movement, number>>
   /** The id before the last wipe, and since when a list has shown it as a learner again. */
@@ -89,6 +91,7 @@ export class Roster {
       isGone: false,
       isBeingWiped: false,
       isRetired: false,
+      wasRemoved: false,
       shown: { removed: 0, added: 0 },
     } as const
     this.#seats = new Map(options.nodes.map((node) => [node, { ...founder }]))
@@ -108,6 +111,11 @@ export class Roster {
   /** The nodes that are in one of these states, in the order of the pool. */
   in(...states: readonly MemberState[]): readonly NodeId[] {
     return this.#options.nodes.filter((node) => states.includes(this.#seat(node).state))
+  }
+
+  /** Whether lists still name a node whose removal was confirmed, and may only lag. */
+  isDoubted(node: NodeId): boolean {
+    return this.#seat(node).doubtedUs !== undefined
   }
 
   /** Returns a function that says whether a list has shown this change since the call. A response is no proof of it. */
@@ -148,7 +156,7 @@ export class Roster {
       if (seat.id === id && seat.state === 'leaving') {
         if (reply.type === 'ok') {
           seat.version++
-          seat.removedUs = this.#options.clock.monotonicUs()
+          seat.wasRemoved = true
           this.#mark(node, 'removed', `${receiver} confirmed its removal`)
         } else if (reply.type === 'fail' && --seat.doubts === 0) this.#mark(node, 'member', `refused: ${reply.error}`)
       }
@@ -196,7 +204,7 @@ export class Roster {
       })
     }
     control.wipe(node, () => {
-      end({ id: undefined, removedUs: undefined, isRetired: false, former: { id: seat.id } })
+      end({ id: undefined, wasRemoved: false, isRetired: false, former: { id: seat.id } })
       if (this.#isStopped) return
       this.#mark(node, 'wiped', 'its data was deleted')
       this.refresh()
@@ -269,20 +277,23 @@ export class Roster {
       this.#start(node, members)
     } else if (own === undefined) {
       // A member that vanishes without a request is the system's mistake, and must not cost the node its data.
-      if (seat.state === 'leaving' || (seat.state !== 'removed' && seat.removedUs !== undefined))
+      if (seat.state === 'leaving' || (seat.state !== 'removed' && seat.wasRemoved))
         this.#mark(node, 'removed', `${receiver} no longer listed it`)
       seat.isGone = seat.state === 'removed'
       if (seat.isGone) {
         this.#saw(node, 'removed')
         // A node that joins by itself may now return as a member whose removal was never requested.
-        seat.removedUs = this.joinsByItself ? undefined : (seat.removedUs ?? clock.monotonicUs())
+        seat.wasRemoved = !this.joinsByItself
       }
       // A late request has added the node again, under a new id.
       if (any !== undefined) this.wipe(node)
     } else if (seat.state === 'removed') {
       seat.isGone = false
-      const isLagging = clock.monotonicUs() - (seat.removedUs ?? -Infinity) < laggingListUs
-      if (!isLagging) this.#mark(node, 'member', `${receiver} listed it after its removal`)
+      // Either the list lags, or the removal has not happened. No refusal of a later request removes that doubt.
+      this.#request(node, 'leaving', `${receiver} listed it after its removal`)
+      seat.doubtedUs = clock.monotonicUs()
+    } else if (clock.monotonicUs() - (seat.doubtedUs ?? Infinity) >= laggingListUs) {
+      this.#mark(node, 'member', `${receiver} still listed it`)
     } else if (own.isLearner) {
       if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, onPromotion)
     } else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
@@ -305,7 +316,7 @@ export class Roster {
     // Under its old id and as a voter, it has either returned, or the list does not show its removal yet.
     if (hasNewId || member.isLearner) {
       if (seat.state === 'removed' || seat.state === 'leaving') this.#saw(node, 'removed')
-      seat.removedUs = undefined
+      seat.wasRemoved = false
     }
     Object.assign(seat, { id: member.id, isGone: false, isRetired: false })
     this.#mark(node, member.isLearner ? 'learner' : 'member', why)
@@ -341,7 +352,7 @@ export class Roster {
   }
 
   #mark(node: NodeId, state: MemberState, why: string): void {
-    Object.assign(this.#seat(node), { state, doubts: 0 })
+    Object.assign(this.#seat(node), { state, doubts: 0, doubtedUs: undefined })
     this.#options.control.mark(node, state, why)
   }
 
