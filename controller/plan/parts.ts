@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
-import { obstacleToNodeSimulation, obstacleToProcesses, remedyFor } from '../../cluster/base/platform.ts'
+import { obstacleToNodeSimulation, obstacleToProcesses } from '../../cluster/base/platform.ts'
 import { isObject } from '../../cluster/base/schema.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../cluster/base/usage.ts'
-import { unknownHostIn } from '../../cluster/definitions/host-names.ts'
 import { runningCluster } from '../../cluster/runtimes/already-running/cluster.ts'
 import { isCluster } from '../../cluster/runtimes/already-running/definition.ts'
 import { maelstromSystem } from '../../cluster/runtimes/maelstrom/system.ts'
+import { remedyForRefusal } from '../../cluster/runtimes/nodejs/remedies.ts'
 import { withSimulation } from '../../cluster/runtimes/nodejs/runtime.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
@@ -211,7 +211,7 @@ export class NotSimulated extends UsageError {
     super({
       given: `a simulation of ${name}, but ${why}`,
       expected: 'Node.js programs within the limits of docs/node-simulation.md',
-      type: remedyFor(why) ?? unknownHostIn(why) ?? realRunAdvice(name),
+      type: remedyForRefusal(why) ?? realRunAdvice(name),
     })
     this.why = why
   }

@@ -1,7 +1,7 @@
 /** Finds out whether the nodes of a definition can be simulated. */
-import { remedyFor } from '../../cluster/base/platform.ts'
-import { unknownHostIn } from '../../cluster/definitions/host-names.ts'
+
 import { readable } from '../../cluster/processes/program-output.ts'
+import { remedyForRefusal } from '../../cluster/runtimes/nodejs/remedies.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { runSimulated } from './simulate.ts'
@@ -23,6 +23,6 @@ export async function whyNotSimulated({ scenarios, sweep, ...plan }: Plan): Prom
 
 /** Adds the way to remove an obstacle, if one is known. */
 export function withRemedy(why: string): string {
-  const remedy = remedyFor(why) ?? unknownHostIn(why)
+  const remedy = remedyForRefusal(why)
   return remedy === undefined ? why : `${why}. To simulate, ${remedy}`
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { remedyForRefusal } from '../remedies.ts'
 import { Machines } from './machines.fixture.ts'
 import { onTwo, projectWith } from './programs.fixture.ts'
 
@@ -27,6 +28,18 @@ test.each([
 ])('%s is refused, also if the program catches errors', async (code, why) => {
   const files = { 'main.cjs': `process.on('uncaughtException', () => 0)\ntry { ${code} } catch {}`, 'addon.node': '' }
   await expect(onTwo(files)).rejects.toThrow(new RegExp(`^n1 ${why}.* at /.*/main.cjs:2$`))
+})
+
+test.each([
+  ['thread-stream', "new (require('worker_threads').Worker)('', { eval: true })", /pino\(\)/],
+  ['better-sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
+  ['sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
+  ['database', "new (require('node:sqlite').DatabaseSync)(':memory:')", /node-sqlite3-wasm/],
+  ['level', "require('./addon.node')", /^none$/],
+])('the refusal of the package %s has its remedy', async (name, code, remedy) => {
+  const lib = { [`node_modules/${name}/index.js`]: code, [`node_modules/${name}/addon.node`]: '' }
+  const why = await onTwo({ 'main.cjs': `require('${name}')`, ...lib }).then(() => expect.fail(), String)
+  expect(remedyForRefusal(why) ?? 'none').toMatch(remedy)
 })
 
 test('a refusal in a package also names the line of the program', async () => {
