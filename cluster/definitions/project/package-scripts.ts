@@ -44,6 +44,19 @@ export function scriptLaunch(command: readonly string[], directory: string): Lau
   return undefined
 }
 
+/** The command with the package's directory, for a script that is left to the package manager. `undefined` if it runs none. */
+export function withPackageDirectory(command: readonly string[], directory: string): string[] | undefined {
+  const { words } = withoutVariables({ words: command, env: {}, directory, skipped: [] })
+  const call = callIn(words)
+  if (call === undefined) return undefined
+  const [program = ''] = words
+  const flag = { pnpm: '--dir', yarn: '--cwd' }[basename(program)] ?? '--prefix'
+  const from = resolve(directory, call.prefix)
+  const place = [flag, directoryWith('package.json', from) ?? from]
+  const script = [call.name, ...(flag === '--prefix' && call.args.length > 0 ? ['--'] : []), ...call.args]
+  return [...command.slice(0, -words.length), program, ...place, 'run', ...script]
+}
+
 /** The nearest directory with this file, from `directory` upwards. */
 export function directoryWith(name: string, directory: string): string | undefined {
   if (existsSync(join(directory, name))) return directory

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { warn } from '../../base/warnings.ts'
 import type { CommandLine } from '../definition.ts'
-import { directoryWith, scriptLaunch } from './package-scripts.ts'
+import { directoryWith, scriptLaunch, withPackageDirectory } from './package-scripts.ts'
 
 interface Place {
   /** That of the definition. */
@@ -16,6 +16,11 @@ interface Place {
 export const nodeProgram = /^(node(js)?|tsx|ts-node(-[\w-]+)?)$/
 const flagWithPath = /^(-r|--require|--import|--loader|--env-file|--env-file-if-exists|-P|--project|--tsconfig)$/
 
+const onlyLastCommand =
+  'faultline runs only the last command of the script in `start`. Run this yourself, also after each change of the code'
+const sharedDirectory =
+  "The script in `start` does not end in a plain Node.js command, so the package manager runs it. All nodes then share the project's directory. Pass them {dir} for their data."
+
 /** Each is given once, although all starts of all nodes come here. */
 const warnings = new Set<string>()
 
@@ -25,11 +30,13 @@ const warnings = new Set<string>()
  */
 export function commandInProject(command: CommandLine, place: Place): CommandLine {
   const launch = scriptLaunch(command.map(String), place.directory)
-  if (launch === undefined) return withTsconfig(withPaths(command, place))
+  if (launch === undefined) {
+    const managed = withPackageDirectory(command.map(String), place.directory)
+    if (managed) warnOnce(sharedDirectory)
+    return managed ?? withTsconfig(withPaths(command, place))
+  }
   const { directory, env, skipped, words } = launch
-  const warning = `faultline runs only the last command of the script in \`start\`. Run this yourself, also after each change of the code: ${skipped.join(' && ')}`
-  if (skipped.length > 0 && !warnings.has(warning)) warn(warning)
-  warnings.add(warning)
+  if (skipped.length > 0) warnOnce(`${onlyLastCommand}: ${skipped.join(' && ')}`)
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
   const all = [...(variables.length > 0 ? ['env', ...variables] : []), ...words]
   return withTsconfig(withPaths(all, { ...place, directory }))
@@ -43,6 +50,11 @@ export function nodeWordsIn(words: readonly string[]): { script: number; flags: 
   let at = program + 1
   for (; words[at]?.startsWith('-'); at += flagWithPath.test(words[at] ?? '') ? 2 : 1) flags.push(at)
   return { script: at, flags }
+}
+
+function warnOnce(text: string): void {
+  if (!warnings.has(text)) warn(text)
+  warnings.add(text)
 }
 
 function withPaths(command: CommandLine, { directory, written }: Place): CommandLine {
