@@ -55,7 +55,7 @@ const program = new Command('npx faultline')
     `
 Exit codes:
   0    valid
-  1    illegal, stuck, invariant, node-crash
+  1    illegal, stuck, invariant, node-crash, runaway
   2    unknown, vacuous
   3    harness (the test could not run)
   254  usage error

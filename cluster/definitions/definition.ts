@@ -156,6 +156,8 @@ export interface SystemDefinition<Client = unknown> {
   readonly stopSignal?: StopSignal
   /** Time after that signal at which the node is killed. Default: 10 s. */
   readonly stopTimeoutMs?: number
+  /** Multiplies the messages, callbacks and memory that a simulated run allows before it stops a node. Default: 1. */
+  readonly workBudget?: number
   /**
    * Parts of the names or errors of crashes that are no failures. Reports count them, and the node is started again after
    * one second. Default: none.

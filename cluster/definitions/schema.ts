@@ -245,6 +245,10 @@ export const stopFields = {
     'Milliseconds to wait after that signal before the node is killed. Default: 10000.',
     v.optional(v.pipe(wholeAbove0, v.maxValue(3_600_000, 'at most 3600000'))),
   ),
+  workBudget: described(
+    'Multiplies the messages, callbacks and memory that a simulated run allows before it stops a node. Default: 1.',
+    v.optional(v.pipe(v.number('a number above 0'), v.gtValue(0, 'a number above 0'))),
+  ),
   expectedCrashes: described(
     'Parts of the names or errors of crashes that are no failures. The node is started again.',
     v.optional(v.array(v.pipe(v.string(), v.regex(/\S/, 'a part of the name or error of a crash')))),

@@ -24,7 +24,7 @@ export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = t
       }
     }
     if (event.type !== 'node-dead' || event.wanted) continue
-    const state = isProgramError(event) ? undefined : states.get(event.node)
+    const state = isProgramError(event) || event.cause === 'runaway' ? undefined : states.get(event.node)
     if (state !== 'removed') crashes.add(event)
     if (state === 'leaving') doubtful.add(event)
   }

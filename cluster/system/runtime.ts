@@ -114,6 +114,33 @@ export interface SimulatedSetup extends Setup, Observers {
   readonly random?: Random | undefined
   /** Length of the main phase. */
   readonly durationMs: number
+  /** Without it, only a node's death shows that it has exceeded the budget of work, and an endless loop is refused. */
+  readonly ending?: EarlyEnding | undefined
+}
+
+/** How a simulation of the user's programs ends before its plan does. */
+export interface EarlyEnding {
+  /** That of an earlier run, which this one repeats. */
+  readonly cutoff?: Cutoff | undefined
+  /** The run must end at once, because the tester was interrupted. */
+  onInterrupt(): void
+  /** The run has ended within a callback that does not return. This function must hand over the result and end the process. */
+  onAbandoned(end: { readonly steps: number; readonly loop: SourceLine | undefined }): void
+}
+
+/** The number of events after which a run was interrupted, or after which the memory leak of a node was certain. */
+export interface Cutoff {
+  readonly step: number
+  readonly leaker?: NodeId
+  /** A sentence about the node whose callback had not returned when the run was interrupted. */
+  readonly inCallback?: string
+}
+
+export interface SourceLine {
+  /** That of its function. Absent if the function is anonymous. */
+  readonly name: string | undefined
+  readonly file: string
+  readonly line: number
 }
 
 /** Observers of a simulation, with times on its clock. They must not change the run. */
@@ -144,6 +171,10 @@ export interface Simulation {
   logs?(startUs: number): Record<string, string>
   /** See `Outcome`. */
   ignoredError?(): string | undefined
+  /** Says where the simulation has let time pass for a program. */
+  notes?(): readonly string[]
+  /** Present if the run has ended at a moment that its plan does not determine. */
+  cutoff?(): Cutoff | undefined
   /** A file that several nodes have written by mistake. */
   sharedFile?(): SharedFile | undefined
   /** The real files that the programs have opened, such as their modules. */

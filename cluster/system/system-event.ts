@@ -45,6 +45,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly errorKind?: LastError['kind']
       readonly frame?: string
       readonly logEnd?: string
+      /** What a runaway node did, as the end of a sentence about it. `error` has the kind, such as `endless loop`. */
+      readonly what?: string
       /** The definition lists this crash. It counts as `wanted`, and the node is started again. */
       readonly isExpected?: true
     }
@@ -149,8 +151,11 @@ export type ReportedEvent =
   /** How far the log is committed and applied, at most ten times a second. */
   | { readonly type: 'progress'; readonly commit: number; readonly applied: number }
 
-/** `stop`: the node was asked to shut down. `disk`: it exited while the tester had broken its disk. */
-export type DeathCause = 'kill' | 'stop' | 'power-cut' | 'crash-point' | 'disk' | 'itself'
+/**
+ * `stop`: the node was asked to shut down. `disk`: it exited while the tester had broken its disk. `runaway`: it exceeded the
+ * budget of work of a simulated run.
+ */
+export type DeathCause = 'kill' | 'stop' | 'power-cut' | 'crash-point' | 'disk' | 'itself' | 'runaway'
 
 /** The whole requests that the weather has held back, and those that it has sent again. */
 export interface RequestCounts {

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { emptyTally, withTally } from '../../results/situations/tally.ts'
+import { outcomes } from '../../results/store/outcome.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { closeIdleProcesses, Interrupted, isIsolated } from '../simulate/simulate.ts'
 import { type FinishedRun, simulate } from './finished-run.ts'
@@ -22,6 +23,10 @@ export interface RunsOptions extends RealOptions {
   readonly isTimeOver?: () => boolean
   /** May return a promise, for which the next run waits. */
   readonly onFinished: (finished: FinishedRun) => unknown
+  /** Gets the simulated seconds of the user's programs during a run. */
+  readonly onProgress?: (planned: PlannedRun, seconds: number) => void
+  /** If present, a run of the user's programs that the signal ends counts if it has failed by then. This gets the others. */
+  readonly onCutShort?: (finished: FinishedRun) => void
 }
 
 export type DoRuns = (options: RunsOptions) => Promise<void>
@@ -98,17 +103,26 @@ export function doPlanned(planned: PlannedRuns, options: PlannedOptions, run = d
 }
 
 async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
-  const { next, onFinished, jobs } = options
+  const { next, onFinished, onProgress, onCutShort, jobs } = options
   const threads = given ?? new Threads()
   const broken = new AbortController()
   const signal = AbortSignal.any([options.signal, broken.signal])
+  // A child process needs no thread that waits for it.
+  const doOne = (at: number, planned: PlannedRun): Promise<FinishedRun> =>
+    isIsolated(planned.plan.system.name)
+      ? simulate(planned, {
+          signal,
+          keepsInterrupted: onCutShort !== undefined,
+          onProgress: (seconds) => onProgress?.(planned, seconds),
+        })
+      : threads.simulate(at, planned)
   const doOneByOne = async (at: number): Promise<void> => {
     try {
       for (let planned = next(); planned !== undefined; planned = broken.signal.aborted ? undefined : next()) {
-        // A child process needs no thread that waits for it.
-        await onFinished(
-          await (isIsolated(planned.plan.system.name) ? simulate(planned, signal) : threads.simulate(at, planned)),
-        )
+        const finished = await doOne(at, planned)
+        const isCutShort = finished.recorded?.isUnrepeated && outcomes[finished.run.outcome].exitCode !== 1
+        if (isCutShort) onCutShort?.(finished)
+        else if (!broken.signal.aborted) await onFinished(finished)
       }
     } catch (error) {
       if (!(error instanceof Interrupted)) throw error

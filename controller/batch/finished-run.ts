@@ -14,7 +14,7 @@ import { systemNamed } from '../plan/parts.ts'
 import { numberOf } from '../plan/seed.ts'
 import { allScenarios } from '../planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../session/result.ts'
-import { runSimulated } from '../simulate/simulate.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-runs.ts'
 
 export interface FinishedRun {
@@ -29,18 +29,23 @@ export interface FinishedRun {
   readonly mainMs?: number
   /** See `SimulatedRun`. */
   readonly branchFingerprint?: string
+  /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
+  readonly recorded?: SimulatedRun
 }
 
 /** The signatures of the failures that have repeated in a new process. Further ones of these kinds are only counted. */
 const repeated = new Set<string>()
 
-/** Rejects with `Interrupted` if the signal ends the run. */
-export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promise<FinishedRun> {
+/** Rejects with `Interrupted` if the signal ends the run, unless `keepsInterrupted` is set. */
+export async function simulate(
+  planned: PlannedRun,
+  options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress'> = {},
+): Promise<FinishedRun> {
   const { plan } = planned
   const signaturesOf = (outcome: Outcome): string[] =>
     failuresOf(plan.system.name, outcome).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
-  const run = await runSimulated(plan, { repeats, signal, isDiscarded: true })
+  const run = await runSimulated(plan, { ...options, repeats, isDiscarded: true })
   for (const each of signaturesOf(run.outcome)) repeated.add(each)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {
@@ -49,7 +54,12 @@ export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promi
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
   const { branchFingerprint } = run
-  return { ...withFaults(finished, run), ...(branchFingerprint && { branchFingerprint }) }
+  const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
+  return {
+    ...withFaults(finished, run),
+    ...(branchFingerprint && { branchFingerprint }),
+    ...(isRecorded && { recorded: run }),
+  }
 }
 
 /** Adds what became of the faults of a run. */

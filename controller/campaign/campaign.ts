@@ -32,6 +32,7 @@ import { DiskLimit } from './disk-limit.ts'
 import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { HintExamples } from './hint-examples.ts'
+import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { Budget } from './work/budget.ts'
@@ -49,12 +50,14 @@ export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOpt
 }
 
 export interface PartOptions {
-  /** Limits the runs and the work on their findings together. Only the first run may end later. */
+  /** Limits the runs and the work on their findings together. Only the first run may end later: see `firstRunMs`. */
   readonly forMs?: number | undefined
 }
 
 /** An interrupted real run needs this time to stop its nodes. */
 const stopMs = 2_000
+/** A shorter campaign gives its first simulated run this time, so that it has a result. A first real run always finishes. */
+const firstRunMs = 15_000
 const writeEveryMs = 10_000
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
@@ -142,12 +145,16 @@ export class Campaign {
     const timeUp = new AbortController()
     const signal = AbortSignal.any([this.#options.signal, timeUp.signal])
     let timer: NodeJS.Timeout | undefined
-    const startTimer = (): void => {
+    const startTimer = (leastMs = 0): void => {
+      clearTimeout(timer)
       if ((mode === 'real' || isIsolated(planned.system)) && budget.leftMs < longestTimerMs)
-        timer ??= setTimeout(() => timeUp.abort(), Math.max(0, budget.leftMs - (mode === 'real' ? stopMs : 0)))
+        timer = setTimeout(() => timeUp.abort(), Math.max(leastMs, budget.leftMs - (mode === 'real' ? stopMs : 0)))
     }
     if (!round.isFirst) startTimer()
-    const state = (): string => `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed`
+    else if (mode === 'sim') startTimer(firstRunMs)
+    const longRuns = new LongRuns()
+    const state = (): string =>
+      `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed${longRuns.progressText()}`
     const progress = mode === 'sim' ? showProgress(state) : undefined
     const print = progress?.print ?? console.log
     let pending = this.#queue.pending(budget)
@@ -160,7 +167,7 @@ export class Campaign {
         root,
         signal,
         jobs: this.#options.jobs,
-        // The first run always begins and finishes, so that a short campaign has a result.
+        // The first run always begins, so that a short campaign has a result.
         next: () => {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
           given += Number(mayBegin)
@@ -168,7 +175,15 @@ export class Campaign {
           return next && round.waits.limited(next)
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
+        onProgress: (run, seconds) => longRuns.update(run.id, seconds),
+        onCutShort: (finished) => {
+          const text = longRuns.cutShortText(finished, {
+            isFirst: this.results.finished === 0 && timeUp.signal.aborted,
+          })
+          if (text !== undefined) print(text)
+        },
         onFinished: async (finished) => {
+          longRuns.end(finished.run.id)
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
           if (mayTest && (await this.#responses.discredits(finished, mode, print))) {

@@ -1,12 +1,14 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
 import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../../results/report/headline/headline.ts'
 import { count, moment, shortened } from '../../results/report/wording/figures.ts'
 import { occurrences, type Problem } from '../../results/store/problems.ts'
 
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */
-export function crashProblems(crashes: readonly Death[]): Problem[] {
+export function crashProblems(deaths: readonly Death[]): Problem[] {
+  const crashes = deaths.filter(({ cause }) => cause !== 'runaway')
   const detail = isOnceEach(crashes) ? nodesOf(crashes) : `${nodesOf(crashes)} (${count(crashes.length)} crashes)`
   return byName(crashes).map(({ first, name, same }) => {
     const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
@@ -20,6 +22,31 @@ export function crashProblems(crashes: readonly Death[]): Problem[] {
       ...occurrences(same.map(({ timeUs }) => timeUs)),
     }
   })
+}
+
+/** The node that has exceeded the budget of a simulated run, which has ended the run. */
+export function runawayProblems(deaths: readonly Death[], faults: readonly FaultEvidence[]): Problem[] {
+  const active = faults.filter(({ beganUs, endedUs }) => beganUs !== undefined && endedUs === undefined).map(faultText)
+  const situation = active.length === 0 ? 'No fault was active' : `Active faults: ${[...new Set(active)].join('; ')}`
+  return deaths
+    .filter(({ cause }) => cause === 'runaway')
+    .map((death) => {
+      const { logEnd, node, timeUs, what } = death
+      const name = crashName(death)
+      const log = logEnd === undefined ? '' : `. The log of ${node} ends with:\n${logEnd}`
+      return {
+        outcome: 'runaway',
+        type: 'crash',
+        name,
+        title: `${outcomeTitles.runaway}: ${node} with ${shortened(name, 80)}`,
+        cause: `${node} ${what} ${situation}${log}`,
+        ...occurrences([timeUs]),
+      }
+    })
+}
+
+function faultText({ planned, resolved }: FaultEvidence): string {
+  return resolved ? `${planned.fault} (${resolved.text})` : planned.fault
 }
 
 /** Counts the crashes that the definition lists in `expectedCrashes`. */

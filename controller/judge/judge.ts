@@ -16,7 +16,7 @@ import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { mainEndUs, type SessionResult } from '../session/result.ts'
 import { availabilityOf } from './availability.ts'
-import { crashProblems } from './crashes.ts'
+import { crashProblems, runawayProblems } from './crashes.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
@@ -94,6 +94,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...anomalies,
     ...(malformed ? [malformed] : []),
     ...crashProblems(result.crashes),
+    ...runawayProblems(result.crashes, evidence),
     ...harnessReasons(result).filter(({ cause }) => !mistakes.includes(cause)),
     ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupReason('workload', message)),
     ...absenceReasons(result),

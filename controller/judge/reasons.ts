@@ -217,7 +217,9 @@ export function vacuousReasons(
   const evidence = result.evidence.filter((each) => !isOfExamination(each))
   if (result.isInterrupted) {
     const missing = result.recovery ? 'before its final reads' : 'before the recovery'
-    return [reasonFor('vacuous', `the run was interrupted ${missing}`, 'interrupted')]
+    const hasRunaway = result.crashes.some(({ cause }) => cause === 'runaway')
+    const how = hasRunaway ? 'ended with its runaway node' : 'was interrupted'
+    return [reasonFor('vacuous', `the run ${how}${hasRunaway ? ',' : ''} ${missing}`, 'interrupted')]
   }
   const refuted = evidence.find((each) => each.refuted !== undefined)
   if (refuted)

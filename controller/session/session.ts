@@ -197,6 +197,15 @@ export class Session {
     }
   }
 
+  /** Ends a simulated run at this instant. Its faults stay active, and its open ops get no response. */
+  abort(): void {
+    if (this.#phase === 'over') return
+    this.#isInterrupted = true
+    this.#finish([])
+    this.#cancelTimer()
+    this.#clients?.stop()
+  }
+
   /** `startMs` is the time that the system needed to start. */
   #main(startMs: number): void {
     this.#enter('main')
@@ -430,7 +439,8 @@ export class Session {
     this.#unsubscribe()
     const { examined = [] } = this.#examinations ?? {}
     const { system } = this.#options
-    const history = this.history?.events ?? []
+    // Open ops may still end.
+    const history = this.#options.isSimulated ? [...(this.history?.events ?? [])] : (this.history?.events ?? [])
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
     const mayExitIfRemoved = this.#options.kind.isBlackBox
     // The error of a failed start already describes its crashes.
@@ -464,6 +474,7 @@ export class Session {
     this.#options.audit?.observe(event)
     this.#log.add(event)
     this.#failFast?.observeSystem(event)
+    if (event.type === 'node-dead' && event.cause === 'runaway') return this.abort()
     if (event.type === 'node-dead' && this.#options.plan.endsAtViolation && isCertainCrash(event, this.#log.events))
       this.#endAtViolation(`${event.node} had crashed`)
     if (this.#options.plan.endsAtBrokenRule && this.#phase === 'main' && mayBreakRule(event)) this.#endIfRuleIsBroken()

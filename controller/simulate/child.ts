@@ -5,11 +5,21 @@ import { format } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { startWatchdog } from '../../cluster/runtimes/nodejs/guest/watchdog.ts'
+import { setKnownLoops, startWatchdog } from '../../cluster/runtimes/nodejs/budget/watchdog.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
-import { frameOf, frameReader, isLast, type Job, type Observed, type Request, type Response } from './frames.ts'
+import {
+  channelFd,
+  frameOf,
+  frameReader,
+  isLast,
+  type Job,
+  type Observed,
+  type Request,
+  type Response,
+  watchdogFd,
+} from './frames.ts'
+import type { SimulatedRun } from './simulate-here.ts'
 
-const channel = 3
 /**
  * Programs leak memory into the objects that they share, and V8 returns little of it. Without a leak, the process stays at
  * 280 to 330 MB. A new one needs several runs to regain its speed.
@@ -22,9 +32,10 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
 
 const { simulateHere } = await import('./simulate-here.ts')
 const { testInSimulation } = await import('../responses/own-cluster.ts')
-startWatchdog(Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS), (refusal) => {
-  send({ refusal })
-  process.kill(process.pid, 'SIGKILL')
+startWatchdog({
+  limitS: Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS),
+  fd: watchdogFd,
+  onRefusal: (refusal) => sendAndDie({ refusal }),
 })
 for (let job = receive(), isFirst = true; job !== undefined; job = receive(), isFirst = false) {
   const response = await perform(job).catch(failure)
@@ -45,26 +56,36 @@ async function perform(request: Request): Promise<Response> {
   return 'responsesOf' in request ? { findings: await testInSimulation(request.responsesOf) } : simulate(request)
 }
 
-async function simulate({ plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved }: Job): Promise<Response> {
+async function simulate({ plan, isObserved, knownLoops, ...options }: Job): Promise<Response> {
   const observed: Observed[] = []
   const before = process.cpuUsage()
-  const { responses, ...run } = await simulateHere(plan, {
-    failFast,
-    ignoresStalls,
-    inspect,
-    isDiscarded,
+  const responseWith = ({ responses, ...run }: SimulatedRun): Extract<Response, { run: unknown }> => {
+    // Only this process knows the secrets that the steps of the run have read.
+    const shown = observed.map(
+      (each): Observed => ('trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each),
+    )
+    const { user, system } = process.cpuUsage(before)
+    // The pages of a leaked buffer need not be resident.
+    const isLast = run.cutoff !== undefined || residentBytes() > maxBytes
+    return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed: shown, isLast }
+  }
+  setKnownLoops(knownLoops)
+  const run = await simulateHere(plan, {
+    ...options,
     hashes: true,
     ...(isObserved && {
       onTrace: (...trace) => observed.push({ trace }),
       onSystem: (event) => observed.push({ event }),
     }),
+    onAbandoned: (run, loop) => sendAndDie({ ...responseWith(run), isLast: true, loop }),
   })
-  // Only this process knows the secrets that the steps of the run have read.
-  const shown = observed.map(
-    (each): Observed => ('trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each),
-  )
-  const { user, system } = process.cpuUsage(before)
-  return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed: shown, isLast: residentBytes() > maxBytes }
+  return responseWith(run)
+}
+
+/** Works in the middle of a callback that never returns. */
+function sendAndDie(response: Response): void {
+  send(response)
+  process.kill(process.pid, 'SIGKILL')
 }
 
 /** Linux reports the current size in `/proc`, which a sandbox may hide. The peak size then stands in for it. */
@@ -89,7 +110,7 @@ function receive(): Request | undefined {
   const read = frameReader<Request>()
   for (;;) {
     const chunk = Buffer.alloc(65_536)
-    const bytes = readSync(channel, chunk)
+    const bytes = readSync(channelFd, chunk)
     const job = bytes === 0 ? undefined : read(chunk.subarray(0, bytes))
     if (bytes === 0 || job !== undefined) return job
   }
@@ -97,5 +118,5 @@ function receive(): Request | undefined {
 
 function send(response: Response): void {
   const frame = frameOf(response)
-  for (let at = 0; at < frame.length; ) at += writeSync(channel, frame, at)
+  for (let at = 0; at < frame.length; ) at += writeSync(channelFd, frame, at)
 }

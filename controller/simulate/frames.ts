@@ -1,7 +1,7 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../cluster/base/usage.ts'
-import type { Inspection } from '../../cluster/system/runtime.ts'
+import type { Cutoff, Inspection, SourceLine } from '../../cluster/system/runtime.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
@@ -15,7 +15,13 @@ export interface Job {
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined
+  readonly cutoff: Cutoff | undefined
+  /** The endless loops that earlier runs have found. */
+  readonly knownLoops: readonly SourceLine[]
 }
+
+/** The descriptors of the simulating process for these messages, and for the thread of its watchdog. */
+export const [channelFd, watchdogFd] = [3, 4]
 
 /** A run, or a test of what the responses of a plan's system mean. */
 export type Request = Job | { readonly responsesOf: Plan }
@@ -26,7 +32,12 @@ export type Observed =
 
 export type Response =
   /** After the last run, the process exits to free its memory. */
-  | { readonly run: SimulatedRun; readonly observed: readonly Observed[]; readonly isLast: boolean }
+  | {
+      readonly run: SimulatedRun
+      readonly observed: readonly Observed[]
+      readonly isLast: boolean
+      readonly loop?: SourceLine | undefined
+    }
   | { readonly findings: readonly Finding[] }
   | { readonly refusal: string }
   | { readonly usage: UsageFacts }

@@ -1,22 +1,19 @@
 /**
- * Simulates plans in child processes, which stay for later plans. A program can leave state behind in one, or read
+ * Simulates plans in child processes. A program can leave state behind in one, or read
  * something that the simulation does not control. So a failure is repeated in a new process before it is returned.
  */
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import module from 'node:module'
-import type { Socket } from 'node:net'
-import { dirname } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { UsageError } from '../../cluster/base/usage.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import type { Finding } from '../responses/verdicts.ts'
-import { frameOf, frameReader, isLast, type Job, type Observed, type Request, type Response } from './frames.ts'
+import type { Job, Observed } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
+import { Interrupted, type Simulated, Simulator, takeSimulator } from './simulator.ts'
+
+export { closeIdleProcesses, Interrupted } from './simulator.ts'
 
 interface Isolated {
   readonly plan: Plan
@@ -24,45 +21,43 @@ interface Isolated {
   readonly flags: readonly string[]
 }
 
-type Simulated = Extract<Response, { run: unknown }>
-
-/** The signal of a simulation was aborted before its end. */
-export class Interrupted extends Error {}
-
-/** Only flags that leave `v8.cachedDataVersionTag` unchanged, so that the compiled code of Node.js and of the tester is reused. */
-const heapFlags = ['--max-semi-space-size=16']
+type PlainJob = Omit<Job, 'knownLoops'>
 
 /** The hashes of the runs that a new process has repeated. */
 const repeated = new Set<string>()
 
 /**
  * Rejects with `SimulationRefused` if a program leaves the simulation, or if a failure does not repeat. Rejects with
- * `Interrupted` as soon as the signal is aborted.
+ * `Interrupted` as soon as the signal is aborted, unless `keepsInterrupted` is set and the run responds.
  */
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
-  const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, signal } = options
-  const { repeats = ({ outcome }: Outcome) => isFailure(outcome) } = options
-  const job = {
-    plan,
-    failFast,
-    ignoresStalls,
-    inspect,
-    isDiscarded,
-    isObserved: onTrace !== undefined || onSystem !== undefined,
-  }
-  const key = keyOf(flags)
-  let simulator = (!inspect && takeIdle(key)) || new Simulator(flags, key)
-  const inNewProcess = (again: Job): Promise<Simulated> => {
+  const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, cutoff, signal } = options
+  const { repeats = ({ outcome }: Outcome) => isFailure(outcome), keepsInterrupted, onProgress } = options
+  const isObserved = onTrace !== undefined || onSystem !== undefined
+  const job = { plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved, cutoff }
+  let simulator = inspect ? new Simulator(flags) : takeSimulator(flags)
+  const inNewProcess = (again: PlainJob): Promise<Simulated> => {
     simulator.close()
-    simulator = new Simulator(flags, key)
-    return simulator.simulate(again, signal)
+    simulator = new Simulator(flags)
+    return simulator.simulate(again, { signal, onProgress })
   }
-  const first = await simulator.simulate(job, signal)
+  const first = await simulator.simulate(job, options)
   const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
   const isRepeated = isWanted && !inspect && !repeated.has(hashOf(first))
-  const { run, observed } = isRepeated ? await confirmed(first, job, inNewProcess) : first
+  const isCutShort = keepsInterrupted && signal?.aborted && first.run.cutoff !== undefined
+  // A caller that keeps what it has seen also wants to store a new failure.
+  const again = { ...job, cutoff: first.run.cutoff, isDiscarded: isDiscarded && !keepsInterrupted }
+  const repetition = async (): Promise<Simulated> => {
+    try {
+      return await confirmed(first, again, inNewProcess)
+    } catch (error) {
+      if (error instanceof Interrupted && keepsInterrupted) return unrepeated(first)
+      throw error
+    }
+  }
+  const { run, observed } = isCutShort ? unrepeated(first) : isRepeated ? await repetition() : first
   if (inspect) simulator.close()
-  else idle.push(simulator)
+  else simulator.release()
   for (const each of observed) {
     if ('trace' in each) onTrace?.(...each.trace)
     else onSystem?.(each.event)
@@ -75,23 +70,25 @@ export async function testResponsesIsolated(
   { plan, flags }: Isolated,
   signal?: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const key = keyOf(flags)
-  const simulator = takeIdle(key) ?? new Simulator(flags, key)
-  const response = await simulator.send({ responsesOf: plan }, signal)
-  idle.push(simulator)
+  const simulator = takeSimulator(flags)
+  const response = await simulator.send({ responsesOf: plan }, { signal })
+  simulator.release()
   assert('findings' in response)
   return response.findings
 }
 
-function keyOf(flags: readonly string[]): string {
-  return JSON.stringify([flags, process.cwd(), process.env])
+function unrepeated({ run, ...others }: Simulated): Simulated {
+  const { outcome } = run
+  const note = 'the run was stopped before its failure could be repeated in a new process. `replay` does that'
+  const notes = isFailure(outcome.outcome) ? [...outcome.notes, note] : outcome.notes
+  return { ...others, run: { ...run, outcome: { ...outcome, notes }, isUnrepeated: true } }
 }
 
 /** If a used process disagrees with new ones, the new ones count: a replay starts a new process too. */
 async function confirmed(
   first: Simulated,
-  job: Job,
-  inNewProcess: (job: Job) => Promise<Simulated>,
+  job: PlainJob,
+  inNewProcess: (job: PlainJob) => Promise<Simulated>,
 ): Promise<Simulated> {
   const again = await inNewProcess(job)
   const hash = hashOf(again)
@@ -130,94 +127,4 @@ export function firstDifference(a: readonly Observed[], b: readonly Observed[]):
     return `The first difference:\n  first run:  ${lines[0]}\n  second run: ${lines[1]}`
   }
   return undefined
-}
-
-/** The processes that wait for a plan. There are never more than have been busy at once. */
-let idle: Simulator[] = []
-
-function takeIdle(key: string): Simulator | undefined {
-  for (const each of idle) if (each.key !== key) each.close()
-  idle = idle.filter(({ isOpen }) => isOpen)
-  return idle.pop()
-}
-
-/** Frees the memory of the processes that wait, except for so many. */
-export function closeIdleProcesses(kept = 0): void {
-  idle = idle.filter(({ isOpen }) => isOpen)
-  for (const each of idle.splice(kept)) each.close()
-}
-
-/** A process that runs `child.ts`. It also exits when this process ends. */
-class Simulator {
-  /** What it was started with. */
-  readonly key: string
-  isOpen = true
-  readonly #child: ChildProcess
-  readonly #channel: Socket
-  #errors = ''
-  #showsErrors = false
-  #respond: (response: Response) => void = () => undefined
-
-  constructor(flags: readonly string[], key: string) {
-    this.key = key
-    const entry = fileURLToPath(new URL('./child.ts', import.meta.url))
-    const cache = module.getCompileCacheDir?.()
-    this.#child = spawn(process.execPath, [...flags, '--no-warnings', ...heapFlags, entry], {
-      stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
-      env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env },
-    })
-    const [, , errors, channel] = this.#child.stdio as unknown as Socket[]
-    if (errors === undefined || channel === undefined) throw new Error('the simulating process has no pipes')
-    this.#channel = channel
-    const read = frameReader<Response>()
-    channel.on('data', (chunk: Buffer) => {
-      const response = read(chunk)
-      if (response) this.#respond(response)
-    })
-    channel.on('error', () => undefined) // The exit of the process is reported.
-    errors.on('data', (chunk) => {
-      if (this.#showsErrors) process.stderr.write(chunk)
-      this.#errors = (this.#errors + chunk).slice(-3000)
-    })
-    this.#child.on('error', (error) => this.#respond({ refusal: `the simulating process did not start: ${error}` }))
-    this.#child.on('close', (code, signal) => {
-      this.isOpen = false
-      const refusal = `the simulating process ended with ${signal ?? `exit ${code}`}\n${this.#errors}`.trimEnd()
-      this.#respond({ refusal })
-    })
-    for (const handle of [errors, channel, this.#child]) handle.unref()
-  }
-
-  async simulate(job: Job, signal: AbortSignal | undefined): Promise<Simulated> {
-    this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
-    const response = await this.send(job, signal)
-    assert('run' in response)
-    return response
-  }
-
-  async send(request: Request, signal: AbortSignal | undefined): Promise<Response> {
-    const { seed } = 'plan' in request ? request.plan : request.responsesOf
-    const interrupt = (): void => this.close()
-    signal?.addEventListener('abort', interrupt)
-    for (const handle of [this.#channel, this.#child]) handle.ref()
-    const response = await new Promise<Response>((resolve) => {
-      this.#respond = resolve
-      if (signal?.aborted) interrupt()
-      else this.#channel.write(frameOf(request))
-    })
-    for (const handle of [this.#channel, this.#child]) handle.unref()
-    signal?.removeEventListener('abort', interrupt)
-    if (isLast(response)) this.close()
-    if ('run' in response || 'findings' in response) return response
-    if (signal?.aborted) throw new Interrupted()
-    if ('usage' in response) throw new UsageError(response.usage)
-    throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`)
-  }
-
-  close(): void {
-    this.isOpen = false
-    this.#child.kill('SIGKILL')
-    this.#channel.destroy()
-    this.#respond({ refusal: 'it was stopped' })
-  }
 }

@@ -119,7 +119,11 @@ export async function oldCodeOf(run: RunWithoutHistory): Promise<OldCode | undef
     const copy = join(unpack(archive, fs.realpathSync(dirname(resolve(name)))), basename(name))
     const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
     const failFast = run.environment.hasFailedFast === true
-    const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast })
+    const again = await runSimulated(named(run.plan, copy), {
+      repeats: 'never',
+      failFast,
+      cutoff: run.environment.cutoff,
+    })
     const different = differences(readRun(run.dir), again)
     if (different.length === 0)
       return { run, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }

@@ -293,11 +293,20 @@ describe('a simulation is refused', () => {
     })
   })
 
-  test.each(['', 'await 0'])('for the endless loop `for (;;) %s`', { tags: ['long'] }, async (body) => {
-    vi.stubEnv('FAULTLINE_LOOP_LIMIT', '2')
-    const system = primaryWith((code) => `setTimeout(async () => { for (;;) ${body}; }, 2000)\n${code}`)
-    await expect(simulate(system, {})).rejects.toThrow(/n\d has run for 2 s .* at .*primary.mjs:1;/)
-  })
+  test.each(['', 'await 0'])(
+    "for the loop `for (;;) %s` in the definition's client",
+    { tags: ['long'] },
+    async (body) => {
+      vi.stubEnv('FAULTLINE_LOOP_LIMIT', '2')
+      const system = primaryWith((code) => code).replace(/yaml$/, 'mjs.ts')
+      const definition = `export default { ports: { http: 'both' }, connect: async () => { for (;;) ${body}; }, operations: { read: () => 0, write: () => 0 },
+      start: ({ index, port, host }) => ['node', import.meta.dirname + '/primary.mjs', 'none', index, port.http, host] }`
+      writeFileSync(system, definition)
+      await expect(simulate(system, {})).rejects.toThrow(
+        /the client of the definition has run for 2 s .* at .*primary.mjs.ts:1;/,
+      )
+    },
+  )
 
   test('for a failure that does not repeat, with the first difference', { tags: ['long'] }, async () => {
     const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"

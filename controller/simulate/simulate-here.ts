@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { masked } from '../../cluster/base/secrets.ts'
-import type { Observers } from '../../cluster/system/runtime.ts'
+import type { Cutoff, Observers, Simulation, SourceLine } from '../../cluster/system/runtime.ts'
 import type { NodeMessage } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { type Plan, setupOf } from '../../nemesis/plan/plan.ts'
-import type { Outcome } from '../../results/store/outcome.ts'
+import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { judge } from '../judge/judge.ts'
 import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
 import { withResponders } from '../judge/responses.ts'
@@ -42,6 +42,10 @@ export interface SimulatedRun extends SessionResult {
   readonly openedFiles?: readonly string[]
   /** The processor time of a simulation that had its own process. */
   readonly cpuSeconds?: number
+  /** Present if the run has ended at a moment that its plan does not determine. */
+  readonly cutoff?: Cutoff
+  /** The signal has cut the run short, or has left no time to repeat its failure in a new process. */
+  readonly isUnrepeated?: boolean
 }
 
 export interface SimulateOptions extends Observers {
@@ -64,9 +68,20 @@ export interface SimulateOptions extends Observers {
   readonly repeats?: 'always' | 'never' | ((outcome: Outcome) => boolean) | undefined
   /** Ends a run of the user's programs, which may take minutes. Other simulations always finish. */
   readonly signal?: AbortSignal | undefined
+  /** After the signal, return what the run has seen so far. Default: reject with `Interrupted`. */
+  readonly keepsInterrupted?: boolean | undefined
+  /** Gets the simulated seconds of a run of the user's programs, about twice a second. */
+  readonly onProgress?: ((seconds: number) => void) | undefined
+  /** That of an earlier run of the same plan, which this one repeats exactly. */
+  readonly cutoff?: Cutoff | undefined
 }
 
-export async function simulateHere(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
+interface HereOptions extends SimulateOptions {
+  /** Gets the run instead of the caller if it has ended within an endless loop. It must end this process. */
+  readonly onAbandoned?: (run: SimulatedRun, loop: SourceLine | undefined) => void
+}
+
+export async function simulateHere(plan: Plan, options: HereOptions = {}): Promise<SimulatedRun> {
   const {
     onTrace,
     onSystem,
@@ -75,6 +90,10 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     ignoresStalls,
     repeats,
     signal,
+    keepsInterrupted,
+    onProgress,
+    cutoff: knownCutoff,
+    onAbandoned,
     isDiscarded,
     keepsMessagesAt,
     ...observers
@@ -95,7 +114,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   const audit = auditOf(plan, kind)
   const traffic = !isDiscarded && (keepsMessagesAt ?? runtime.isolation) ? new RunWire(kind, audit) : undefined
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
-  const simulation = await runtime.create({
+  const simulation: Simulation = await runtime.create({
     ...setupOf(plan, workload),
     seed,
     world,
@@ -104,11 +123,16 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     durationMs: plan.durationMs,
     random: branches?.random(seed),
     onTrace: (hash ?? branches ?? onTrace) && traced,
+    ending: {
+      cutoff: knownCutoff,
+      onInterrupt: () => session.abort(),
+      onAbandoned: ({ steps, loop }) => onAbandoned?.(conclude(steps), loop),
+    },
   })
   const { system, clock } = simulation
   traffic?.follow(system)
   let result: SessionResult | undefined
-  const session = new Session({
+  const session: Session = new Session({
     plan,
     parts,
     kind,
@@ -132,43 +156,52 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   const ignoreUncaught = onUncaught((what) => {
     uncaught ??= what
   })
-  try {
-    session.start()
-    const steps = await simulation.runUntil(() => result !== undefined)
+  const conclude = (steps: number): SimulatedRun => {
     assert(result !== undefined, 'the simulation returned before the run had ended')
+    const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, uncaught] }
     const { startUs } = session
     const logs = simulation.logs?.(startUs ?? 0)
-    const logged = logErrorsOf(simulatedLines(logs), result.evidence)
-    const conditions = {
+    const logged = logErrorsOf(simulatedLines(logs), ended.evidence)
+    const outcome = judge(plan, workload, withResponders(ended), {
       kind,
       logErrors: logged.occurrences,
       audited: system.audited?.(startUs) ?? {},
-      rules: checkRules(result.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
-    }
-    let outcome = judge(plan, workload, withResponders(result), conditions)
-    await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
-    if (uncaught !== undefined) {
-      result = { ...result, harness: [...result.harness, uncaught] }
-      outcome = judge(plan, workload, withResponders(result), conditions)
-    }
+      rules: checkRules(ended.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
+    })
     const ignoredError = simulation.ignoredError?.()
-    const notes = [...(traffic?.notesOf(outcome).map(masked) ?? []), ...(ignoredError ? [ignoredError] : [])]
+    const cutoff = simulation.cutoff?.()
+    const notes = [
+      ...(traffic?.notesOf(outcome).map(masked) ?? []),
+      ...(ignoredError ? [ignoredError] : []),
+      ...(simulation.notes?.() ?? []),
+      ...sharedFileNotes(simulation.sharedFile?.(), outcome),
+    ]
+    const keepsLogs = !isDiscarded || isFailure(outcome.outcome)
     return {
-      ...result,
+      ...ended,
       outcome: {
         ...outcome,
         ...logged.summary,
         ...(ignoredError && { ignoredError }),
-        notes: [...outcome.notes, ...notes, ...sharedFileNotes(simulation.sharedFile?.(), outcome)],
+        notes: [...outcome.notes, ...notes],
       },
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,
       digest: hash?.copy().digest('hex').slice(0, 16) ?? '',
+      ...(cutoff && { cutoff }),
       ...(branches && { branchFingerprint: branches.fingerprint() }),
-      ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
-      ...(!isDiscarded && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
+      ...(traffic && { messages: traffic.messagesOf(outcome, ended, startUs ?? 0) }),
+      ...(keepsLogs && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
     }
+  }
+  try {
+    session.start()
+    const steps = await simulation.runUntil(() => result !== undefined)
+    const run = conclude(steps)
+    const before = uncaught
+    await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
+    return uncaught === before ? run : conclude(steps)
   } finally {
     ignoreUncaught()
     await simulation.close?.()

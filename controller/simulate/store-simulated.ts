@@ -39,6 +39,7 @@ export async function storeSimulated(
     ...(revision && { revision }),
     repeatsPlanFile,
     ...(run.frozen && { hasFailedFast: true }),
+    ...(run.cutoff && { cutoff: run.cutoff }),
     ...(run.logs && { fingerprint: run.digest }),
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
     ...(code?.isComplete && { keepsCode: true }),
@@ -81,7 +82,8 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
 /** Repeats a run that has not recorded its messages. */
 async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<readonly StoredMessage[]> {
   const { outcome, events, startUs, frozen } = run
-  if (outcome.outcome === 'valid') return []
+  // An interrupted run has no time left for that.
+  if (outcome.outcome === 'valid' || run.isUnrepeated) return []
   const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
   return (await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })).messages ?? []
 }

@@ -2,7 +2,7 @@
 import { rules } from '../../cluster/audit/rules.ts'
 import { nameOf, outcomeTitles, ruleTitle } from '../report/headline/headline.ts'
 import { commandOn } from '../report/wording/shell.ts'
-import { outcomes } from '../store/outcome.ts'
+import { isDeathOutcome, outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
 import type { Example, Finding, FindingStatus } from './finding.ts'
 import { failureNamed, originalSignatureOf, word } from './signatures.ts'
@@ -32,7 +32,7 @@ export function findingTitle({ signature, outcome, title }: Named & Pick<Example
   if (cause === '') return outcomeTitles[outcome]
   if (outcome === 'invariant' || invariants.has(cause) || isMembershipRule(cause)) return ruleTitle(cause)
   const words = cause.replaceAll('-', ' ')
-  if (outcome === 'node-crash') return `${outcomeTitles[outcome]}: ${title?.match(/ with (.+)/)?.[1] ?? words}`
+  if (isDeathOutcome(outcome)) return `${outcomeTitles[outcome]}: ${title?.match(/ with (.+)/)?.[1] ?? words}`
   const start = title?.slice(0, cause.length) ?? ''
   return causeTitles.get(cause) ?? (word(start) === cause ? start : nameOf(words))
 }

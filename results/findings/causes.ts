@@ -9,7 +9,15 @@ import { worstOutcomeOf } from './relation.ts'
 import { failureNamed, signatureOf } from './signatures.ts'
 import { generalStall } from './stalls.ts'
 
-export const worstFirst: readonly OutcomeName[] = ['illegal', 'invariant', 'node-crash', 'harness', 'stuck', 'unknown']
+export const worstFirst: readonly OutcomeName[] = [
+  'illegal',
+  'invariant',
+  'node-crash',
+  'runaway',
+  'harness',
+  'stuck',
+  'unknown',
+]
 
 export function isWorse(one: Pick<Finding, 'outcome'>, other: Pick<Finding, 'outcome'>): boolean {
   return worstFirst.indexOf(one.outcome) < worstFirst.indexOf(other.outcome)

@@ -3,7 +3,7 @@ import { crashesIn } from '../../cluster/system/crashes.ts'
 import type { NodeMessage } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { isFields } from './fields.ts'
-import type { Outcome } from './outcome.ts'
+import { isDeathOutcome, type Outcome } from './outcome.ts'
 
 /** Its times are on the history's clock. */
 export type StoredMessage = NodeMessage
@@ -23,8 +23,8 @@ export function failureOf(outcome: Outcome | undefined, events: readonly SystemE
   const answers = (outcome?.anomaly?.core ?? []).map(({ callUs, returnUs = callUs }) => returnUs)
   if (answers.length > 0) return { timeUs: Math.max(...answers), what: 'the last response of the anomaly arrived' }
   const death = crashesIn(events)[0] ?? crashesIn(events, { mayExitIfRemoved: false })[0]
-  if (outcome?.outcome === 'node-crash' && death !== undefined)
-    return { timeUs: death.timeUs, what: `${death.node} crashed` }
+  if (isDeathOutcome(outcome?.outcome) && death !== undefined)
+    return { timeUs: death.timeUs, what: `${death.node} ${death.cause === 'runaway' ? 'was stopped' : 'crashed'}` }
   return { timeUs: endUs, what: 'the run ended' }
 }
 

@@ -20,6 +20,7 @@ export const outcomes = {
   stuck: { exitCode: 1, sign: '■', meaning: 'the system did not recover after all faults had ended' },
   invariant: { exitCode: 1, sign: '‡', meaning: 'the nodes broke an invariant of Raft, or of their member lists' },
   'node-crash': { exitCode: 1, sign: '†', meaning: 'a node exited unexpectedly' },
+  runaway: { exitCode: 1, sign: '∞', meaning: 'a simulated node ran into an endless loop, a storm or a memory leak' },
   unknown: { exitCode: 2, sign: '?', meaning: 'the checker could not decide the history' },
   vacuous: {
     exitCode: 2,
@@ -45,6 +46,11 @@ export function lookOf(outcome: OutcomeName | undefined): { sign: string; tone: 
 /** Whether an outcome is a finding. A vacuous run only proves little. */
 export function isFailure(outcome: OutcomeName): boolean {
   return outcome !== 'valid' && outcome !== 'vacuous'
+}
+
+/** Whether the failure is the death of a node. */
+export function isDeathOutcome(outcome: OutcomeName | undefined): boolean {
+  return outcome === 'node-crash' || outcome === 'runaway'
 }
 
 export interface Anomaly {
@@ -237,7 +243,7 @@ export const noticeableLagMs = 250
 
 /** Whether the setup failed or a node crashed before the first operation. Figures about the history then say nothing. */
 export function hasNotBegun(outcome: Pick<Outcome, 'outcome' | 'counts'> | undefined): boolean {
-  if (outcome?.outcome !== 'harness' && outcome?.outcome !== 'node-crash') return false
+  if (outcome === undefined || (outcome.outcome !== 'harness' && !isDeathOutcome(outcome.outcome))) return false
   return outcome.counts.ok + outcome.counts.fail + outcome.counts.info === 0
 }
 

@@ -1,6 +1,7 @@
 /** What the directory of a run contains: its files, their versions, and all of them read back as a `LoadedRun`. */
 import { join } from 'node:path'
 import type { Header, HistoryEvent, Matched } from 'porcupine-ts/formats'
+import type { Cutoff } from '../../cluster/system/runtime.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Protocol } from '../../cluster/system/system-kind.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
@@ -60,6 +61,8 @@ export interface Environment {
   readonly repeatsPlanFile?: boolean
   /** `--fail-fast` has ended the run, so an exact replay needs it too. Only simulated runs record it. */
   readonly hasFailedFast?: boolean
+  /** A simulated run has ended at a moment that its plan does not determine, so an exact replay needs this too. */
+  readonly cutoff?: Cutoff
   /** A hash of all bytes that simulated programs sent, with their times. */
   readonly fingerprint?: string
   /** The simulated seconds of those programs in one second of processor time. */

@@ -93,6 +93,7 @@ const linearizable =
 const expectations: Readonly<Partial<Record<OutcomeName, string>>> = {
   stuck: 'the system serves requests again soon after all faults have ended.',
   'node-crash': 'a node keeps running unless it is killed.',
+  runaway: 'a node returns to its event loop, and its messages and memory stay within bounds.',
   invariant: 'the nodes keep the invariants of Raft.',
 }
 

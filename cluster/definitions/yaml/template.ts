@@ -54,7 +54,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
   const nodes = fields.nodes ?? (Array.isArray(hostname) ? hostname.length : undefined)
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
-  const { expectedCrashes, projectFiles, startTimeoutMs, stopSignal, stopTimeoutMs, upgrade } = fields
+  const { expectedCrashes, projectFiles, startTimeoutMs, stopSignal, stopTimeoutMs, upgrade, workBudget } = fields
   const second = upgrade?.start === undefined ? undefined : words(upgrade.start)
   if (second && members?.start !== undefined)
     throw new DefinitionError(
@@ -73,6 +73,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...(startTimeoutMs && { startTimeoutMs }),
     ...(stopSignal && { stopSignal }),
     ...(stopTimeoutMs && { stopTimeoutMs }),
+    ...(workBudget && { workBudget }),
     ...(expectedCrashes && { expectedCrashes }),
     ...(upgrade && {
       upgrade: {

@@ -27,6 +27,7 @@ import { type SecondVersion, upgradeNode } from '../third-party/second-version.t
 import { programOf } from './command.ts'
 import { standardInput } from './guest/globals.ts'
 import type { Loop } from './guest/loop.ts'
+import type { Runaway } from './guest/meter.ts'
 import type { Process } from './guest/process.ts'
 import { outside } from './guest/replace.ts'
 import type { Log } from './log.ts'
@@ -56,6 +57,8 @@ export interface NodeOptions extends Programs, Pick<Machine, 'files' | 'network'
   /** Whether the node is started again after an expected crash. */
   isNeeded(): boolean
   emit(event: EventWithoutTime): void
+  /** The node has exceeded the budget of the run, and was killed. Takes the place of the event of its death. */
+  onRunaway(runaway: Runaway, logEnd: string | undefined): void
 }
 
 /** The time from a start of the node to its death. */
@@ -296,7 +299,10 @@ export class SimulatedNode implements Machine {
       for (const event of eventsInLine(line, definition.logEvents ?? {}, definition.group !== undefined))
         emit({ type: 'trace', node: this.id, event })
     }
-    const send = (line: string): void => self.act(() => this.#options.tester.post(() => router?.receive(this.id, line)))
+    const send = (line: string): void => {
+      self.budget?.onScheduled(self)
+      self.act(() => this.#options.tester.post(() => router?.receive(this.id, line)))
+    }
     const [stdout, stderr] = [router ? lineSplitter(send) : log.writer(report), log.writer(report)]
     log.add(`$ ${command.join(' ')}`)
     const self = loop.spawn(
@@ -308,6 +314,13 @@ export class SimulatedNode implements Machine {
         random: random.fork(`start ${this.#starts}`),
         onOutput: (fd, bytes) => (fd === 1 ? stdout : stderr)(bytes),
         onExit: (end) => this.#onExit(life, exitOf(end, name)),
+        onRunaway: (runaway) => {
+          if (self.isDead) return
+          // The first line is the command.
+          const { logEnd } = lastWordsIn(log.since(life.firstLine + 1, 10), { exitCode: 0, how: '' })
+          this.#end()
+          this.#options.onRunaway(runaway, logEnd)
+        },
         onIgnoredError: (error) => {
           this.ignoredError ??= `${this.id} went on after an uncaught error: ${readable(describeThrown(error), 200)}`
         },

@@ -38,6 +38,7 @@ import { definedChanges } from '../defined-changes.ts'
 import { lateAfterReady, missingFileAdvice, startLimitMs, timeAdvice } from '../failed-start.ts'
 import { unnamedSecondVersion } from '../third-party/second-version.ts'
 import { holdMapping, requestMapping } from '../unsupported-faults.ts'
+import { RunLimits } from './budget/limits.ts'
 import { realFiles } from './guest/fs.ts'
 import { inspectAt } from './guest/inspect.ts'
 import { Loop } from './guest/loop.ts'
@@ -76,9 +77,12 @@ export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site)
     logs: (startUs) => system.logTexts(startUs),
     sharedFile: () => system.files.shared.mistake(),
     ignoredError: () => system.ignoredError(),
+    notes: () => system.limits.notes(),
+    cutoff: () => system.limits.cutoff,
     openedFiles: () => [...system.files.opened],
     async close() {
       detach?.()
+      system.limits.close()
       let isOver = false
       system.stop(() =>
         system.clock.after(windDownUs, () => {
@@ -100,6 +104,7 @@ class NodeSystem implements System {
   readonly status?: NonNullable<System['status']>
   readonly access: NodeAccess
   readonly files = new FileTree(realFiles)
+  readonly limits: RunLimits
   readonly #setup: SimulatedSetup
   readonly #loop: Loop
   readonly #programs: Programs
@@ -156,15 +161,34 @@ class NodeSystem implements System {
         loop.clock.after(brokenTesterUs, () => loop.refuse(`the run could not end, because in the tester ${what}`))
       },
     })
+    this.limits = new RunLimits({
+      loop,
+      tester: this.#tester,
+      nodes: setup.nodes.length,
+      scale: definition.workBudget ?? 1,
+      ending: setup.ending,
+      emit: (event) => this.#emitAsTester(event),
+    })
     const roster: Roster = { generations: new Map() }
     this.#views = simulatedNodes(definition, { ...setup, roster })
     for (const view of this.#views) {
       const own = { view, random: random.fork(view.id), log: this.#log(view.id), onTrace: setup.onTrace }
       const isNeeded = (): boolean => this.memberState(view.id) !== 'removed'
+      const onRunaway = this.limits.onRunaway.bind(this.limits, view.id)
       network.addMachine(view.id, view.host, Object.values(view.port))
       this.#nodes.set(
         view.id,
-        new SimulatedNode({ ...this.#programs, ...own, loop, tester: this.#tester, files, network, isNeeded, emit }),
+        new SimulatedNode({
+          ...this.#programs,
+          ...own,
+          loop,
+          tester: this.#tester,
+          files,
+          network,
+          isNeeded,
+          emit,
+          onRunaway,
+        }),
       )
     }
     this.servingNodes = servingNodes(definition, this.#views).map(({ id }) => id)
@@ -322,6 +346,7 @@ class NodeSystem implements System {
     this.#connections.add(connection)
     return {
       call: (request, timeoutMs, done, delivery) => {
+        this.limits.budget.onOperation(!this.#setup.workload.operations[request.f]?.readOnly)
         if (this.#node(id).isReady) this.#asTester(() => connection.call(request, timeoutMs, done, delivery))
         else this.clock.after(100, () => done(replyToUnreachable('refused')))
       },

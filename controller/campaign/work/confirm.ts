@@ -45,6 +45,8 @@ export const confirmByRun: Task = {
 function isUnconfirmed(finding: Finding, { mode, modes }: Part): boolean {
   const { confirmation, example, outcome } = finding
   if (mode !== 'real' || !modes.includes('sim') || !isSeen(finding) || outcomes[outcome].exitCode !== 1) return false
+  // Real processes have no budget of work.
+  if (outcome === 'runaway') return false
   return confirmation ? !confirmation.isConfirmed : example.mode === 'sim'
 }
 

@@ -59,12 +59,12 @@ function isSimpler(one: FinishedRun, other: FinishedRun): boolean {
   return (faultsOf(one.plan).length - faultsOf(other.plan).length || placeOf(one) - placeOf(other)) < 0
 }
 
-/** Makes a run a reproducer as it is. A simulated run is repeated to get its files. Throws a `StoreError`. */
-export async function storedAsItIs({ run, plan, failure }: FailedRun, root: string): Promise<Example> {
+/** Makes a run a reproducer as it is. A simulated run may have to be repeated for its files. Throws a `StoreError`. */
+export async function storedAsItIs({ run, plan, failure, recorded }: FailedRun, root: string): Promise<Example> {
   const { repeat } = run
   const needsFiles = run.mode === 'sim' && run.dir === undefined
   const { dir } = needsFiles
-    ? await storeSimulated(plan, await runSimulated(plan), { root, ...(repeat && { repeat }) })
+    ? await storeSimulated(plan, recorded ?? (await runSimulated(plan)), { root, ...(repeat && { repeat }) })
     : run
   return { ...exampleIn(run, failure), ...(dir !== undefined && { run: basename(dir) }), plan, isShrunk: false }
 }

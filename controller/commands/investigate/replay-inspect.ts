@@ -5,6 +5,7 @@ import type { Inspection } from '../../../cluster/system/runtime.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { endOfRun } from '../../../results/report/page.ts'
 import { failureOf } from '../../../results/store/messages.ts'
+import { isDeathOutcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 
@@ -37,15 +38,20 @@ export async function inspectionOf(run: LoadedRun, { inspect, at, node: given }:
     `The replay stops in ${node ?? 'the next node that runs'} at ${(stop.timeUs / 1e6).toFixed(6)} s, ${stop.why}.`,
   )
   console.log('Attach your editor to the address below, or open chrome://inspect.')
-  const { startUs } = await runSimulated(run.plan, { repeats: 'never' })
+  const { startUs } = await runSimulated(run.plan, { repeats: 'never', cutoff: run.environment.cutoff })
   return { atUs: startUs + stop.timeUs, port: typeof inspect === 'number' ? inspect : usualPort, ...(node && { node }) }
 }
 
 /** The time is on the history's clock. */
 function beforeFailure(run: LoadedRun): { timeUs: number; node?: string | undefined; why: string } {
   const { events, outcome } = run
-  const [crash] = outcome?.outcome === 'node-crash' ? crashesIn(events) : []
-  if (crash) return { timeUs: crash.timeUs, node: crash.node, why: 'right before it crashes' }
+  const [crash] = isDeathOutcome(outcome?.outcome) ? crashesIn(events) : []
+  if (crash)
+    return {
+      timeUs: crash.timeUs,
+      node: crash.node,
+      why: `right before it ${crash.cause === 'runaway' ? 'is stopped' : 'crashes'}`,
+    }
   const last = outcome?.anomaly?.core?.toSorted((a, b) => (a.returnUs ?? a.callUs) - (b.returnUs ?? b.callUs)).at(-1)
   if (last) return { timeUs: last.callUs, node: last.node, why: 'when the last operation of the anomaly is sent' }
   const { timeUs, what } = failureOf(outcome, events, endOfRun(run))

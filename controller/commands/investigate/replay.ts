@@ -201,7 +201,8 @@ async function simulatedAgain(
   { environment, outcome, plan }: LoadedRun,
   inspect: SimulateOptions['inspect'],
 ): Promise<SimulatedRun> {
-  const options = { repeats: 'never', failFast: environment.hasFailedFast === true } as const
+  const { cutoff } = environment
+  const options = { repeats: 'never', failFast: environment.hasFailedFast === true, cutoff } as const
   const ignoresStalls = outcome !== undefined && outcome.examinations === undefined
   const again = await runSimulated(plan, { ...options, inspect, ignoresStalls })
   const hasStalled = ignoresStalls && outcome.anomaly?.class === 'no progress'

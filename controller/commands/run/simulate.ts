@@ -2,21 +2,24 @@
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { simulatedRuns } from '../../batch/planned-runs.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { ResponseTests } from '../../campaign/first-anomaly.ts'
+import { simulatedText } from '../../campaign/long-runs.ts'
 import type { PlanOptions } from '../../plan/options.ts'
 import { readPlan } from '../../plan/read-plan.ts'
 import { repeatCommand, repeatPlan } from '../../plan/repeat.ts'
 import { seedAfter, withVariation } from '../../plan/seed.ts'
 import { planOf } from '../../planner/planner.ts'
 import { switchesFor } from '../../planner/v1/planner.ts'
-import { runSimulated } from '../../simulate/simulate.ts'
+import { Interrupted, isIsolated, runSimulated, type SimulatedRun } from '../../simulate/simulate.ts'
 import { storeSimulated } from '../../simulate/store-simulated.ts'
 import { traceTable } from '../../simulate/trace-table.ts'
-import { annotateRun, coloured } from '../../terminal/display.ts'
+import { annotateRun, coloured, showProgress } from '../../terminal/display.ts'
+import { interruptSignal } from '../../terminal/interrupt.ts'
 import {
   addCampaign,
   addChanges,
@@ -159,11 +162,16 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
     console.log(await traceTable(plan, { fromS: from, untilS: until }))
     return 0
   }
-  const run = await runSimulated(plan, { hashes: true, failFast: options.failFast })
+  const run = await watchedRun(plan, options)
+  if (run === undefined) return outcomes.vacuous.exitCode
   const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
   const { dir, text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests()
-  if ((await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) && tests.mistake) {
+  if (
+    !run.isUnrepeated &&
+    (await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) &&
+    tests.mistake
+  ) {
     console.log(`${pc.yellow(tests.mistake.text)}\nThe run is in ${dir}`)
     return tests.mistake.exitCode
   }
@@ -176,4 +184,23 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   console.log(coloured(text, outcome))
   annotateRun(run.outcome)
   return outcomes[outcome].exitCode
+}
+
+/** A run of the user's programs shows its progress, and keeps what it has seen until Ctrl-C. Returns nothing if that fails. */
+async function watchedRun(plan: Plan, { failFast }: SimulateOptions): Promise<SimulatedRun | undefined> {
+  if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, failFast })
+  let seconds = 0
+  const progress = showProgress(() => `at ${simulatedText(seconds)}`)
+  const onProgress = (now: number): void => {
+    seconds = now
+  }
+  try {
+    return await runSimulated(plan, { failFast, signal: interruptSignal().signal, keepsInterrupted: true, onProgress })
+  } catch (error) {
+    if (!(error instanceof Interrupted)) throw error
+    progress.print(`interrupted at ${simulatedText(seconds)}, and the run could not be stored`)
+    return undefined
+  } finally {
+    progress.stop()
+  }
 }

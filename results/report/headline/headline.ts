@@ -152,6 +152,7 @@ export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
   stuck: 'No recovery',
   invariant: 'Broken Raft invariant',
   'node-crash': 'Node crash',
+  runaway: 'Runaway node',
   unknown: 'No verdict',
   vacuous: 'Inconclusive',
   harness: 'The test could not be completed',

@@ -43,7 +43,7 @@ export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
 export function problemTitle(problem: Problem): string {
   const { anomaly, name, type } = problem
   if (anomaly !== undefined && anomaly.damage === undefined) return nameOf(name)
-  if (type === 'crash' && name !== problem.outcome) return `${outcomeTitles['node-crash']}: ${name}`
+  if (type === 'crash' && name !== problem.outcome) return `${outcomeTitles[problem.outcome]}: ${name}`
   return type === 'rule' ? ruleTitle(name) : headlineOf(problem).title
 }
 

@@ -2,7 +2,7 @@
 import { corePicture } from 'porcupine-ts/visualize'
 import { failureOf } from '../../store/messages.ts'
 import { actorOf, type ShownOperation } from '../../store/operations.ts'
-import type { Anomaly, Outcome } from '../../store/outcome.ts'
+import { type Anomaly, isDeathOutcome, type Outcome } from '../../store/outcome.ts'
 import { isAboutLiveness } from '../../store/problems.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { duration, moment, momentsOf } from '../wording/figures.ts'
@@ -87,11 +87,14 @@ function operationStep(operation: ShownOperation, at: (us: number) => string): S
 function eventSteps({ events, history }: LoadedRun, outcome: Outcome, endUs: number): Step[] {
   const broken = invariantStep(outcome, moment)
   if (outcome.outcome === 'invariant') return broken
-  if (outcome.outcome === 'node-crash') {
+  if (isDeathOutcome(outcome.outcome)) {
     const { timeUs } = failureOf(outcome, events, endUs)
     const death = events.find((event) => event.type === 'node-dead' && event.timeUs === timeUs)
     if (death?.type !== 'node-dead') return broken
-    return [...broken, eventStep(timeUs, { name: death.node, text: `crashed (${death.how})` })]
+    return [
+      ...broken,
+      eventStep(timeUs, { name: death.node, text: death.cause === 'runaway' ? death.how : `crashed (${death.how})` }),
+    ]
   }
   if (outcome.outcome !== 'stuck') return []
   const served = history.findLast(({ type }) => type === 'ok')

@@ -1,5 +1,6 @@
 /** Replaces the binding below `node:fs`. Callbacks, promises, streams and the module loader run unchanged above it. */
 import type Fs from 'node:fs'
+import { constants } from 'node:fs'
 import { join } from 'node:path'
 import { getSystemErrorMap, inspect } from 'node:util'
 import type { DiskCall } from '../machine/disk.ts'
@@ -9,7 +10,7 @@ import { create, find, link, mkdir, type Path, pathOf, remove, rename } from './
 import { binding, builtin, errno, type Request } from './internals.ts'
 import { exited, type Process } from './process.ts'
 import { refuse } from './refusals.ts'
-import { type Original, outside, replaceIo } from './replace.ts'
+import { type Original, outside, ownedByProcess, replaceIo } from './replace.ts'
 
 interface Call {
   readonly kind: DiskCall
@@ -187,7 +188,7 @@ function simulate(owner: object, name: string, call: Call): void {
   const { getValidatedFd } = builtin<{ getValidatedFd(fd: unknown): number }>('internal/fs/utils')
   const takesFd = /^(f\w+|close|read(Buffers)?|write(Buffers?|String))$/.test(name)
   const simulated = (self: Process, ...given: unknown[]): unknown => {
-    if (self.isDead) throw exited
+    if (self.isDead) return afterDeath(self, name, given)
     if (takesFd) getValidatedFd(given[0])
     const request = given.find((each) => each instanceof FSReqCallback)
     const isBlocking = request === undefined && !given.includes(kUsePromises)
@@ -225,6 +226,20 @@ function simulate(owner: object, name: string, call: Call): void {
   const real = replaceIo(owner, name, simulated, isHarmless)
 }
 
+const callsAfterDeath = ownedByProcess(() => ({ count: 0 }))
+const unwindingCalls = 100
+
+/**
+ * Unwinds a process that has died within a callback. A loop that repeats a failed save would catch that error for ever, so
+ * further calls pretend to succeed. They change no file.
+ */
+function afterDeath(self: Process, name: string, [, data, , length]: readonly unknown[]): unknown {
+  if (++callsAfterDeath(self).count <= unwindingCalls) throw exited
+  if (name === 'open') return calls.open(self, '/dev/null', constants.O_RDWR)
+  if (name === 'writeBuffer') return length
+  return name === 'writeString' ? Buffer.byteLength(String(data)) : undefined
+}
+
 interface Invocation {
   readonly real: Original
   readonly given: readonly unknown[]
@@ -252,13 +267,17 @@ function begin(
     if (isOnDisk) self.machine.pass(point)
     if (self.isDead) throw exited
   }
+  const failure = isOnDisk ? disk.errorOf(call.kind) : undefined
+  const what = `a ${call.kind} on its ${failure === 'enospc' ? 'full' : 'failing'} disk`
+  const isSpared = failure !== undefined && isBlocking && self.budget?.spares(self, what)
+  const retryUs = (failure && !isSpared && self.budget?.failureUs(self, what)) || 0
   return {
-    us: isOnDisk ? disk.latencyUs(call.kind, path, isBlocking) : 0,
+    us: isOnDisk ? disk.latencyUs(call.kind, path, isBlocking) + retryUs : 0,
     complete() {
       try {
         if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind}`)
         if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
-        if (isOnDisk) disk.check(call.kind)
+        if (isOnDisk && !isSpared) disk.check(call.kind)
         const result = call.run(self, ...(given as never[]))
         endSync?.()
         if (call.kind === 'sync') pass('after-sync')

@@ -17,6 +17,13 @@ export function simulateHttp2(): void {
       return Reflect.construct(Real, given)
     },
   })
+  const sessions: object = http2.Http2Session.prototype
+  const request: Original = replace(sessions, 'request', function (self, ...given: unknown[]) {
+    // The first argument begins with all headers in one string.
+    const [, path] = String(given[0]).split(':path\0')
+    if (path) self.budget?.onHttp2Request(self, path.slice(0, path.indexOf('\0')))
+    return request.apply(this, given)
+  })
   const wrappers = builtin<{ prototype: object }>('internal/js_stream_socket').prototype
   // The wrapper reads at once, and would claim to be connected.
   const read: Original = replace(wrappers, 'read', function (this: Wrapper, _self, ...given: unknown[]) {

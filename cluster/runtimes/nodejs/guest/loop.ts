@@ -2,17 +2,26 @@
 import { SimulationRefused } from '../../../system/runtime.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { missedAddon } from './addons.ts'
+import type { Meter } from './meter.ts'
 import { runProgram } from './modules.ts'
 import { type Host, Process, type ProcessOptions } from './process.ts'
 import { SharedObjects, showPropertiesOf } from './properties.ts'
 import { refuseUnknownResources } from './refusals.ts'
 import { outside } from './replace.ts'
-import { progress } from './watchdog.ts'
 
 /** A native write can plan another one. */
 const turnsPerStep = 2
 /** The real event loop turns after this many events, so that Node.js can free memory. */
 const eventsPerTurn = 5000
+
+/** Limits a run, and ends it early. */
+export interface Limits {
+  readonly budget: Meter<Process>
+  beforeEvent(): void
+  afterEvents(): void
+  /** See `Host`. */
+  abandon(note: string | undefined): void
+}
 
 let loops = 0
 
@@ -20,6 +29,7 @@ export class Loop implements Host {
   readonly clock = new Scheduler()
   readonly pids = new Set<number>()
   isInEvent = false
+  limits: Limits | undefined
   readonly #shared = new SharedObjects()
   /** Each failure is repeated as the first run of a process, so that run makes the slower checks. */
   readonly #isFirst = loops++ === 0
@@ -48,7 +58,7 @@ export class Loop implements Host {
       Process.host = undefined
       showPropertiesOf(undefined)
       endChecks?.()
-      progress[0] = 0
+      this.limits?.afterEvents()
     }
     const changed = this.#shared.firstChange()
     if (changed) this.refuse(`a node replaces ${changed} after its start, and all simulated nodes share that`)
@@ -73,6 +83,14 @@ export class Loop implements Host {
     return missedAddon(process, error)
   }
 
+  get budget(): Meter<Process> | undefined {
+    return this.limits?.budget
+  }
+
+  abandon(note: string | undefined): void {
+    if (this.#refusal === undefined) this.limits?.abandon(note)
+  }
+
   afterLoading(): void {
     this.#shared.separate()
   }
@@ -83,8 +101,8 @@ export class Loop implements Host {
       this.isInEvent = true
       try {
         for (let left = eventsPerTurn; left > 0 && this.#waiting.length === 0; left--) {
+          this.limits?.beforeEvent()
           if (this.#refusal !== undefined || isOver()) return end.resolve()
-          progress[0] = this.clock.events + 1
           if (!this.clock.step()) throw new Error('the simulation has no event left')
         }
         this.#continue(isOver, end)

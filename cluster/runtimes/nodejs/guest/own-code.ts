@@ -1,40 +1,80 @@
 /** Tells the code of the simulator from that of the programs. */
 import { fileURLToPath } from 'node:url'
+import type { SourceLine } from '../../../system/runtime.ts'
 
 /** This file is in `cluster/runtimes/nodejs/guest`, or in a chunk of the bundle. */
 const root = import.meta.dirname.replace(/\/cluster\/runtimes\/nodejs\/guest$|\/dist\/chunks$/, '')
+
+/** The directory in which the user has started faultline. A simulated process has its own. */
+const project = process.cwd()
 
 /** A pattern for a path, also as part of a URL. */
 export function patternOf(path: string): string {
   return `(${[path, encodeURI(path)].map((each) => each.replace(/[^\w/]/g, '\\$&')).join('|')})`
 }
 
-export const ownCode = new RegExp(`${patternOf(root)}/(dist|cluster/(base|faults|runtimes/(nodejs|sim)))/`)
+export const ownCode = new RegExp(
+  `${patternOf(root)}/(dist|cluster/(audit|base|faults|messages|processes|runtimes/(nodejs|sim)))/`,
+)
 
 export function isInPackage(file: string): boolean {
   return file.includes('/node_modules/')
 }
 
-/** The files and lines of the current callback, innermost first, without those of the simulator. */
-export function frames(): string[] {
+export type Frame = SourceLine
+
+/** The frames of the current callback, innermost first. Source maps apply if the program has them. */
+function allFrames(): Frame[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   Object.assign(Error, { prepareStackTrace: undefined, stackTraceLimit: 200 })
   const { stack = '' } = new Error()
   Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   const [callback = ''] = stack.split(/^ +at (?:Process\.)?#run /m)
-  return Array.from(callback.matchAll(/^ +at (?:.*? \()?((?:node:|file:|\/).*?):(\d+):\d+\)?$/gm))
-    .map(([, file = '', line]) => `${file.startsWith('file:') ? fileURLToPath(file) : file}:${line}`)
-    .filter((frame) => !ownCode.test(frame))
+  const pattern = /^ +at (?:async )?(?:(.*?) \()?((?:node:|file:|\/).*?):(\d+):\d+\)?$/gm
+  return Array.from(callback.matchAll(pattern), ([, name, file = '', line]) => ({
+    name: functionName(name),
+    file: pathOfUrl(file),
+    line: Number(line),
+  }))
 }
 
-/** The frames without those of Node.js. */
-export function callers(): string[] {
-  return frames().filter((frame) => !frame.startsWith('node:'))
+/** V8 adds the receiver and the property under which a function was called. Those of Node.js say nothing about the program. */
+function functionName(shown = ''): string | undefined {
+  const name = shown.replace(/^(Timeout|Immediate|Object)\.| \[as .*\]$/g, '')
+  return /^$|<anonymous>|^_on(Timeout|Immediate)$/.test(name) ? undefined : name
+}
+
+export function pathOfUrl(url: string): string {
+  return url.startsWith('file:') ? fileURLToPath(url) : url
+}
+
+/** The files and lines of the current callback, without those of the simulator. */
+export function frames(): string[] {
+  return allFrames()
+    .filter(({ file }) => !ownCode.test(file))
+    .map(({ file, line }) => `${file}:${line}`)
+}
+
+/** The frames of the program and its packages. */
+export function stack(): Frame[] {
+  return allFrames().filter(({ file }) => !file.startsWith('node:') && !ownCode.test(file))
+}
+
+/** `save (src/store.js:12)`. */
+export function frameText({ name, file, line }: Frame): string {
+  const place = `${file.startsWith(`${project}/`) ? file.slice(project.length + 1) : file}:${line}`
+  return name === undefined ? place : `${name} (${place})`
+}
+
+/** The innermost line of the program's own code, after a space and the preposition. Empty if that is not on the stack. */
+export function callerText(preposition: string): string {
+  const frame = stack().find(({ file }) => !isInPackage(file))
+  return frame === undefined ? '' : ` ${preposition} ${frameText(frame)}`
 }
 
 /** The end of a sentence, which says where the program is now. Empty if its code is not on the stack. */
 export function place(): string {
-  const all = callers()
+  const all = frames().filter((frame) => !frame.startsWith('node:'))
   const [first] = all
   const own = all.find((frame) => !isInPackage(frame)) ?? first
   if (first === undefined) return ''

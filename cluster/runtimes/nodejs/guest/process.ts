@@ -11,6 +11,7 @@ import type { SimulationRefused } from '../../../system/runtime.ts'
 import type { Machine } from '../machine/machine.ts'
 import { endIfIdle, handleUncaught } from './endings.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
+import type { Cause, Meter, Runaway } from './meter.ts'
 
 /** What a command asks Node.js to run. */
 export interface Program {
@@ -42,6 +43,10 @@ export interface Host {
   refusalForExit(process: Process, error: unknown): string | undefined
   /** Called after a step in which a program has loaded code. */
   afterLoading(process: Process): void
+  /** Absent if the work is not limited. */
+  readonly budget: Meter<Process> | undefined
+  /** Called within a callback that may never return. Ends the run there, if it was stopped or a node has run away. */
+  abandon(note: string | undefined): void
 }
 
 export interface ProcessOptions {
@@ -57,6 +62,8 @@ export interface ProcessOptions {
   onExit(end: number | NodeJS.Signals, error?: unknown): void
   /** The process goes on after an uncaught error, because it has a handler for them. */
   onIgnoredError?(error: unknown): void
+  /** The process has exceeded the budget of the run, and must be killed. */
+  onRunaway?(runaway: Runaway): void
 }
 
 /** A timer, socket or request that may keep its process alive. */
@@ -73,6 +80,8 @@ export interface Task {
   readonly sequence: number
   /** Its position in the heap of timers, or 0. */
   position: number
+  /** Absent if it is an origin of work. */
+  readonly causes?: Cause[] | undefined
 }
 
 /** Unwinds the stack of a process that has exited or was killed in the middle of a callback. */
@@ -108,6 +117,9 @@ export class Process {
   /** Native HTTP/2 sessions write only when the real event loop turns. */
   needsRealLoop = false
   hasLoadedCode = false
+  /** The number of callbacks so far, and the causes of the current one. */
+  callbacks = 0
+  causes: Cause[] = []
   /** Set by `process.setUncaughtExceptionCaptureCallback`. */
   capture: ((error: unknown) => void) | null = null
   /** While one of these exists, it gets the refusals of this process, and the simulation goes on. */
@@ -143,6 +155,11 @@ export class Process {
     this.#startUs = this.machine.clock.monotonicUs()
   }
 
+  /** Absent for the tester, whose work is not limited. */
+  get budget(): Meter<Process> | undefined {
+    return this.options.program && this.options.host.budget
+  }
+
   get uptimeUs(): number {
     return Math.max(this.#machineUs, this.#blockedUntilUs)
   }
@@ -173,6 +190,7 @@ export class Process {
   at(dueUs: number, run: () => void): Task {
     const task = { run, dueUs, sequence: this.#sequence++, position: 0 }
     this.#timers.insert(task)
+    this.budget?.onScheduled(this)
     if (Process.current !== this) this.#sleep()
     return task
   }
@@ -184,14 +202,17 @@ export class Process {
   }
 
   immediate(run: () => void): void {
-    this.#immediates.push({ run, dueUs: 0, sequence: 0, position: 0 })
+    // A long chain of immediates is a program's way to poll, and stands for a timer.
+    const causes = this.#immediateRounds > freeImmediates ? undefined : this.causes
+    this.#immediates.push({ run, dueUs: 0, sequence: 0, position: 0, causes })
+    this.budget?.onScheduled(this)
     if (Process.current !== this) this.#sleep()
   }
 
   /** Delivers an I/O event. Called by the scheduler, it runs at once if the process can run. */
-  post(run: () => void): void {
+  post(run: () => void, causes?: Cause[]): void {
     if (this.isDead) return
-    this.#events.push({ run, dueUs: 0, sequence: 0, position: 0 })
+    this.#events.push({ run, dueUs: 0, sequence: 0, position: 0, causes })
     if (Process.current === undefined && this.options.host.isInEvent) this.step()
     else if (Process.current !== this) this.#sleep()
   }
@@ -200,12 +221,14 @@ export class Process {
   inPool(complete: () => void, us = this.#timing.between(20, 300)): void {
     const context = new AsyncResource('SimulatedWork')
     const work = { hasRef: () => true }
+    const { causes } = this
     const deliver = (): void =>
       this.post(() => {
         this.resources.delete(work)
         context.runInAsyncScope(complete)
-      })
+      }, causes)
     this.resources.add(work)
+    this.budget?.onScheduled(this)
     if (us === 0) deliver()
     else this.machine.clock.after(this.uptimeUs - this.#machineUs + us, deliver)
   }
@@ -281,18 +304,25 @@ export class Process {
     host.enter(this)
     Process.beforeStep?.(this)
     this.#clockReads = 0
-    while (!this.isDead && this.#blockedUntilUs <= this.#machineUs) {
-      const task = this.#nextTask()
-      if (task === undefined) break
-      if (task.run) this.#run(task.run)
-      if (this.needsRealLoop) break
-    }
+    if (this.budget) this.budget.runAs(this, this.#runTasks)
+    else this.#runTasks()
     if (program && !this.needsRealLoop && this.#isIdle()) this.#run(() => this.#exitIfIdle())
     if (this.hasLoadedCode && program) host.afterLoading(this)
     this.hasLoadedCode = false
     Process.current = undefined
     if (this.needsRealLoop) host.turnFor(this)
     this.#sleep()
+  }
+
+  readonly #runTasks = (): void => {
+    while (!this.isDead && this.#blockedUntilUs <= this.#machineUs) {
+      const task = this.#nextTask()
+      if (task === undefined) break
+      this.callbacks++
+      this.causes = task.causes ?? []
+      if (task.run) this.#run(task.run)
+      if (this.needsRealLoop) break
+    }
   }
 
   /** Called after the real event loop has turned as this process, which may have planned callbacks. */

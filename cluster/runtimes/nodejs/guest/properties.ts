@@ -105,6 +105,9 @@ function add(owner: object, key: PropertyKey, { enumerable = false }: PropertyDe
   return property
 }
 
+/** The functions that the simulator itself puts in the place of built-in ones for a while. */
+export const standIns = new WeakSet<object>()
+
 /**
  * Watches the built-in objects that libraries patch while they are loaded. `graceful-fs`, for example, replaces
  * `process.cwd` with a function that remembers its first result.
@@ -146,7 +149,7 @@ export class SharedObjects {
     for (const [owner, { name, values }] of this.#values) {
       for (const [key, before] of values) {
         const value: unknown = Object.getOwnPropertyDescriptor(owner, key)?.value
-        if (value !== before && typeof value === 'function')
+        if (value !== before && typeof value === 'function' && !standIns.has(value))
           changes.push({ name: `${name}.${key}`, owner, key, before, value })
       }
     }

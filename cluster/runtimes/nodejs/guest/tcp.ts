@@ -108,10 +108,15 @@ class TcpHandle implements Resource {
       const status = this.#isClosed ? errno('ECANCELED') : isAccepted ? 0 : errno('ECONNREFUSED')
       request.oncomplete(status, this, request, isAccepted, isAccepted)
     }
+    const { causes } = this.owner
+    const onReply = (isAccepted: boolean): void =>
+      this.#post(() => {
+        const delayUs = isAccepted ? 0 : this.owner.budget?.failureUs(this.owner, `a refused connection to ${to}`)
+        if (delayUs) this.owner.inPool(() => complete(isAccepted), delayUs)
+        else complete(isAccepted)
+      }, causes)
     this.#isConnecting = true
-    this.owner.act(() =>
-      this.#attach(network.connect({ from, to }, remote, (isAccepted) => this.#post(() => complete(isAccepted)))),
-    )
+    this.owner.act(() => this.#attach(network.connect({ from, to }, remote, onReply)))
     return 0
   }
 
@@ -151,6 +156,7 @@ class TcpHandle implements Resource {
 
   #emitBytes(bytes: Buffer): void {
     this.bytesRead += bytes.length
+    if (this.#socket) this.owner.budget?.onRead(this.owner, this.#socket, bytes.length)
     if (this.#userBuffer === undefined) return this.#emitRead(bytes.length, bytes)
     for (let at = 0; at < bytes.length && !this.#isClosed; ) {
       const length = bytes.copy(this.#userBuffer, 0, at)
@@ -205,6 +211,7 @@ class TcpHandle implements Resource {
     if (socket.writeError && !this.#isReading) return errno(socket.writeError)
     const { machine } = this.owner
     if (socket.isBetweenNodes) machine.pass('before-send')
+    if (!this.owner.isDead) this.owner.budget?.onWrite(this.owner, socket, bytes)
     this.owner.act(() => socket.send(bytes))
     if (socket.isBetweenNodes) machine.pass('after-send')
     this.bytesWritten += bytes.length
@@ -279,8 +286,8 @@ class TcpHandle implements Resource {
     return this.#context.asyncId()
   }
 
-  #post(run: () => void): void {
-    this.owner.post(() => this.#context.runInAsyncScope(run))
+  #post(run: () => void, causes?: Process['causes']): void {
+    this.owner.post(() => this.#context.runInAsyncScope(run), causes)
   }
 }
 

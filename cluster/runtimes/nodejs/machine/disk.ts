@@ -47,12 +47,18 @@ export class Disk {
     return slowUs + (call === 'sync' ? random.between(200, 2000) : random.between(20, 120))
   }
 
+  /** The error with which the disk would fail this call now. */
+  errorOf(call: DiskCall): 'eio' | 'enospc' | undefined {
+    if (this.fault === undefined || !('fails' in this.fault) || call === 'name') return undefined
+    return this.fault.fails === 'enospc' && call !== 'write' ? undefined : this.fault.fails
+  }
+
   /** Throws a `FileError` if the disk fails this call. */
   check(call: DiskCall): void {
-    if (this.fault === undefined || !('fails' in this.fault) || call === 'name') return
-    if (this.fault.fails === 'enospc' && call !== 'write') return
+    const error = this.errorOf(call)
+    if (error === undefined) return
     this.counts.failed++
-    throw new FileError(this.fault.fails.toUpperCase())
+    throw new FileError(error.toUpperCase())
   }
 
   /** Must be called before a file changes at or after the position `at`. */

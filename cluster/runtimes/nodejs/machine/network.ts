@@ -316,6 +316,14 @@ export class Socket {
     return this.#path.isBetweenNodes
   }
 
+  get link(): Link {
+    return this.#path.link
+  }
+
+  get isOpener(): boolean {
+    return this.#isOpener
+  }
+
   get isClosed(): boolean {
     return this.#isClosed
   }

@@ -1,0 +1,112 @@
+/**
+ * A store whose first node holds all data. The others forward requests to it, and keep a copy of its log that they never
+ * serve. `bug` makes a node run wild after the tenth write. `habit` makes the store wasteful, but it stays correct.
+ */
+import { appendFileSync, existsSync, readFileSync, truncateSync } from 'node:fs'
+import { appendFile } from 'node:fs/promises'
+import { Agent, createServer, request } from 'node:http'
+import { connect } from 'node:net'
+import { json } from 'node:stream/consumers'
+
+const [index, listen, addresses, bug, habit] = process.argv.slice(2)
+const [primary, ...backups] = addresses.split(',')
+const isPrimary = index === '0'
+const agent = new Agent({ keepAlive: true })
+const heartbeatMs = habit === 'fast-heartbeats' ? 5 : 100
+
+const stored = existsSync('log') ? readFileSync('log', 'utf8') : ''
+const log = stored.split('\n').slice(0, -1).map(JSON.parse)
+if (stored !== '') truncateSync('log', stored.lastIndexOf('\n') + 1)
+const kept = habit === 'large-cache' ? [Buffer.alloc(300e6)] : []
+let saving = Promise.resolve()
+
+const isWild = (name) => bug === name && log.length >= 10
+
+function call(address, path, body) {
+  return new Promise((resolve, reject) => {
+    const options = { method: 'POST', agent, timeout: 1000 }
+    const sent = request(`http://${address}${path}`, options, (response) => json(response).then(resolve, reject))
+    sent.on('timeout', () => sent.destroy()).on('error', reject)
+    sent.end(JSON.stringify(body))
+  })
+}
+
+async function save(entry) {
+  const line = `${JSON.stringify(entry)}\n`
+  for (;;) {
+    try {
+      if (habit === 'retries-async') await appendFile('log', line, { flush: true })
+      else appendFileSync('log', line, { flush: true })
+      return log.push(entry)
+    } catch {
+      // The write is acknowledged only when the disk works again.
+    }
+  }
+}
+
+function compact() {
+  let at = 0
+  while (isWild('spin') && at < log.length) at = Math.min(at + 1, log.findLastIndex(Boolean))
+  while (isWild('spin-and-allocate')) kept.push(at++)
+}
+
+async function awaitQuiet() {
+  while (isWild('promise-spin')) await undefined
+}
+
+function remember(entry) {
+  if (isWild('leak')) kept.push(new Array(500_000).fill(entry))
+  if (isWild('leak-buffers')) kept.push(Buffer.alloc(4_000_000))
+}
+
+function poll() {
+  setTimeout(poll, 10)
+  if (isWild('timers')) setTimeout(poll, 10)
+}
+
+/** A backup keeps its copy in memory, so after each restart it catches up one entry at a time. */
+async function replicate(backup, from) {
+  const { length } = await call(backup, '/append', { from, entry: log[from] })
+  if (length < log.length || isWild('resend')) await replicate(backup, length)
+}
+
+function heartbeat() {
+  for (const backup of backups) {
+    for (let left = isWild('flood') ? 500 : 1; left > 0; left--) replicate(backup, log.length).catch(() => undefined)
+    remember(log.at(-1))
+  }
+}
+
+function watchPrimary() {
+  const [host, port] = primary.split(':')
+  connect(Number(port), host).on('error', Boolean).on('close', watchPrimary).resume()
+}
+
+async function handle(path, body) {
+  if (path === '/append') {
+    if (body.entry && body.from === log.length) log.push(body.entry)
+    return { length: log.length }
+  }
+  if (!isPrimary) return call(primary, path, body)
+  if (isWild('forward')) return call(backups[0], path, body)
+  if (path === '/write') {
+    saving = saving.then(() => save(body))
+    await saving
+    compact()
+    await awaitQuiet()
+  }
+  return { value: log.findLast(({ key }) => key === body.key)?.value ?? null }
+}
+
+const [host, port] = listen.split(':')
+createServer(async (incoming, response) => {
+  try {
+    response.end(JSON.stringify(await handle(incoming.url, await json(incoming))))
+  } catch {
+    response.destroy()
+  }
+}).listen(Number(port), host)
+
+poll()
+if (isPrimary) setInterval(heartbeat, heartbeatMs)
+else if (habit === 'reconnects') watchPrimary()

@@ -1,0 +1,157 @@
+/** Each way to run wild gives its own failure, and each wasteful habit of a correct store passes. */
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import type { PlanOptions } from '../../controller/plan/options.ts'
+import { planOf } from '../../controller/planner/planner.ts'
+import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-runaway-'))
+afterAll(() => rmSync(root, { recursive: true, force: true }))
+afterEach(() => void vi.unstubAllEnvs())
+
+const system = join(import.meta.dirname, 'store.yaml')
+const source = readFileSync(join(import.meta.dirname, 'store.mjs'), 'utf8')
+const lineOf = (part: string) => source.split('\n').findIndex((line) => line.includes(part)) + 1
+
+function planFor(options: Partial<PlanOptions>) {
+  const short = { seed: 'v4-plain-1', clients: 3, durationMs: 8000, workloadOptions: { rate: 10 }, faults: [] }
+  return planOf({ ...short, system, isSimulated: true, ...options })
+}
+
+/** Returns the folder of an edited copy. */
+function copy({ code = (text: string) => text, fields = '' } = {}) {
+  const directory = mkdtempSync(join(root, 'store-'))
+  cpSync(import.meta.dirname, directory, { recursive: true })
+  writeFileSync(join(directory, 'store.mjs'), code(source))
+  writeFileSync(join(directory, 'store.yaml'), `${readFileSync(system, 'utf8')}${fields}\n`)
+  return directory
+}
+
+const withWrongReads = (code: string) => code.replace('log.findLast(({', 'log.slice(0, 15).findLast(({')
+
+const faultline = (cwd: string, words: string) =>
+  execa(process.execPath, [join(import.meta.dirname, '../../controller/launch.js'), ...words.split(' ')], {
+    cwd,
+    all: true,
+    reject: false,
+    env: { FAULTLINE_LOOP_LIMIT: '3' },
+  })
+
+describe('a store that runs wild', () => {
+  for (const [bug, name, cause, tag] of [
+    ['timers', 'callback-storm', `kept scheduling callbacks at poll \\(.*:${lineOf("isWild('timers')")}\\)`, undefined],
+    ['resend', 'message-flood', 'n1 kept sending `POST /append` to n\\d\\.', 'slow'],
+    ['flood', 'message-flood', 'n1 kept sending `POST /append` to n\\d\\.', 'long'],
+    ['forward', 'message-loop', 'kept sending `POST /\\w+` to n\\d\\. n\\d sent `POST /\\w+` on to n\\d\\.', 'slow'],
+    ['spin', 'endless-loop-in-compact', `from compact \\(.*store.mjs:${lineOf("isWild('spin')")}\\)`, 'slow'],
+    ['promise-spin', 'endless-loop-in-awaitquiet', `store.mjs:${lineOf("isWild('promise-spin')")}\\)`, 'long'],
+    ['spin-and-allocate', 'endless-loop-in-compact', `store.mjs:${lineOf("isWild('spin-and-allocate')")}\\)`, 'long'],
+    ['leak', 'memory-leak', 'n1 kept growing, .* in remember \\(', 'long'],
+    ['leak-buffers', 'memory-leak', `n1 kept growing, .*store.mjs:${lineOf("isWild('leak-buffers')")}\\)`, 'slow'],
+  ] as const) {
+    test(`by the bug ${bug} fails as ${name}, also in a new process`, { tags: tag ? [tag] : [] }, async () => {
+      if (bug.includes('spin')) vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
+      const { outcome } = await runSimulated(planFor({ systemOptions: { bug } }), tag ? {} : { repeats: 'never' })
+      expect(failuresOf(system, outcome).map(({ signature }) => signature)).toEqual([`store/runaway/${name}`])
+      expect(outcome.cause).toMatch(new RegExp(cause))
+      expect(outcome.cause).toContain('No fault was active')
+    })
+  }
+
+  test('names the active faults, and keeps the anomalies before it', { tags: ['slow'] }, async () => {
+    const code = (text: string) => withWrongReads(text).replace('log.length >= 10', 'process.uptime() > 5')
+    const options = { system: join(copy({ code }), 'store.yaml'), faults: ['pause:n3'], faultLengthMs: 6000 }
+    const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { bug: 'timers' } }), {
+      repeats: 'never',
+    })
+    expect(
+      outcome.problems?.map((problem) => problem.outcome),
+      outcome.cause,
+    ).toEqual(['illegal', 'runaway'])
+    expect(outcome.problems?.[1]?.cause).toMatch(/Active faults: pause.*n3/)
+  })
+
+  test('in its first callback fails too, and is no error in the setup', { tags: ['slow'] }, async () => {
+    const directory = copy({ code: (text) => `${text}for (;;) setTimeout(poll, 1)\n` })
+    const { outcome } = await runSimulated(planFor({ system: join(directory, 'store.yaml') }), { repeats: 'never' })
+    expect([outcome.outcome, outcome.cause]).toEqual(['runaway', expect.stringContaining('kept scheduling callbacks')])
+  })
+
+  test('gets as much work as `workBudget` says', { tags: ['slow'] }, async () => {
+    const small = join(copy({ fields: 'workBudget: 0.001' }), 'store.yaml')
+    const { outcome } = await runSimulated(planFor({ system: small }), { repeats: 'never' })
+    expect(outcome.outcome).toBe('runaway')
+  })
+
+  test.each(['forward', 'resend', 'spin', 'leak-buffers'])(
+    'by the bug %s gives a finding that replays, shrinks and verifies',
+    { tags: ['long'], timeout: 400_000 },
+    async (bug) => {
+      const directory = copy({ fields: 'workBudget: 0.3' })
+      const settings = `--system store.yaml --set bug=${bug} --faults kill --scenario none --time 8 --clients 3 --jobs 1`
+      const campaign = await faultline(directory, `simulate ${settings} --runs 2 --keep-going --plain`)
+      const [finding] = /store\/runaway\/\S+/.exec(campaign.all) ?? []
+      expect([campaign.exitCode, campaign.all]).toEqual([1, expect.stringContaining('2 of 2 runs')])
+      expect((await faultline(directory, `replay ${finding}`)).all).toContain('identical')
+      expect((await faultline(directory, `shrink ${finding} --for 30s`)).all).toMatch(/RUNAWAY/)
+      expect((await faultline(directory, `verify ${finding}`)).all).toContain('still failing')
+      expect((await faultline(directory, `verify ${finding} --set bug=none`)).all).toMatch(/^fixed/m)
+    },
+  )
+})
+
+describe('a correct store passes', () => {
+  for (const [habit, options, note, tag] of [
+    ['none', { faults: ['disk:full:n1'] }, `repeated a write on its full disk in a loop at save`, 'slow'],
+    ['retries-async', { faults: ['disk:error:n1'] }, 'on its failing disk in a loop', 'slow'],
+    ['reconnects', { faults: ['kill:n1'] }, 'repeated a refused connection to n1 in a loop', 'slow'],
+    // Its loop catches the error that unwinds a killed process.
+    ['none', { faults: ['crash-point:before-write:n1'] }, undefined, undefined],
+    ['large-cache', { faults: ['kill'] }, undefined, 'long'],
+    ['fast-heartbeats', { faults: ['partition', 'pause', 'kill'], nodes: 5, faultLengthMs: 3000 }, undefined, 'long'],
+    // Each restarted backup catches up over thousands of entries, one at a time.
+    ['none', { faults: ['kill:n2'], workloadOptions: { rate: 300 } }, undefined, 'long'],
+  ] as const) {
+    test(`with the habit ${habit} and ${JSON.stringify(options)}`, { tags: tag ? [tag] : [] }, async () => {
+      const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { habit } }))
+      expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
+      if (note) expect(outcome.notes.join('\n')).toContain(note)
+    })
+  }
+})
+
+describe('a run that would take hours', () => {
+  const endless = 'simulate --system store.yaml --faults none --plain --time 80000 --clients 3 --with rate=2'
+  const lyingStore = () => copy({ code: withWrongReads })
+
+  test('ends with --for, and says how far it came', { tags: ['long'] }, async () => {
+    const { all, exitCode } = await faultline(copy(), `${endless} --for 1s --jobs 1`)
+    expect(all).toMatch(/0 failed; seed \S+ is at [\d.]+ s of simulated time/)
+    expect([exitCode, all]).toEqual([3, expect.stringMatching(/was stopped at [\d.]+ s of .* A longer --for/)])
+  })
+
+  test.each(['--seed v4-1', '--jobs 1'])('keeps its anomaly after Ctrl-C with %s', { tags: ['long'] }, async (more) => {
+    const directory = lyingStore()
+    const child = faultline(directory, `${endless} ${more}`)
+    for await (const line of child) if (/at [1-9][\d.]+ s of simulated time/.test(line)) child.kill('SIGINT')
+    expect((await child).exitCode).toBe(1)
+    expect(readdirSync(join(directory, 'results/runs/latest/logs'))).toContain('n1.log')
+    expect((await faultline(directory, 'replay latest')).all).toMatch(/identical.*\nillegal/)
+  })
+
+  test('can be stopped within a callback that does not return', { tags: ['slow'] }, async () => {
+    vi.stubEnv('FAULTLINE_LOOP_LIMIT', '1000')
+    const code = (text: string) => `${text}if (isPrimary) setTimeout(function hang() { for (;;); }, 5000)\n`
+    const plan = planFor({ system: join(copy({ code }), 'store.yaml') })
+    const stop = new AbortController()
+    const seen: number[] = []
+    const onProgress = (seconds: number) => seconds > 5 && seen.push(seconds) === 2 && stop.abort()
+    const run = await runSimulated(plan, { signal: stop.signal, keepsInterrupted: true, onProgress })
+    expect([run.outcome.outcome, run.outcome.counts.ok > 50]).toEqual(['vacuous', true])
+    expect(run.outcome.notes.join()).toContain('n1 did not return to its event loop from hang')
+  })
+})

@@ -1,0 +1,104 @@
+/** Ends a simulated run early: when a node exceeds the budget of work, or when the tester interrupts the run. */
+import { basename } from 'node:path'
+import { readable } from '../../../processes/program-output.ts'
+import type { EventWithoutTime } from '../../../system/events.ts'
+import type { Cutoff, EarlyEnding } from '../../../system/runtime.ts'
+import type { NodeId } from '../../../system/system.ts'
+import type { Limits, Loop } from '../guest/loop.ts'
+import type { Runaway } from '../guest/meter.ts'
+import { type Frame, frameText } from '../guest/own-code.ts'
+import type { Process } from '../guest/process.ts'
+import { outside } from '../guest/replace.ts'
+import { Budget } from './budget.ts'
+import { state } from './watchdog.ts'
+
+interface LimitsOptions {
+  readonly loop: Loop
+  readonly tester: Process
+  readonly nodes: number
+  /** See `workBudget` in `SystemDefinition`. */
+  readonly scale: number
+  readonly ending: EarlyEnding | undefined
+  /** Must be called as the tester. */
+  emit(event: EventWithoutTime): void
+}
+
+export class RunLimits implements Limits {
+  readonly budget: Budget
+  /** Present if the run has ended at a moment that its plan does not determine. */
+  cutoff: Cutoff | undefined
+  readonly #options: LimitsOptions
+  /** The deaths of runaway nodes that the tester has not seen yet. */
+  readonly #deaths: EventWithoutTime[] = []
+  #loop: Frame | undefined
+  #isClosed = false
+
+  constructor(options: LimitsOptions) {
+    const { ending, loop, nodes, scale } = options
+    this.#options = options
+    this.budget = new Budget(loop.clock, { nodes, scale, cutoff: ending?.cutoff })
+    loop.limits = this
+  }
+
+  notes(): string[] {
+    const notes = [...this.budget.retries.notes.values(), this.cutoff?.inCallback ?? []]
+    return notes.flat().map((note) => readable(note, 500))
+  }
+
+  onRunaway(node: NodeId, { kind, frame, what }: Runaway, logEnd: string | undefined): void {
+    if (kind === 'memory leak') this.cutoff ??= { step: this.#options.loop.clock.events, leaker: node }
+    this.#loop ??= frame
+    this.#deaths.push({
+      type: 'node-dead',
+      node,
+      wanted: false,
+      how: `stopped for its ${kind}`,
+      cause: 'runaway',
+      error: kind,
+      ...(frame && { frame: frameText({ ...frame, file: basename(frame.file) }) }),
+      what: readable(what, 1000),
+      ...(logEnd !== undefined && { logEnd }),
+    })
+    // The callback that has exceeded the budget may never return.
+    state.hasSuspicion[0] = 1
+  }
+
+  beforeEvent(): void {
+    const { ending, loop, tester } = this.#options
+    const step = loop.clock.events
+    state.event[0] = step + 1
+    state.simulatedMs[0] = loop.clock.monotonicUs() / 1000
+    if (this.#isClosed) return
+    if (this.#deaths.length === 0) this.budget.memory.afterEvent(step)
+    if (this.#deaths.length > 0) return tester.post(() => this.#emitDeaths())
+    const isAtCutoff = step === ending?.cutoff?.step && ending.cutoff.leaker === undefined
+    if (ending === undefined || this.cutoff || !(state.isStopAsked[0] === 1 || isAtCutoff)) return
+    this.cutoff = { step }
+    tester.post(() => ending.onInterrupt())
+  }
+
+  afterEvents(): void {
+    state.event[0] = 0
+  }
+
+  abandon(note: string | undefined): void {
+    const { ending, loop, tester } = this.#options
+    if (ending === undefined || this.#isClosed || (this.#deaths.length === 0 && note === undefined)) return
+    loop.enter(tester)
+    if (this.#deaths.length === 0 && note !== undefined) {
+      this.cutoff = { step: loop.clock.events - 1, inCallback: note }
+      ending.onInterrupt()
+    }
+    this.#emitDeaths()
+    outside(() => ending.onAbandoned({ steps: loop.clock.events, loop: this.#loop }))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.budget.memory.close()
+  }
+
+  #emitDeaths(): void {
+    for (const death of this.#deaths.splice(0)) this.#options.emit(death)
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Lets time pass in loops that repeat a failed call without a pause. Such a loop only waits for the end of a fault, which
+ * is no bug. But code takes no virtual time, so it would wait for ever, or use most of the run's processor time. Each remedy
+ * gives a run that real machines could have: a call fails slowly, or the disk works again for a moment.
+ */
+
+import type { Origin } from '../guest/meter.ts'
+import { callerText } from '../guest/own-code.ts'
+import type { Process } from '../guest/process.ts'
+
+/** An origin with more failures than this is a loop. */
+const freePerOrigin = 100
+/** So many failures of loops keep their timing in each run. */
+const freePerRun = 5000
+const delayStepUs = 1000
+const maxDelayUs = 250_000
+/** A callback that blocks gets a working disk after so many failures, or after it has waited this long. */
+const failuresPerCallback = 1000
+const waitUs = 2_000_000
+/** The time that those failures take. */
+const blockedUs = 100_000
+
+export class Retries {
+  /** By node and kind of loop. */
+  readonly notes = new Map<string, string>()
+  #repeated = 0
+  /** The failures of the blocking calls in the latest callback that had one. */
+  #blocking = { callback: '', failures: 0, sinceUs: 0 }
+
+  /** See `failureUs` in `Meter`. */
+  delayUs(self: Process, origin: Origin, what: string): number {
+    origin.messages = 0
+    // `spares` takes care of a loop within one callback.
+    if (this.#blocking.failures > 1 && this.#blocking.callback === callbackOf(self)) return 0
+    if (++origin.failures <= freePerOrigin || ++this.#repeated <= freePerRun) return 0
+    this.#note(self, what, 'so the simulation let each further try take more time')
+    return Math.min(maxDelayUs, (origin.failures - freePerOrigin) * delayStepUs)
+  }
+
+  /** See `Meter`. */
+  spares(self: Process, what: string): boolean {
+    const callback = callbackOf(self)
+    if (this.#blocking.callback !== callback) this.#blocking = { callback, failures: 0, sinceUs: self.uptimeUs }
+    const failures = ++this.#blocking.failures
+    if (failures === failuresPerCallback) self.block(blockedUs)
+    if (failures < failuresPerCallback && self.uptimeUs - this.#blocking.sinceUs < waitUs) return false
+    this.#note(self, what, 'so the simulation let time pass, and then let that try succeed')
+    return true
+  }
+
+  #note(self: Process, what: string, remedy: string): void {
+    const key = `${what} ${remedy}`
+    if (!this.notes.has(key))
+      this.notes.set(key, `${self.machine.id} repeated ${what} in a loop${callerText('at')}, ${remedy}`)
+  }
+}
+
+function callbackOf({ options, callbacks }: Process): string {
+  return `${options.pid} ${callbacks}`
+}

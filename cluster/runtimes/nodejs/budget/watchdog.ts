@@ -1,0 +1,105 @@
+/**
+ * Notices a callback that never returns. JavaScript cannot count the rounds of a loop, so this part of the budget counts
+ * processor time, which a busy machine does not inflate. A thread interrupts the loop, and samples of its stack show the line.
+ */
+import { promiseHooks } from 'node:v8'
+import { Worker } from 'node:worker_threads'
+import { type Frame, frameText, isInPackage, stack } from '../guest/own-code.ts'
+import { Process } from '../guest/process.ts'
+import { describe } from '../guest/refusals.ts'
+import { outside } from '../guest/replace.ts'
+import { type Alarm, type Shared, sharedState, type WatchdogData } from './watchdog-state.ts'
+
+export const state: Shared = sharedState()
+
+/** A loop in one of these functions is endless after a short time, because an earlier run has waited for the whole limit. */
+let knownLoops: readonly Frame[] = []
+
+export function setKnownLoops(loops: readonly Frame[]): void {
+  knownLoops = loops
+  state.hasSuspicion[0] = Number(loops.length > 0)
+}
+
+interface WatchdogOptions extends Pick<WatchdogData, 'limitS' | 'fd'> {
+  /** Called in the middle of a loop that no run can report. It must end this process. */
+  onRefusal(why: string): void
+}
+
+const leastSamples = 30
+
+export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
+  const name = 'faultline.interrupt'
+  let seen = { event: 0, samples: [] as Frame[][], interrupts: 0 }
+  let stopHook: ReturnType<typeof promiseHooks.onInit> | undefined
+  const sample = (): boolean => {
+    const frames = stack()
+    if (frames.length > 0) seen.samples.push(frames)
+    return frames.length > 0
+  }
+  Reflect.set(process, Symbol.for(name), (event: number, alarm: Alarm) => {
+    if (event !== state.event[0]) return
+    if (event !== seen.event) seen = { event, samples: [], interrupts: 0 }
+    const { current: self, host } = Process
+    // A loop of promises is interrupted between its jobs. The next promise shows its line.
+    if (self && !sample() && stopHook === undefined)
+      stopHook = promiseHooks.onInit(() => {
+        if (state.event[0] === event && !sample()) return
+        stopHook?.()
+        stopHook = undefined
+      })
+    if (seen.samples.length < leastSamples && ++seen.interrupts < 20 * leastSamples) return
+    const known = knownLoops.find((loop) => isInAll(loop, seen.samples))
+    const isEndless = alarm === 'limit' || alarm === 'memory' || known !== undefined
+    if (self?.options.program) {
+      const frame = loopIn(seen.samples, known)
+      const what = `did not return to its event loop${frame ? ` from ${frameText(frame)}` : ''}`
+      if (isEndless)
+        self.options.onRunaway?.({ kind: 'endless loop', frame, what: `${what}. ${evidence(alarm, data)}` })
+      host?.abandon(alarm === 'stop' && !isEndless ? `${self.machine.id} ${what} when the run was stopped` : undefined)
+    }
+    // The simulator may be at work for a program, and then returns to it.
+    if (alarm !== 'limit' || (self === undefined && ++seen.interrupts < 20 * leastSamples)) return
+    const what = `has run for ${data.limitS} s of processor time without returning to its event loop`
+    const why = self ? describe(self, what) : `the simulation ${what} in the tester`
+    outside(() => onRefusal(why))
+  })
+  const workerData: WatchdogData = { ...data, state, interrupt: `process[Symbol.for('${name}')]` }
+  // Forwarding its output would post messages from the real event loop, which count as those of a program.
+  new Worker(new URL('./watchdog-thread.ts', import.meta.url), {
+    workerData,
+    execArgv: [],
+    stdout: true,
+    stderr: true,
+  }).unref()
+}
+
+function evidence(alarm: Alarm, { limitS }: Pick<WatchdogData, 'limitS'>): string {
+  if (alarm === 'memory') return 'One callback kept allocating memory.'
+  return `One callback ran there for ${limitS} s of processor time${alarm === 'limit' ? '' : ' in an earlier run'}.`
+}
+
+/** The innermost function that is on the stack in all samples has the loop. Its most frequent line stands for it. */
+function loopIn(samples: readonly (readonly Frame[])[], known: Frame | undefined): Frame | undefined {
+  const lasting = (samples[0] ?? []).filter((frame) => isInAll(frame, samples))
+  // Callbacks that schedule each other have no frame in common.
+  const [first] = samples
+    .flat()
+    .sort((a, b) => Number(isInPackage(a.file)) - Number(isInPackage(b.file)) || byPlace(a, b))
+  const loop = known ?? lasting.find(({ file }) => !isInPackage(file)) ?? lasting[0] ?? first
+  if (loop === undefined) return undefined
+  const frames = samples.flatMap((frames) => frames.find((frame) => isSameFunction(frame, loop)) ?? [])
+  return [...Map.groupBy(frames, ({ line }) => line).values()].sort((a, b) => b.length - a.length)[0]?.[0]
+}
+
+function byPlace(a: Frame, b: Frame): number {
+  return a.file === b.file ? a.line - b.line : a.file < b.file ? -1 : 1
+}
+
+function isInAll(frame: Frame, samples: readonly (readonly Frame[])[]): boolean {
+  return samples.length > 0 && samples.every((frames) => frames.some((each) => isSameFunction(each, frame)))
+}
+
+/** Only their lines tell the anonymous functions of one file apart. */
+function isSameFunction(a: Frame, b: Frame): boolean {
+  return a.file === b.file && a.name === b.name
+}

@@ -1,0 +1,53 @@
+/** What simulated processes tell the budget of their run, which `../budget/` implements. */
+import type { Socket } from '../machine/network.ts'
+import type { Frame } from './own-code.ts'
+
+export interface Meter<Process> {
+  /** The process has scheduled a timer, an immediate or other work. */
+  onScheduled(self: Process): void
+  onRead(self: Process, socket: Socket, bytes: number): void
+  onWrite(self: Process, socket: Socket, bytes: Buffer): void
+  onHttp2Request(self: Process, path: string): void
+  /** Returns the additional time that a failed call takes. `what` names it, such as `a refused connection to n2`. */
+  failureUs(self: Process, what: string): number
+  /** Called for a blocking call that a disk fault would fail. Returns whether it succeeds instead. */
+  spares(self: Process, what: string): boolean
+  /** Runs callbacks of the process. */
+  runAs(self: Process, run: () => void): void
+}
+
+/** What the budget reports about a process that has exceeded it. */
+export interface Runaway {
+  readonly kind: 'endless loop' | 'message loop' | 'message flood' | 'callback storm' | 'memory leak'
+  /** Completes a sentence about the node. Further sentences may follow. */
+  readonly what: string
+  /** Becomes part of the failure's name, so it must be the same in each run that shows this bug. */
+  readonly frame?: Frame | undefined
+}
+
+/**
+ * Why a callback runs. A timer or a client's request is an origin. Messages, immediates and file operations pass it on to
+ * the callbacks that they trigger, also on other nodes. The budget can then tell a busy store, whose work has many origins,
+ * from one that keeps itself busy.
+ */
+export interface Cause {
+  readonly origin: Origin
+  /** How often a node has answered a request with another request, on the way from the origin. */
+  readonly forwards: number
+  /** Whether the last message on that way was a request, which here means that it was sent by the side that had connected. */
+  readonly isRequest: boolean
+}
+
+export interface Origin {
+  /** The messages that it has led to since its last failure. */
+  messages: number
+  /** The connections that were refused, and the file operations that a disk fault has failed. */
+  failures: number
+  readonly period: Period
+}
+
+/** The origins of one short period. Their messages count here, even if a fault has delayed them. */
+export interface Period {
+  operations: number
+  readonly messagesByLink: Map<string, number>
+}
