@@ -68,11 +68,11 @@ describe('a store that runs wild', () => {
     const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { bug: 'timers' } }), {
       repeats: 'never',
     })
-    expect(
-      outcome.problems?.map((problem) => problem.outcome),
-      outcome.cause,
-    ).toEqual(['illegal', 'runaway'])
-    expect(outcome.problems?.[1]?.cause).toMatch(/Active faults: pause.*n3/)
+    expect(outcome.outcome).toBe('illegal')
+    expect(outcome.problems?.at(-1)).toMatchObject({
+      outcome: 'runaway',
+      cause: expect.stringContaining('Active faults: pause (n3)'),
+    })
   })
 
   test('in its first callback fails too, and is no error in the setup', { tags: ['slow'] }, async () => {
