@@ -217,6 +217,10 @@ describe('a node that needs long to catch up', () => {
   test.each<[string, ModelRun]>([
     ['in an examination', { plan: { faults: restart([catchUp]) } }],
     ['on an idle cluster', { plan: { faults: restart([{ task: 'idle' }]) }, kind: promised }],
+    [
+      'after a wipe',
+      { plan: { faults: [{ ...fault('wipe', '', 1000, 500), target: { pick: 'follower', draw: 0 } }] } },
+    ],
     ['in the recovery', { plan: { faults: restart() } }],
     ['after another run of the campaign has used the bound', { plan: { faults: restart() }, majorityWaitMs: 8000 }],
   ])('has the whole bound %s', (_name, run) => {
@@ -225,8 +229,8 @@ describe('a node that needs long to catch up', () => {
   })
 
   test('has it after a majority has not served', () => {
-    const plan = { examination: [away('leader-away', 'kill')], hasOpenRecovery: true }
-    expect(verdictOf({ plan, model: { ...slow(110), toElect: 3 } })).toBe(noProgress)
+    const plan = { examination: [away('followers-away', 'kill')], hasOpenRecovery: true }
+    expect(verdictOf({ plan, model: { ...slow(110), toCommit: 3 } })).toBe(noProgress)
   })
 
   test.each([true, false])('is reported with the time that it really had. Open recovery: %s', (hasOpenRecovery) => {

@@ -3,7 +3,7 @@ import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import type { NodeId, NodeStatus } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan/plan.ts'
-import { faults } from '../../nemesis/registry.ts'
+import { builtInFaults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
@@ -64,7 +64,7 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
     plan,
     system,
     clock,
-    parts: { workload, faults },
+    parts: { workload, faults: builtInFaults },
     kind: { ...kind, isBlackBox: true, operations: ['read', 'write', 'txn'] },
     onHistory: () => undefined,
     onSystem: () => undefined,
@@ -117,6 +117,12 @@ class ModelCluster {
       answer: (call) => this.#answer(call),
       ...(!model.isBare && { status }),
     })
+    const erase = (node: NodeId, done: () => void): void => {
+      this.#applied.delete(node)
+      this.system.emit({ type: 'node-wiped', node })
+      done()
+    }
+    Object.assign(this.system.controls, { wipe: { erase } })
     this.system.subscribe((event) => this.#observe(event))
     scheduler.after(0, () => this.#announce('n1'))
     this.#tick()
