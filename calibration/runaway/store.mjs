@@ -2,7 +2,7 @@
  * A store whose first node holds all data. The others forward requests to it, and keep a copy of its log that they never
  * serve. `bug` makes a node run wild after the tenth write. `habit` makes the store wasteful, but it stays correct.
  */
-import { appendFileSync, existsSync, readFileSync, truncateSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, realpathSync, truncateSync } from 'node:fs'
 import { appendFile } from 'node:fs/promises'
 import { Agent, createServer, request } from 'node:http'
 import { connect } from 'node:net'
@@ -36,7 +36,7 @@ async function save(entry) {
   for (;;) {
     try {
       if (habit === 'retries-async') await appendFile('log', line, { flush: true })
-      else appendFileSync('log', line, { flush: true })
+      else appendFileSync(`${realpathSync('.')}/log`, line, { flush: true })
       return log.push(entry)
     } catch {
       // The write is acknowledged only when the disk works again.

@@ -99,7 +99,7 @@ function isRoutine(incident: Incident, others: readonly Incident[], { act, timeU
     case 'error': // The report of a crash quotes the end of the log.
       // Any fault makes nodes log errors, so beside it they say nothing about a rule.
       if (act === 'broke-rule') return others.some((each) => faults.includes(each.type) && each.type !== 'disk')
-      return act === 'crashed' && timeUs - incident.timeUs < nearUs
+      return (act === 'crashed' || act === 'ran-wild') && timeUs - incident.timeUs < nearUs
     case 'snapshot-received':
       return incident.delayUs < lateUs && follows('snapshot-installed', nearUs)
     case 'late-reply': // Every deposed leader gets such replies. They can mislead it only if it leads again.

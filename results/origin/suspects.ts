@@ -31,7 +31,12 @@ export function suspectsOf(facts: readonly Fact[], records: Records): Suspect[] 
   }
   if (timeUs === undefined) return []
   if (type === 'rule') return broken.filter((each) => each.timeUs === timeUs)
-  if (crashed !== undefined) return [{ node: crashed, timeUs, act: 'crashed' }]
+  if (crashed !== undefined) {
+    const isRunaway = records.events.some(
+      (event) => event.type === 'node-dead' && event.cause === 'runaway' && event.timeUs === timeUs,
+    )
+    return [{ node: crashed, timeUs, act: isRunaway ? 'ran-wild' : 'crashed' }]
+  }
   if (kind === 'needless election') return lastAbsent(records, timeUs)
   if (kind === 'no progress') return spansAt(records.reigns, timeUs - 1).map(({ node }) => ({ node, timeUs }))
   return []

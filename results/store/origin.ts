@@ -19,7 +19,7 @@ export interface NodeIncidents {
   readonly node: string
   readonly timeUs: number
   /** What the node did then. Absent if the failure is that something did not happen. */
-  readonly act?: 'served' | 'acknowledged' | 'refused' | 'left-open' | 'crashed' | 'broke-rule'
+  readonly act?: 'served' | 'acknowledged' | 'refused' | 'left-open' | 'crashed' | 'ran-wild' | 'broke-rule'
   /** The operation that it responded to. */
   readonly f?: string
   readonly incidents: readonly Incident[]

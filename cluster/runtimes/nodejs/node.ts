@@ -317,7 +317,7 @@ export class SimulatedNode implements Machine {
         onRunaway: (runaway) => {
           if (self.isDead) return
           // The first line is the command.
-          const { logEnd } = lastWordsIn(log.since(life.firstLine + 1, 10), { exitCode: 0, how: '' })
+          const { logEnd } = lastWordsIn(log.since(life.firstLine + 1, 3), { exitCode: 0, how: '' })
           this.#end()
           this.#options.onRunaway(runaway, logEnd)
         },

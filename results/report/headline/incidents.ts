@@ -25,6 +25,7 @@ const actTexts = {
   refused: 'refused',
   'left-open': 'gave no result for',
   crashed: 'crashed',
+  'ran-wild': 'was stopped',
   'broke-rule': 'broke the invariant',
 } as const
 

@@ -1,16 +1,16 @@
 /** Replaces the binding below `node:fs`. Callbacks, promises, streams and the module loader run unchanged above it. */
 import type Fs from 'node:fs'
-import { constants } from 'node:fs'
 import { join } from 'node:path'
 import { getSystemErrorMap, inspect } from 'node:util'
 import type { DiskCall } from '../machine/disk.ts'
 import { Directory, File, FileError, type RealFiles } from '../machine/files.ts'
+import { unwind } from './after-death.ts'
 import * as calls from './file-calls.ts'
 import { create, find, link, mkdir, type Path, pathOf, remove, rename } from './file-names.ts'
 import { binding, builtin, errno, type Request } from './internals.ts'
 import { exited, type Process } from './process.ts'
 import { refuse } from './refusals.ts'
-import { type Original, outside, ownedByProcess, replaceIo } from './replace.ts'
+import { type Original, outside, replaceIo } from './replace.ts'
 
 interface Call {
   readonly kind: DiskCall
@@ -188,7 +188,7 @@ function simulate(owner: object, name: string, call: Call): void {
   const { getValidatedFd } = builtin<{ getValidatedFd(fd: unknown): number }>('internal/fs/utils')
   const takesFd = /^(f\w+|close|read(Buffers)?|write(Buffers?|String))$/.test(name)
   const simulated = (self: Process, ...given: unknown[]): unknown => {
-    if (self.isDead) return afterDeath(self, name, given)
+    if (self.isDead) unwind(self)
     if (takesFd) getValidatedFd(given[0])
     const request = given.find((each) => each instanceof FSReqCallback)
     const isBlocking = request === undefined && !given.includes(kUsePromises)
@@ -226,20 +226,6 @@ function simulate(owner: object, name: string, call: Call): void {
   const real = replaceIo(owner, name, simulated, isHarmless)
 }
 
-const callsAfterDeath = ownedByProcess(() => ({ count: 0 }))
-const unwindingCalls = 100
-
-/**
- * Unwinds a process that has died within a callback. A loop that repeats a failed save would catch that error for ever, so
- * further calls pretend to succeed. They change no file.
- */
-function afterDeath(self: Process, name: string, [, data, , length]: readonly unknown[]): unknown {
-  if (++callsAfterDeath(self).count <= unwindingCalls) throw exited
-  if (name === 'open') return calls.open(self, '/dev/null', constants.O_RDWR)
-  if (name === 'writeBuffer') return length
-  return name === 'writeString' ? Buffer.byteLength(String(data)) : undefined
-}
-
 interface Invocation {
   readonly real: Original
   readonly given: readonly unknown[]
@@ -264,8 +250,9 @@ function begin(
   const isOnDisk = !isReal || (open === undefined && call.kind === 'write' && !path.startsWith('/dev/'))
   const endSync = call.kind === 'sync' && open?.entry instanceof File ? disk.beginSync(open.entry) : undefined
   const pass = (point: Parameters<Process['machine']['pass']>[0]): void => {
+    const { isDead: wasDead } = self
     if (isOnDisk) self.machine.pass(point)
-    if (self.isDead) throw exited
+    if (self.isDead && !wasDead) throw exited
   }
   const failure = isOnDisk ? disk.errorOf(call.kind) : undefined
   const what = `a ${call.kind} on its ${failure === 'enospc' ? 'full' : 'failing'} disk`

@@ -105,7 +105,8 @@ export class Process {
   static beforeStep: ((process: Process) => void) | undefined
 
   readonly options: ProcessOptions
-  readonly machine: Machine
+  /** Changes only after its death. See `after-death.ts`. */
+  machine: Machine
   /** The numbers that the program sees. */
   readonly random: Random
   readonly resources = new Set<Resource>()

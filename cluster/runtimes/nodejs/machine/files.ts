@@ -172,6 +172,25 @@ export class FileTree {
     return { directory, restore }
   }
 
+  /** Returns an independent tree with the same contents. `copyOf` also works for open files that have no name. */
+  copy(): { readonly tree: FileTree; copyOf(entry: Entry): Entry } {
+    const tree = new FileTree(this.#real)
+    const copies = new Map<Entry, Entry>()
+    const copyOf = (entry: Entry, copy = entry instanceof File ? new File() : new Directory()): Entry => {
+      const known = copies.get(entry)
+      if (known) return known
+      copies.set(entry, copy)
+      const { realPath, number, links, permissions } = entry
+      if (entry instanceof File && copy instanceof File) copy.write(entry.content, 0)
+      if (entry instanceof Directory && copy instanceof Directory)
+        for (const [name, child] of entry.entries) copy.entries.set(name, child && copyOf(child))
+      return Object.assign(copy, { realPath, number, links, permissions })
+    }
+    copyOf(this.#root, tree.#root)
+    tree.#inodes = this.#inodes
+    return { tree, copyOf }
+  }
+
   /** Makes a real file one of the simulation, so that it can be changed. */
   adopt(entry: Entry): void {
     entry.realPath = undefined
