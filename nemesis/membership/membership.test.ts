@@ -54,7 +54,7 @@ test.each<[string, Store, string, object]>([
   [
     'between stale lists',
     { removesInMs: 0, staleUntilMs: 4000 },
-    'leaving removed leaving removed leaving removed',
+    'leaving removed member removed member removed',
     removed,
   ],
   [

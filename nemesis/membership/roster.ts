@@ -287,8 +287,10 @@ export class Roster {
       }
       // A late request has added the node again, under a new id.
       if (any !== undefined) this.wipe(node)
-    } else if (seat.state === 'removed') {
+    } else if (seat.state === 'removed' && seat.isGone) {
       seat.isGone = false
+      this.#mark(node, 'member', `${receiver} listed it again`)
+    } else if (seat.state === 'removed') {
       // Either the list lags, or the removal has not happened. No refusal of a later request removes that doubt.
       this.#request(node, 'leaving', `${receiver} listed it after its removal`)
       seat.doubtedUs = clock.monotonicUs()

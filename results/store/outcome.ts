@@ -25,7 +25,7 @@ export const outcomes = {
   vacuous: {
     exitCode: 2,
     sign: '○',
-    meaning: 'a fault had no effect or too few operations succeeded, so the run proves little',
+    meaning: 'a fault had no effect, an operation stopped working or too few succeeded, so the run proves little',
   },
   harness: {
     exitCode: 3,
