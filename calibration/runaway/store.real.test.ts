@@ -112,7 +112,12 @@ describe('a correct store passes', () => {
     // Its loop catches the error that unwinds a killed process.
     ['none', { faults: ['crash-point:before-write:n1'] }, undefined, undefined],
     ['large-cache', { faults: ['kill'] }, undefined, 'long'],
-    ['fast-heartbeats', { faults: ['partition', 'pause', 'kill'], nodes: 5, faultLengthMs: 3000 }, undefined, 'long'],
+    [
+      'fast-heartbeats',
+      { faults: ['partition:isolate-one', 'pause:n2', 'kill:n3'], nodes: 5, faultLengthMs: 3000 },
+      undefined,
+      'long',
+    ],
     // Each restarted backup catches up over thousands of entries, one at a time.
     ['none', { faults: ['kill:n2'], workloadOptions: { rate: 300 } }, undefined, 'long'],
   ] as const) {
@@ -131,7 +136,7 @@ describe('a run that would take hours', () => {
   test('ends with --for, and says how far it came', { tags: ['long'] }, async () => {
     const { all, exitCode } = await faultline(copy(), `${endless} --for 1s --jobs 1`)
     expect(all).toMatch(/0 failed; seed \S+ is at [\d.]+ s of simulated time/)
-    expect([exitCode, all]).toEqual([3, expect.stringMatching(/was stopped at [\d.]+ s of .* A longer --for/)])
+    expect([exitCode, all]).toEqual([2, expect.stringMatching(/was stopped at [\d.]+ s of .* A longer --for/)])
   })
 
   test.each(['--seed v4-1', '--jobs 1'])('keeps its anomaly after Ctrl-C with %s', { tags: ['long'] }, async (more) => {

@@ -61,6 +61,11 @@ export class Budget implements Meter<Process> {
     self.options.onRunaway?.({ kind: 'callback storm', what })
   }
 
+  /** The origin begins now, even if a fault delays the connection and its first message. */
+  onConnect(self: Process): void {
+    this.#messages.causeOf(self)
+  }
+
   onRead(self: Process, socket: Socket, bytes: number): void {
     this.#messages.onRead(self, socket, bytes)
   }

@@ -3,14 +3,14 @@
  * little, as a busy store sends more than a loop does. A message is therefore charged only in two cases:
  *
  * 1. Its origin has led to many messages already. No timer and no client has asked for it.
- * 2. The origins of one period have sent more over its link than heartbeats every millisecond would.
+ * 2. Its link has carried more in this period than heartbeats every millisecond would. The backlog of a fault does not count.
  *
  * Correct stores do both for a while, for example when a follower catches up one entry at a time. The credit for charged
  * messages therefore grows with the clients' writes, and refills with time and with their operations.
  */
 import type { Clock } from '../../../base/clock.ts'
 import { readable } from '../../../processes/program-output.ts'
-import type { Cause, Period } from '../guest/meter.ts'
+import type { Cause } from '../guest/meter.ts'
 import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 import type { Socket } from '../machine/network.ts'
@@ -24,10 +24,18 @@ const baseCredit = 4000
 const creditPerWrite = 16
 const refillPerSecond = 300
 const refillPerOperationAndPeer = 4
+/** In simple stores, each heartbeat of a backlog repeats the same catch-up. */
+const backlogCharge = 1 / 8
 /** A request that was passed on this often travels in a circle. */
 const forwardsOfLoop = 20
 /** A storm of messages that all differ must not fill the memory with their descriptions. */
 const maxKinds = 200
+
+/** The clients' operations and the messages on each link, within one period. */
+interface Period {
+  operations: number
+  readonly messagesByLink: Map<string, number>
+}
 
 /** The charged messages with one description on one link. */
 interface Kind {
@@ -83,7 +91,7 @@ export class MessageBudget {
   /** The cause of what this process does next. If its callback has read several messages, they take turns. */
   causeOf({ causes }: Process): Cause {
     const cause = causes.shift() ?? {
-      origin: { messages: 0, failures: 0, period: this.#currentPeriod() },
+      origin: { messages: 0, failures: 0, lastUs: this.#clock.monotonicUs(), isBacklog: false },
       forwards: 0,
       isRequest: false,
     }
@@ -110,11 +118,15 @@ export class MessageBudget {
     const unread = this.#unread.get(socket.peer) ?? []
     this.#unread.set(socket.peer, unread)
     unread.push({ cause, bytes: bytes.length })
-    const { messagesByLink, operations } = origin.period
+    const nowUs = this.#clock.monotonicUs()
+    origin.isBacklog ||= nowUs - origin.lastUs >= periodUs
+    origin.lastUs = nowUs
+    const { messagesByLink, operations } = this.#currentPeriod()
     const link = `${from} ${to}`
     // An origin that meets failures waits for the end of a fault, and `retries.ts` slows it down.
-    const onLink = origin.failures > 0 ? 0 : (messagesByLink.get(link) ?? 0) + 1
-    if (onLink > 0) messagesByLink.set(link, onLink)
+    const isOnTime = origin.failures === 0 && !origin.isBacklog
+    const onLink = isOnTime ? (messagesByLink.get(link) ?? 0) + 1 : 0
+    if (isOnTime) messagesByLink.set(link, onLink)
     const isFree =
       ++origin.messages <= freePerOrigin * this.#scale &&
       onLink <= (freePerPeriod + freePerOperation * operations) * this.#scale
@@ -130,7 +142,8 @@ export class MessageBudget {
     storm.all++
     if (cause.forwards >= forwardsOfLoop) storm.forwarded++
     this.#count(storm, self, socket, bytes)
-    if (++this.#spent <= this.#credit) return
+    this.#spent += cause.origin.isBacklog ? backlogCharge : 1
+    if (this.#spent <= this.#credit) return
     this.#refill(Number.POSITIVE_INFINITY)
     report(storm, self, nowUs)
   }

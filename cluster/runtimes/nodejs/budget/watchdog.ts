@@ -6,7 +6,6 @@ import { promiseHooks } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import { type Frame, frameText, isInPackage, stack } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
-import { describe } from '../guest/refusals.ts'
 import { outside } from '../guest/replace.ts'
 import { type Alarm, type Shared, sharedState, type WatchdogData } from './watchdog-state.ts'
 
@@ -60,7 +59,11 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
     // The simulator may be at work for a program, and then returns to it.
     if (alarm !== 'limit' || (self === undefined && ++seen.interrupts < 20 * leastSamples)) return
     const what = `has run for ${data.limitS} s of processor time without returning to its event loop`
-    const why = self ? describe(self, what) : `the simulation ${what} in the tester`
+    const frame = loopIn(seen.samples, undefined)
+    const who = self?.options.program ? self.machine.id : 'the client of the definition'
+    const why = self
+      ? `${who} ${what}${frame ? ` at ${frame.file}:${frame.line}` : ''}`
+      : `the simulation ${what} in the tester`
     outside(() => onRefusal(why))
   })
   const workerData: WatchdogData = { ...data, state, interrupt: `process[Symbol.for('${name}')]` }

@@ -5,6 +5,7 @@ import type { Frame } from './own-code.ts'
 export interface Meter<Process> {
   /** The process has scheduled a timer, an immediate or other work. */
   onScheduled(self: Process): void
+  onConnect(self: Process): void
   onRead(self: Process, socket: Socket, bytes: number): void
   onWrite(self: Process, socket: Socket, bytes: Buffer): void
   onHttp2Request(self: Process, path: string): void
@@ -43,11 +44,8 @@ export interface Origin {
   messages: number
   /** The connections that were refused, and the file operations that a disk fault has failed. */
   failures: number
-  readonly period: Period
-}
-
-/** The origins of one short period. Their messages count here, even if a fault has delayed them. */
-export interface Period {
-  operations: number
-  readonly messagesByLink: Map<string, number>
+  /** When it began, or last led to a message. */
+  lastUs: number
+  /** A fault has held its messages back, and has released them together with those of many other origins. */
+  isBacklog: boolean
 }

@@ -108,6 +108,7 @@ class TcpHandle implements Resource {
       const status = this.#isClosed ? errno('ECANCELED') : isAccepted ? 0 : errno('ECONNREFUSED')
       request.oncomplete(status, this, request, isAccepted, isAccepted)
     }
+    this.owner.budget?.onConnect(this.owner)
     const { causes } = this.owner
     const onReply = (isAccepted: boolean): void =>
       this.#post(() => {
