@@ -17,7 +17,8 @@ const heartbeatMs = habit === 'fast-heartbeats' ? 5 : 100
 const stored = existsSync('log') ? readFileSync('log', 'utf8') : ''
 const log = stored.split('\n').slice(0, -1).map(JSON.parse)
 if (stored !== '') truncateSync('log', stored.lastIndexOf('\n') + 1)
-const kept = habit === 'large-cache' ? [Buffer.alloc(300e6)] : []
+const kept = habit === 'large-cache' ? [Buffer.alloc(400e6, 1)] : []
+for (const cache of kept) for (let at = 0; at < cache.length; at += 2) cache[at] = at
 let saving = Promise.resolve()
 
 const isWild = (name) => bug === name && log.length >= 10

@@ -162,7 +162,7 @@ export class MemoryBudget {
 type ProfileNode = Inspector.HeapProfiler.SamplingHeapProfileNode
 type CallFrame = ProfileNode['callFrame']
 
-function usedBytes(): number {
+export function usedBytes(): number {
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics()
   return heap + external
 }

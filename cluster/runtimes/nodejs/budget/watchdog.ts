@@ -7,6 +7,7 @@ import { Worker } from 'node:worker_threads'
 import { type Frame, frameText, isInPackage, stack } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
 import { outside } from '../guest/replace.ts'
+import { usedBytes } from './memory.ts'
 import { type Alarm, type Shared, sharedState, type WatchdogData } from './watchdog-state.ts'
 
 export const state: Shared = sharedState()
@@ -25,10 +26,11 @@ interface WatchdogOptions extends Pick<WatchdogData, 'limitS' | 'fd'> {
 }
 
 const leastSamples = 30
+const furtherBytes = 100e6
 
 export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
   const name = 'faultline.interrupt'
-  let seen = { event: 0, samples: [] as Frame[][], interrupts: 0 }
+  let seen = { event: 0, samples: [] as Frame[][], interrupts: 0, bytes: 0 }
   let stopHook: ReturnType<typeof promiseHooks.onInit> | undefined
   const sample = (): boolean => {
     const frames = stack()
@@ -37,7 +39,7 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
   }
   Reflect.set(process, Symbol.for(name), (event: number, alarm: Alarm) => {
     if (event !== state.event[0]) return
-    if (event !== seen.event) seen = { event, samples: [], interrupts: 0 }
+    if (event !== seen.event) seen = { event, samples: [], interrupts: 0, bytes: outside(usedBytes) }
     const { current: self, host } = Process
     // A loop of promises is interrupted between its jobs. The next promise shows its line.
     if (self && !sample() && stopHook === undefined)
@@ -48,7 +50,9 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
       })
     if (seen.samples.length < leastSamples && ++seen.interrupts < 20 * leastSamples) return
     const known = knownLoops.find((loop) => isInAll(loop, seen.samples))
-    const isEndless = alarm === 'limit' || alarm === 'memory' || known !== undefined
+    // A program may well begin with one large allocation.
+    const keepsGrowing = alarm === 'memory' && outside(usedBytes) - seen.bytes > furtherBytes
+    const isEndless = alarm === 'limit' || keepsGrowing || known !== undefined
     if (self?.options.program) {
       const frame = loopIn(seen.samples, known)
       const what = `did not return to its event loop${frame ? ` from ${frameText(frame)}` : ''}`

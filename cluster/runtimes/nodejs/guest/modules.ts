@@ -58,7 +58,7 @@ interface CommonJsLoader {
 function shareCompiledCode(): void {
   const { wrapSafe } = builtin<CommonJsLoader>('internal/modules/cjs/loader')
   const { makeRequireFunction } = builtin<{ makeRequireFunction(module: Module): unknown }>('internal/modules/helpers')
-  const compiled = new Map<string, { readonly source: string; readonly run: Original }>()
+  const compiled = new Map<string, { readonly source: string; readonly run: Original; readonly holder: Module }>()
   const compile: Original = replace(
     Module.prototype,
     '_compile',
@@ -66,7 +66,11 @@ function shareCompiledCode(): void {
       const isShared = isProgram() && (format ?? 'commonjs') === 'commonjs'
       if (isShared && compiled.get(file)?.source !== source) {
         const { function: run, canParseAsESM } = wrapSafe(file, source, this, format)
-        if (run && !canParseAsESM) compiled.set(file, { source, run })
+        // Node.js forgets a source map together with the module for which it was read, but the code outlives this one.
+        const holder = new Module(file)
+        if (run && !canParseAsESM && process.sourceMapsEnabled && source.includes('sourceMappingURL=data:'))
+          wrapSafe(file, source, holder, format)
+        if (run && !canParseAsESM) compiled.set(file, { source, run, holder })
         else compiled.delete(file)
       }
       const { run } = (isShared && compiled.get(file)) || {}
