@@ -60,7 +60,10 @@ const common = {
   // Files share what they load; each cleans up after itself.
   isolate: false,
   // The processes and threads that tests start share compiled code, which halves their start-up time.
-  env: { NODE_COMPILE_CACHE: join(tmpdir(), 'faultline-test-compile-cache') },
+  env: {
+    NODE_COMPILE_CACHE: join(tmpdir(), 'faultline-test-compile-cache'),
+    XDG_CACHE_HOME: join(tmpdir(), `faultline-test-cache-${process.getuid?.()}`),
+  },
 }
 
 /** CI runs these tests at a low priority beside the clusters, where they can take several times as long. */

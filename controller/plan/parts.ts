@@ -23,6 +23,7 @@ import { quoted } from '../../results/report/wording/shell.ts'
 import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../workloads/index.ts'
+import { refuseCodeInRun } from './code-in-runs.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
@@ -77,6 +78,7 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
   if (inline.system !== undefined) return inline.system
   if (!isDefinitionFile(name)) return withSecrets(lookUp<SystemKind>('system', systems, name))
   const path = resolve(name)
+  if (!loaded.has(path)) refuseCodeInRun(name)
   const system =
     loaded.get(path) ??
     asUsage(name, () =>
@@ -150,6 +152,7 @@ const loadedWorkloads = new Map<string, Workload>()
 
 function workloadIn(file: string): Workload {
   const path = resolve(file)
+  if (!loadedWorkloads.has(path)) refuseCodeInRun(file)
   const workload =
     loadedWorkloads.get(path) ??
     asWorkloadUsage(file, () => {

@@ -37,7 +37,7 @@ export function revisionAt(given: string, root: string): Revision | undefined {
 }
 
 /** Returns `undefined` if git is missing or fails. */
-function git(cwd: string, ...args: readonly string[]): string | undefined {
+export function git(cwd: string, ...args: readonly string[]): string | undefined {
   // In a hook, these variables name the repository of the hook.
   const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env
   const options = { cwd, env, encoding: 'utf8', timeout: 10_000, maxBuffer: 64 << 20 } as const

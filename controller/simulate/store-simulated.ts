@@ -1,6 +1,6 @@
 /** Writes the directory of a simulated run. */
 
-import { mkdirSync, readFileSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { masked } from '../../cluster/base/secrets.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
@@ -8,14 +8,16 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { failureTimes, type StoredMessage } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
-import { type Environment, keptCodeFile } from '../../results/store/run.ts'
+import type { Environment } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { partsOf } from '../plan/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../run/directory.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { revisionOf } from '../run/revision.ts'
-import { type OldCode, type PackedCode, packedCode } from './kept-code.ts'
+import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
+import { keep } from './kept-code/cache.ts'
+import type { OldCode } from './old-code.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
@@ -31,9 +33,6 @@ export async function storeSimulated(
   const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
-  const code = oldCode
-    ? { bytes: readFileSync(join(oldCode.run.dir, keptCodeFile)), isComplete: true }
-    : codeOf(plan, run)
   const environment = {
     ...describeEnvironment('sim', repeat),
     ...(revision && { revision }),
@@ -42,11 +41,10 @@ export async function storeSimulated(
     ...(run.cutoff && { cutoff: run.cutoff }),
     ...(run.logs && { fingerprint: run.digest }),
     ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
-    ...(code?.isComplete && { keepsCode: true }),
+    ...keptCode(plan, run, oldCode),
   }
   const stored = createDirectory(plan, environment, options)
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
-  if (code) writeAtomically(stored.dir, keptCodeFile, code.bytes)
   const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)
   history.close()
@@ -61,9 +59,17 @@ export async function storeSimulated(
   return { dir: stored.dir, text: writeReport(stored.dir) }
 }
 
-function codeOf({ system }: Plan, { openedFiles, outcome }: SimulatedRun): PackedCode | undefined {
+/** Puts the code of a failed run into the cache. */
+function keptCode(
+  { system }: Plan,
+  { openedFiles, outcome }: SimulatedRun,
+  oldCode: OldCode | undefined,
+): Pick<Environment, 'codeHash' | 'keepsCode'> {
   const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
-  return isKept ? packedCode(system, openedFiles) : undefined
+  const archive = oldCode?.archive ?? (isKept ? archiveOfLoaded(system, openedFiles) : undefined)
+  const codeHash = archive && keep(archive)
+  if (archive === undefined || codeHash === undefined) return {}
+  return { codeHash, ...((oldCode !== undefined || isMovable(archive, system)) && { keepsCode: true }) }
 }
 
 export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {

@@ -2,16 +2,10 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { gunzipSync } from 'node:zlib'
 import { afterAll, expect, test } from 'vitest'
-import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
-import { keptCodeFile } from '../../results/store/run.ts'
 import { launch } from '../fixtures/launch.ts'
-import { planOf } from '../planner/planner.ts'
-import { oldCodeOf } from '../simulate/kept-code.ts'
-import { runSimulated } from '../simulate/simulate.ts'
-import { storeSimulated } from '../simulate/store-simulated.ts'
+import { keptAs } from '../simulate/kept-code/cache.ts'
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-before-fix-')))
 afterAll(() => fs.rmSync(dir, { recursive: true }))
@@ -72,13 +66,12 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   const flags = '--faults kill --scenario none --time 20 --clients 3 --with rate=20 --seed v3-plain-1'
   const found = await launch(['simulate', '--system', join(ci, 'test/kv.yaml'), ...flags.split(' ')], { cwd: ci })
   expect(found.exitCode).toBe(1)
-  // A file with a password is left out, so the old code may not work.
-  expect(found.stdout).toContain('Run it before you fix')
+  expect(found.stdout).not.toContain('Run it before you fix')
 
   const run = fs.readlinkSync(join(ci, 'results/runs/latest'))
-  const kept = gunzipSync(fs.readFileSync(join(ci, 'results/runs', run, keptCodeFile))).toString()
-  expect(Object.keys(JSON.parse(kept).files)).toContain('../node_modules/lines/index.js')
-  expect(kept).not.toMatch(/hunter2secret|from-the-env-file/)
+  const kept = keptAs(readWithoutHistory(join(ci, 'results/runs', run)).environment.codeHash)
+  expect(Object.keys(kept?.files ?? {})).toContain('../node_modules/lines/index.js')
+  expect(JSON.stringify(kept)).not.toContain('from-the-env-file')
 
   fs.renameSync(ci, cwd)
   const verifiedWith = async (line: string) => {
@@ -89,29 +82,13 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   }
   expect(await verifiedWith('append()')).toEqual([
     0,
-    expect.stringMatching(/^kv\/illegal\/[^\n]+ A proof takes about [^\n]+ old code\.\n.*^fixed: /ms),
+    expect.stringMatching(
+      /^kv\/illegal\/[^\n]+ A proof takes about [^\n]+ old code\.\n.*^Running the old code from the cache.*^fixed: /ms,
+    ),
   ])
   // The run now leads to the reproducer that the first call has made.
   expect(await verifiedWith('setTimeout(append, 390)')).toEqual([
     1,
     expect.stringMatching(/ A proof needs \d+ passes, about \d+ s\.\n.*^still failing: /ms),
   ])
-})
-
-test('old code that needs a changed data file is not used', { tags: ['slow'], timeout: 120_000 }, async () => {
-  const cwd = fs.mkdtempSync(join(dir, 'data-'))
-  for (const file of ['journal.mjs', 'journal.yaml'])
-    fs.cpSync(join(import.meta.dirname, '../fixtures/stores', file), join(cwd, file))
-  const edit = (lateWriteMs: number) => fs.writeFileSync(join(cwd, 'edits.json'), JSON.stringify({ lateWriteMs }))
-  edit(400)
-  const system = join(cwd, 'journal.yaml')
-  const settings = { faults: ['kill'], durationMs: 4_000, clients: 3, workloadOptions: { rate: 20 } }
-  const plan = planOf({ ...settings, system, seed: 'v2-plain-1', isSimulated: true })
-  const stored = await storeSimulated(plan, await runSimulated(plan), { root: join(cwd, 'runs') })
-  const run = readWithoutHistory(stored.dir)
-  expect([run.environment.keepsCode, (await oldCodeOf(run))?.again.outcome.outcome]).toEqual([true, 'illegal'])
-  edit(4_000)
-  const warnings: string[] = []
-  expect(await collectingWarnings(warnings, () => oldCodeOf(run))).toBeUndefined()
-  expect(warnings).toEqual([expect.stringContaining('needs a file that has changed')])
 })

@@ -7,7 +7,7 @@ import { readWithoutHistory } from '../../results/store/store.ts'
 import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { simulatedExample, soughtIn } from '../shrink/example.ts'
-import { type OldCode, oldCodeOf } from '../simulate/kept-code.ts'
+import { type OldCode, type OldCodeOptions, oldCodeOf } from '../simulate/old-code.ts'
 import type { BetterSearch } from './better.ts'
 import { noteShrunk, type Reproducer, reproducerOfRun, runOf, shrunkFrom, wantedNamed } from './reproducer.ts'
 import { lastSeedOf, type Series } from './series.ts'
@@ -21,7 +21,7 @@ export async function shrunkWithOldCode(
   const { root } = search.trials
   const earlier = shrunkFrom(reproducer, root)
   if (earlier) return earlier
-  const oldCode = await codeOf(reproducer)
+  const oldCode = await codeOf(reproducer, search)
   const { plan, outcome, dir = '', name = '' } = oldCode?.run ?? {}
   const sought = plan && outcome && soughtIn(plan, outcome, root, finding)
   if (!plan || !outcome || !sought) return undefined
@@ -44,12 +44,12 @@ const enough = { hits: 8, tries: 30 }
 export async function byCauseAlone(
   series: Series,
   other: FinishedRun,
-  { trials, forMs }: { trials: Trials; forMs: number },
+  { trials, forMs, ...options }: { trials: Trials; forMs: number } & OldCodeOptions,
 ): Promise<Reproducer> {
   const { reproducer, original } = series
   const { finding, mode, older = [] } = reproducer
   const unmeasured = { ...reproducer, isByCauseAlone: true }
-  const oldCode = await codeOf(reproducer)
+  const oldCode = await codeOf(reproducer, options)
   if (mode === 'real' || (oldCode === undefined && original === undefined)) return unmeasured
   const { system } = reproducer.plan
   const asBefore = (plan: Plan): Plan => oldCode?.planOf({ ...plan, system }) ?? { ...plan, system }
@@ -79,9 +79,9 @@ export async function byCauseAlone(
   }
 }
 
-async function codeOf(reproducer: Reproducer): Promise<OldCode | undefined> {
+async function codeOf(reproducer: Reproducer, options: OldCodeOptions): Promise<OldCode | undefined> {
   const run = reproducer.mode === 'sim' ? runOf(reproducer) : undefined
-  return run && oldCodeOf(run)
+  return run && oldCodeOf(run, options)
 }
 
 /** The failures of the old code are no new findings, so none of its tries is kept. */

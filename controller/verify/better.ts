@@ -15,6 +15,7 @@ import { systemNamed } from '../plan/parts.ts'
 import { realExample, simulatedExample, soughtIn } from '../shrink/example.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import type { Search } from '../shrink/shrink.ts'
+import type { OldCodeOptions } from '../simulate/old-code.ts'
 import { runnablePlan } from './options.ts'
 import { type Reproducer, reproducerOfFinding, reproducerOfRun, runOf } from './reproducer.ts'
 
@@ -25,7 +26,7 @@ export interface Better {
   readonly hit?: FinishedRun
 }
 
-export interface BetterSearch extends Search {
+export interface BetterSearch extends Search, OldCodeOptions {
   /** A try that is known to fail with the reproducer's own options. */
   readonly hit: FinishedRun | undefined
   /** Receives the result of a search, so that the finding can keep it. */

@@ -1,6 +1,6 @@
 /** Estimates how long a proof takes. */
 import { usualOverheadMs } from '../batch/try-plans.ts'
-import { hasOldCode } from '../simulate/kept-code.ts'
+import { hasOldCode, type OldCodeOptions } from '../simulate/old-code.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { type Reproducer, runOf } from './reproducer.ts'
 import type { Series } from './series.ts'
@@ -21,11 +21,14 @@ export function proofMs({ mode, plan, speed }: Reproducer, passes: number): numb
 }
 
 /** Whether a run has the old code, and its proof is long. One that has begun goes on if it can end within `forMs`. */
-export function canUseOldCode(series: Series, forMs: number): boolean {
+export function canUseOldCode(
+  series: Series,
+  { forMs, ...options }: { readonly forMs: number } & OldCodeOptions,
+): boolean {
   const { reproducer } = series
   const { passes, needed } = series.standing()
   const mostMs = passes === 0 ? oldCodeSearch.ms : Math.max(oldCodeSearch.ms, forMs)
   const isLong = needed - passes > oldCodeSearch.passes && proofMs(reproducer, needed - passes) > mostMs
   const run = isLong ? runOf(reproducer) : undefined
-  return run !== undefined && hasOldCode(run)
+  return run !== undefined && hasOldCode(run, options)
 }

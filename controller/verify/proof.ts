@@ -26,7 +26,7 @@ export interface VerifyOptions {
   /** Receives the exact repetition of a simulated run, before all other tries. */
   readonly onStored?: (tried: Try) => void
   /** Allows the search for a better reproducer. Default: there is none. */
-  readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress'> | undefined
+  readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress' | 'onOldCode' | 'trustsRuns'> | undefined
   /** Draws the seed of each try. Default: random, as a repeated simulated try would count twice. */
   readonly nextSeed?: () => string
 }

@@ -9,7 +9,7 @@ import { count, plural } from '../../results/report/wording/figures.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { mostPassesWithoutBranch, simulatedPassesNeeded } from '../shrink/chance.ts'
-import { hasOldCode } from '../simulate/kept-code.ts'
+import { hasOldCode, type OldCodeOptions } from '../simulate/old-code.ts'
 import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
 import { isRule } from './judged.ts'
 import { type Reproducer, runOf } from './reproducer.ts'
@@ -17,7 +17,7 @@ import type { Series, Standing, Try } from './series.ts'
 import type { Verification } from './verify.ts'
 
 /** The first line of a call: the finding, and how long its proof may take. */
-export function openingText(series: Series, forMs: number): string {
+export function openingText(series: Series, options: { readonly forMs: number } & OldCodeOptions): string {
   const { finding, title, branch } = series.reproducer
   const { passes, needed: unbranched } = series.standing()
   const needed = Math.min(
@@ -26,7 +26,7 @@ export function openingText(series: Series, forMs: number): string {
   )
   const left = Math.max(1, needed - passes)
   const estimate =
-    needed === unbranched && canUseOldCode(series, forMs)
+    needed === unbranched && canUseOldCode(series, options)
       ? `A proof takes about ${roughly(proofMs(series.reproducer, oldCodeSearch.usualRuns))}, because the failure is first measured with the old code`
       : `A proof needs ${plural(left, passes > 0 ? 'more pass' : 'pass', passes > 0 ? 'more passes' : 'passes')}, about ${roughly(proofMs(series.reproducer, left))}`
   return `${finding.signature}: ${title}. ${estimate}.`
@@ -196,7 +196,7 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
 function wayToRate(reproducer: Reproducer): string {
   const onUnfixed = 'run shrink or verify on the code that has the bug'
   const run = runOf(reproducer)
-  return run && hasOldCode(run)
+  return run && hasOldCode(run, {})
     ? `allow more time to measure the old code, as with --for 15m, or ${onUnfixed}`
     : onUnfixed
 }

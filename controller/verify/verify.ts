@@ -54,7 +54,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
 async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof | undefined> {
   const { reproducer } = proof.series
   const { passes, needed } = proof.series.standing()
-  if (proof.hasOwnFailure() || !canUseOldCode(proof.series, search.forMs)) return undefined
+  if (proof.hasOwnFailure() || !canUseOldCode(proof.series, search)) return undefined
   const forMs = oldCodeSearch.share * search.forMs - runsBesideSearch * proof.storedRunMs
   if (forMs <= 0 || search.trials.signal.aborted) return undefined
   // With the seeds of an earlier call, the search would end as that one did.

@@ -60,3 +60,4 @@ jobs:
             results/runs
             !results/runs/latest
             !results/runs/*/nodes
+            !results/runs/*/code.json.gz

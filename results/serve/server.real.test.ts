@@ -1,6 +1,6 @@
 /** The web interface over real sockets: what it shows, and what it must never show. */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -208,13 +208,15 @@ describe('an archive', () => {
     return Buffer.from(await answer.arrayBuffer())
   }
 
-  test('contains the whole run', async () => {
+  test('contains the whole run, except the source code that 0.4.0 has put there', async () => {
+    writeFileSync(join(root, 'one/code.json.gz'), 'private')
     const archive = await download('one')
     const to = mkdtempSync(join(tmpdir(), 'faultline-untar-'))
     execFileSync('tar', ['-xzf', '-', '-C', to], { input: archive })
     for (const file of ['plan.json', 'logs/n1.log', 'nodes/n1/wal']) {
       expect(readFileSync(join(to, 'one', file))).toEqual(readFileSync(join(root, 'one', file)))
     }
+    expect(readdirSync(join(to, 'one'))).not.toContain('code.json.gz')
     rmSync(to, { recursive: true })
   })
 

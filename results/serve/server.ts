@@ -15,7 +15,7 @@ import { standalonePolicy } from '../site/frame.ts'
 import { icon, siteStyle } from '../site/style.ts'
 import { listed, readRow, readRows, runsJson } from '../store/list/run-list.ts'
 import { DamagedRunError, readRun } from '../store/load.ts'
-import { files } from '../store/run.ts'
+import { files, olderCodeFile } from '../store/run.ts'
 import { summaryFiles, summaryOf } from '../summaries/of-run.ts'
 import { campaignFindingPage, campaignsPage, servedCampaignPage } from './campaigns.ts'
 import { type Compared, comparePage } from './compare.ts'
@@ -230,7 +230,9 @@ function sendFile(response: ServerResponse, dir: string, file: string, onProblem
 }
 
 function sendArchive(response: ServerResponse, parent: string, name: string, onProblem: OnProblem): void {
-  const tar = spawn('tar', ['-cz', '-C', parent, '--', name], { stdio: ['ignore', 'pipe', 'ignore'] })
+  const tar = spawn('tar', ['-cz', `--exclude=${olderCodeFile}`, '-C', parent, '--', name], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
   tar.on('error', (error) => onProblem(error.message))
   response.setHeader('content-type', 'application/gzip')
   response.setHeader('content-disposition', `attachment; filename*=UTF-8''${encodeURIComponent(name)}.tar.gz`)

@@ -67,7 +67,9 @@ export interface Environment {
   readonly fingerprint?: string
   /** The simulated seconds of those programs in one second of processor time. */
   readonly speed?: number
-  /** The run has all source files of those programs, so they can be run again after an edit. */
+  /** Names the source files of those programs in the cache of the machine that ran them. */
+  readonly codeHash?: string
+  /** That machine can run them again after an edit. */
   readonly keepsCode?: boolean
 }
 
@@ -128,8 +130,8 @@ export const files = {
   text: 'report.txt',
 } as const
 
-/** The source files of a failed simulation. No report links to them, because reports are shared. */
-export const keptCodeFile = 'code.json.gz'
+/** Version 0.4.0 has stored the source files of a failed simulation in its run. They may contain secrets. */
+export const olderCodeFile = 'code.json.gz'
 
 /** Name of the link to the newest run. */
 export const latest = 'latest'

@@ -1,17 +1,19 @@
 /** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
-import { basename } from 'node:path'
+import { basename, join } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { visible } from '../../../results/report/wording/html.ts'
-import { defaultRoot } from '../../../results/store/run.ts'
+import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
 import { doRunsHere, type RunsOptions } from '../../batch/do-runs.ts'
 import { progressText } from '../../shrink/shrink.ts'
+import { hasUntrustedCode } from '../../simulate/old-code.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import type { Assignments } from '../../verify/options.ts'
+import { runOf } from '../../verify/reproducer.ts'
 import { reproducerNamed } from '../../verify/reproducer-file.ts'
 import { Series } from '../../verify/series.ts'
 import { openingText, passesText, storedText, tryText, verificationText } from '../../verify/text.ts'
@@ -39,7 +41,7 @@ const answers = {
 export function verifyCommand(): Command {
   const command = new Command('verify')
     .description(
-      'Repeat a reproducer with the current code, until its bug is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count.',
+      'Repeat a reproducer with the current code, until its bug is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count. It may also simulate the code from before your fix, and then says so.',
     )
     .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
     .addOption(setOption())
@@ -50,9 +52,11 @@ export function verifyCommand(): Command {
     )
     .addOption(jobsOption())
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
-  return addYes(command).action(async (given: string, options: VerifyCommandOptions) => {
-    process.exitCode = await verifyInTerminal(given, options)
-  })
+  return addYes(command, ', and allow old code from the folder of a run').action(
+    async (given: string, options: VerifyCommandOptions) => {
+      process.exitCode = await verifyInTerminal(given, options)
+    },
+  )
 }
 
 async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
@@ -60,7 +64,14 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const reproducer = reproducerNamed(root, given)
   const { finding, mode } = reproducer
   const set = storedOptions(options.set)
-  console.log(visible(openingText(new Series(reproducer, root, set), options.for)))
+  console.log(visible(openingText(new Series(reproducer, root, set), { forMs: options.for, trustsRuns: yes })))
+  const run = yes ? undefined : runOf(reproducer)
+  if (run && hasUntrustedCode(run))
+    console.log(
+      visible(
+        `The old code in ${join(run.dir, olderCodeFile)} is not executed. It can shorten the proof. If you trust this run, add --yes.`,
+      ),
+    )
   let state = 'the first try is running'
   let tries = 0
   // A real try prints a line, so a log needs no others.
@@ -87,6 +98,8 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
       print(visible(storedText(tried)))
     },
     search: others && {
+      trustsRuns: yes,
+      onOldCode: (source) => print(visible(`Running the old code ${source}.`)),
       onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
       onProgress(now) {
         state = `searching for a better reproducer, ${progressText(now)}`
