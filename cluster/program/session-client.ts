@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../base/clock.ts'
 import type { Delivery, NodeId, Reply, Request } from '../system/operation.ts'
-import type { SessionSettings } from '../system/runtime.ts'
+import { type SessionSettings, tinyTimeoutMs } from '../system/runtime.ts'
 import type { Unreachable } from '../system/system.ts'
 import { type Connection, replyToUnreachable } from '../system/system.ts'
 import { type ApiAnswer, type ApiRequest, fromApi, toApi } from './program-api.ts'
@@ -61,7 +61,9 @@ export class SessionClient implements Connection {
     const { clock, node, opTimeoutMs } = this.#options
     if (this.#isClosed) return void clock.after(0, () => done(replyToUnreachable('refused')))
     const deadlineUs = clock.monotonicUs() + timeoutMs * 1000
-    const attemptMs = isDirect ? timeoutMs : opTimeoutMs / attemptsPerTimeout
+    // Probes and final reads have a longer timeout than the plan's ops.
+    const sharedMs = opTimeoutMs < tinyTimeoutMs ? timeoutMs : opTimeoutMs
+    const attemptMs = isDirect ? timeoutMs : sharedMs / attemptsPerTimeout
     const op = {
       request,
       serial: ++this.#serial,

@@ -89,6 +89,9 @@ export interface Setup {
   readonly sessions?: SessionSettings | undefined
 }
 
+/** Even a fast system may miss a shorter timeout, so no check of the recovery relies on one. Campaigns draw longer ones. */
+export const tinyTimeoutMs = 100
+
 /** The settings of clients that retry in sessions. */
 export interface SessionSettings {
   /** The number of log entries after which an idle session expires. */

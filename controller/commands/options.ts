@@ -79,7 +79,7 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
     )
     .option(
       '--recovery <ms>',
-      `time to recover after the last fault, before the outcome is stuck (default: ${defaults.recoveryMs}, unless set by the system; longer for a system that promises progress)`,
+      `time to recover after the last fault, before the outcome is stuck (default: ${defaults.recoveryMs}, unless set by the system; longer for a system that promises progress, or with an --op-timeout above 5000)`,
       above0(longestMs),
     )
     .option(

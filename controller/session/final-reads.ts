@@ -2,6 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Clock } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
+import { tinyTimeoutMs } from '../../cluster/system/runtime.ts'
 import { type System, servingNodesOf } from '../../cluster/system/system.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
@@ -126,7 +127,8 @@ export class FinalReads {
   /** Campaigns draw timeouts that a healthy system may not meet. Like the probes, the final reads wait longer. */
   #timeoutMs(): number | undefined {
     const { plan, kind } = this.#options
-    return kind.isBlackBox ? probesOf(plan, this.#workload, kind.operations).timeoutMs : undefined
+    const mayBeTooShort = kind.isBlackBox || plan.opTimeoutMs < tinyTimeoutMs
+    return mayBeTooShort ? probesOf(plan, this.#workload, kind.operations).timeoutMs : undefined
   }
 
   /**
