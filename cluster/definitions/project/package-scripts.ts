@@ -20,8 +20,10 @@ export interface Launch {
   readonly skipped: readonly string[]
 }
 
-/** A package manager that is asked to run a script. */
+/** A package manager that is asked to run a script, or a program of `node_modules/.bin`. */
 interface Call {
+  /** With `either`, a script comes first. */
+  readonly runs: 'script' | 'program' | 'either'
   readonly name: string
   readonly args: readonly string[]
   /** The value of `--prefix`. */
@@ -48,13 +50,15 @@ export function scriptLaunch(command: readonly string[], directory: string): Lau
 export function withPackageDirectory(command: readonly string[], directory: string): string[] | undefined {
   const { words } = withoutVariables({ words: command, env: {}, directory, skipped: [] })
   const call = callIn(words)
-  if (call === undefined) return undefined
+  if (call === undefined || call.runs === 'program') return undefined
   const [program = ''] = words
   const flag = { pnpm: '--dir', yarn: '--cwd' }[basename(program)] ?? '--prefix'
   const from = resolve(directory, call.prefix)
   const place = [flag, directoryWith('package.json', from) ?? from]
   const script = [call.name, ...(flag === '--prefix' && call.args.length > 0 ? ['--'] : []), ...call.args]
-  return [...command.slice(0, -words.length), program, ...place, 'run', ...script]
+  // Unlike `yarn run`, `pnpm run` finds only scripts.
+  const verb = flag === '--dir' && call.runs === 'either' ? [] : ['run']
+  return [...command.slice(0, -words.length), program, ...place, ...verb, ...script]
 }
 
 /** The nearest directory with this file, from `directory` upwards. */
@@ -68,7 +72,8 @@ function callIn([program = '', ...given]: readonly string[]): Call | undefined {
   if (!['npm', 'pnpm', 'yarn'].includes(manager)) return undefined
   const plain: string[] = []
   let prefix = '.'
-  const hasName = (): boolean => plain.length > (/^run(-script)?$/.test(plain[0] ?? '') ? 1 : 0)
+  const hasVerb = (): boolean => /^(run(-script)?|exec)$/.test(plain[0] ?? '')
+  const hasName = (): boolean => plain.length > (hasVerb() ? 1 : 0)
   // npm reads its flags up to `--`. The others pass on all words after the name of the script.
   while (given.length > 0 && given[0] !== '--' && (manager === 'npm' || !hasName())) {
     const word = given.shift() ?? ''
@@ -77,22 +82,31 @@ function callIn([program = '', ...given]: readonly string[]): Call | undefined {
     else if (!word.startsWith('-')) plain.push(word)
     else if (!/^(-s|--silent|-q|--quiet|--loglevel=\w+)$/.test(word)) return undefined
   }
-  const isRun = /^run(-script)?$/.test(plain[0] ?? '')
-  const [name, ...args] = [...plain.slice(isRun ? 1 : 0), ...given.slice(given[0] === '--' ? 1 : 0)]
-  const isScript = isRun || (manager === 'npm' ? name === 'start' : !/^(exec|dlx|node|workspace)$/.test(name ?? ''))
-  return name !== undefined && isScript ? { name, args, prefix } : undefined
+  const [name, ...args] = [...plain.slice(hasVerb() ? 1 : 0), ...given.slice(given[0] === '--' ? 1 : 0)]
+  if (name === undefined) return undefined
+  const call = (runs: Call['runs']): Call => ({ runs, name, args, prefix })
+  if (plain[0] === 'exec') return call('program')
+  if (hasVerb()) return call(manager === 'yarn' ? 'either' : 'script')
+  if (manager === 'npm') return name === 'start' ? call('script') : undefined
+  return /^(dlx|workspace)$/.test(name) ? undefined : call(name === 'node' ? 'program' : 'either')
 }
 
-function lastCommandOf({ args, name, prefix }: Call, outer: Launch): Launch | undefined {
+function lastCommandOf({ args, name, prefix, runs }: Call, outer: Launch): Launch | undefined {
   const from = resolve(outer.directory, prefix)
+  const asProgram = withoutVariables({ ...outer, directory: from, words: [name, ...args] })
+  if (runs === 'program') return asProgram
   const directory = directoryWith('package.json', from)
   if (directory === undefined)
     throw new DefinitionError(`start runs the script '${name}', but there is no package.json in ${from} or above it`)
   const scripts = scriptsIn(directory)
   const script = scripts[name]
   if (script === undefined) {
+    if (runs === 'either' && directoryWith(join('node_modules/.bin', name), directory)) return asProgram
     const names = Object.keys(scripts).join(', ') || 'none'
-    throw new DefinitionError(`${join(directory, 'package.json')} has no script '${name}'. Its scripts: ${names}`)
+    const advice = runs === 'either' ? `. If ${name} is a program, install it, as node_modules/.bin lacks it` : ''
+    throw new DefinitionError(
+      `${join(directory, 'package.json')} has no script '${name}'. Its scripts: ${names}${advice}`,
+    )
   }
   const lines = commandsIn(script)
   const before = scripts[`pre${name}`]

@@ -12,6 +12,8 @@ function resolved(start: string, scripts: object = {}, warnings: string[] = []):
     'package.json': JSON.stringify({ main: 'dist/main', scripts }),
     'store/package.json': '{}',
     'store/server.js': '',
+    'node_modules/.bin/tsx': '',
+    'node_modules/.bin/nest': '',
   })
   const command = collectingWarnings(warnings, () => commandInProject(words(start), { directory, written: {} }))
   return command.join(' ').replaceAll(directory, '~')
@@ -21,6 +23,17 @@ test.each([
   ['npm start -- 1 --id n1', { start: 'node a.js' }, 'node ~/a.js 1 --id n1'],
   ['npm run -s serve 1', { serve: 'node .' }, 'node ~/dist/main.js 1'],
   ['pnpm start --id n1', { start: 'tsx a.ts' }, 'npx tsx ~/a.ts --id n1'],
+  ['pnpm tsx a.ts --id n1', {}, 'npx tsx ~/a.ts --id n1'],
+  ['pnpm tsx 1', { tsx: 'node a.js' }, 'node ~/a.js 1'],
+  ['pnpm -C store tsx server.js', {}, 'npx tsx ~/store/server.js'],
+  ['pnpm exec tsx a.ts --id n1', { tsx: 'node a.js' }, 'npx tsx ~/a.ts --id n1'],
+  ['npm exec -- tsx a.ts --id n1', {}, 'npx tsx ~/a.ts --id n1'],
+  ['yarn tsx a.ts', {}, 'npx tsx ~/a.ts'],
+  ['yarn run tsx a.ts', {}, 'npx tsx ~/a.ts'],
+  ['yarn node a.js', {}, 'node ~/a.js'],
+  ['npm start', { start: 'pnpm tsx watch a.ts' }, 'npx tsx ~/a.ts'],
+  ['pnpm nest start', {}, 'pnpm --dir ~ nest start'],
+  ['pnpm exec nest start', {}, 'pnpm exec nest start'],
   ['yarn dev', { dev: 'nodemon a.js' }, 'node ~/a.js'],
   ['npm --prefix store start', {}, 'node ~/store/server.js'],
   ['npm start', { start: 'cd store && node server' }, 'node ~/store/server.js'],
@@ -51,4 +64,6 @@ test('one warning lists the commands that are not run', () => {
 
 test('a missing script is named, with those that exist', () => {
   expect(() => resolved('npm run serve', { dev: '' })).toThrow("package.json has no script 'serve'. Its scripts: dev")
+  expect(() => resolved('pnpm run tsx')).toThrow(/no script 'tsx'. Its scripts: none$/)
+  expect(() => resolved('pnpm no-such-tool')).toThrow('If no-such-tool is a program, install it')
 })
