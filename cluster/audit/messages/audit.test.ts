@@ -416,6 +416,26 @@ test.each<[string, (s: Script) => void]>([
   expect(s.audit.result()).toMatchObject({ broken: [], readings: [{ name }] })
 })
 
+test.each([
+  [503, ['http-error']],
+  [429, []],
+  [409, ['refused-old-position']],
+])('the status %i in response to an acknowledged position gives the hints %j', (status, hints) => {
+  const s = new Script().begin()
+  const request = s.append('n1', 'n2', { term: 1, prev: '5/1', entries: [1], commit: 12 })
+  s.deliver(s.send('n2', 'n1', { term: 1, error: 'no' }, { status, request }))
+  const { broken, readings } = s.audit.result()
+  expect([broken, readings.map(({ name }) => name)]).toEqual([[], hints])
+})
+
+test('a node that responds with 503 has not forgotten its last entry', () => {
+  const s = new Script().begin()
+  n2Has13(s)
+  const request = s.append('n1', 'n2', { term: 1, prev: '13/1', entries: [1], commit: 12 })
+  s.deliver(s.send('n2', 'n1', { term: 1, success: false }, { status: 503, request }))
+  expect(s.audit.result().broken).toEqual([])
+})
+
 test('old terms are forgotten, and their late messages blame no node', () => {
   const s = new Script().begin()
   for (let term = 2; term < 300; term++) elect(s, 'n2', 'n3', term, '12/1')

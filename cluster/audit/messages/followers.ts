@@ -1,9 +1,11 @@
 /** The rules of what a follower accepts and refuses. Raft 5.3. */
+
 import { realEntries } from '../../messages/raft/facts.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { NodeId } from '../../system/system.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
 import { needing } from './doubts/assumptions.ts'
+import { isUnprocessed } from './hints.ts'
 import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import { endOf, revealAppend } from './leaders.ts'
@@ -105,7 +107,7 @@ export class Followers {
       this.#cluster.assumptions.weaken('answers', ['term-went-back', ...needing('acknowledgements')], doubt)
     }
     if (isPromise(reply)) this.#accepted(reply, term)
-    else if (reply.isYes === false) this.#refused(reply, term)
+    else if (reply.isYes === false && !isUnprocessed(reply)) this.#refused(reply, term)
   }
 
   /** The node has lost all that it had received. */

@@ -85,7 +85,7 @@ export class Hints {
           [request, message],
         )
     }
-    if (kind === 'vote-reply' && isYes === false && isVoter) this.#voteRefused(message)
+    if (kind === 'vote-reply' && isYes === false && isVoter && !isUnprocessed(message)) this.#voteRefused(message)
     else if (this.#passive.size > 0 && kind !== 'pre-vote-reply' && kind !== 'other') this.#passive.delete(wire.from)
   }
 
@@ -137,4 +137,9 @@ export class Hints {
     this.#refused.set(follower, index)
     this.#backtracking.refused({ leader, follower, index, evidence: append })
   }
+}
+
+/** A reply with such a status accepts nothing, but it says nothing about the log or the vote of its sender either. */
+export function isUnprocessed({ wire: { status = 200 } }: RaftMessage): boolean {
+  return status >= 500 || [401, 408, 413, 429].includes(status)
 }

@@ -90,3 +90,12 @@ test.each([
   })
   expect(advice).toContain('{ snapshotIndex: baseIndex, snapshotTerm: baseTerm }')
 })
+
+test.each(['port', 'reply_port', 'responsePort'])('the field %s is never proposed as a position', (name) => {
+  const s = new Script()
+  s.answer(s.ask('n1', 'n2', 1, '0/0'))
+  s.send('n1', 'n2', { term: 1, [name]: 8001, entries: [{ term: 1 }] }, { path: '/append' })
+  const [, ...problems] = judgeMessages(s.audit, { protocol: 'raft' })
+  expect(problems.map(({ text }) => text).join()).toContain('prevIndex: FIELD')
+  expect(problems.map(({ text }) => text).join()).not.toContain(`: ${name}`)
+})

@@ -149,6 +149,8 @@ function kindWith(role: FieldRole): string | undefined {
 }
 
 const ofRouting = /(^|\.)(from|to|src|dest)$|id$/i
+/** `port`, `reply_port` and `responsePort`, but not `support`. */
+const ofPort = /(^|[^a-zA-Z])(port|PORT)|Port/
 /** Fields that mean something else than any role: an inverted flag, or a position that the follower asks for. */
 const misleading = /reject|den[iy]|fail|next|conflict|hint|chunk|offset/i
 const ofPosition = /(index|idx|term|last)[^.]*$/i
@@ -157,7 +159,7 @@ const maxCandidates = 6
 function candidates(role: FieldRole, unread: KindSummary['unread'] = new Map()): string[] {
   if (role === 'entryTerm') return []
   const typed = [...unread].flatMap(([path, value]) =>
-    valueAs(role, value) === undefined || ofRouting.test(path) || misleading.test(path) ? [] : path,
+    valueAs(role, value) === undefined || [ofRouting, ofPort, misleading].some((names) => names.test(path)) ? [] : path,
   )
   const isOfTerm = (name: string): boolean => /term|epoch/i.test(name)
   const named = typed.filter((path) => isOfTerm(path) === isOfTerm(role))
