@@ -6,7 +6,7 @@ import { templateDefinition } from '../definitions/yaml/template.ts'
 import { workload as base } from '../fixtures/workload.ts'
 import type { Call } from './calls.ts'
 import { prepareSystem } from './trial.ts'
-import { failuresAdvice, unwrittenAdvice } from './trial-messages.ts'
+import { failuresAdvice, unwrittenAdvice, unwrittenValue } from './trial-messages.ts'
 
 const request = { f: 'read', key: 'k' }
 const refused = { success: false, result: '', leader: null }
@@ -30,6 +30,7 @@ test.each<[string, Call[], string[]]>([
   ],
   ['only refusals', [read(refused), read(refused)], ['ok: { success: true }']],
   ['only absent keys', [read(absent), read(absent)], ["absent: { result: '' }"]],
+  ['an encoded absent key', [{ ...read({ result: '""' }), reply: read(absent).reply }], [`absent: { result: '""' }`]],
   ['two forms of an absent key', [read(absent), read({}, 404)], ["absent: [{ result: '' }, { $status: 404 }]"]],
 ])('the advice for %s fits all responses', (_title, reads, lines) => {
   expect(unwrittenAdvice(reads)?.match(/(surelyFailed:|ok:|absent:) [[{].*[}\]]/g)).toEqual(lines)
@@ -70,7 +71,26 @@ test.each<[string, Call[], RegExp]>([
     [failed('n1', refused), failed('n2', {}, { status: 409 })],
     /all nodes\. .* 15 s, raise defaults.recoveryMs$/,
   ],
+  [
+    'matches a follower with the status 400',
+    [failed('n1', { error: 'not the leader' }, { status: 400 })],
+    /recoveryMs$/,
+  ],
   ['matches nothing', [failed('n1', refused, { isSurelyFailed: false }), failed('n2', {}, { status: 307 })], /^$/],
 ])('if no node completes the trial, the advice says that surelyFailed %s', (_title, failures, advice) => {
   expect(failuresAdvice(failures, 15_000)).toMatch(advice)
+})
+
+test.each([true, false])(
+  'a rejected request is quoted, without advice to wait (surelyFailed: %s)',
+  (isSurelyFailed) => {
+    const last = { status: 400, body: 'not valid JSON' }
+    const bad = { ...failed('n2', {}), response: { last, texts: ['400 not valid JSON'], isSurelyFailed } }
+    const advice = failuresAdvice([failed('n1', { error: 'not the leader' }, { status: 400 }), bad], 15_000)
+    expect(advice).toMatch(/^\s+n2 rejects the request itself\. .*\s+read at n2 ← 400 not valid JSON$/)
+  },
+)
+
+test('a value for an unused key that no field shows still leads to `absent`', () => {
+  expect(unwrittenValue([{ ...read({}), reply: read(absent).reply }])).toContain('a condition in `absent:`')
 })

@@ -44,10 +44,12 @@ export function unwrittenValue(reads: readonly [Call, ...Call[]]): string {
   const [first] = reads
   const other = reads.find((read) => read.reply.type === 'ok' && isRefusal(read) !== isRefusal(first))
   const responses = other ? [first, other].map((read) => quoted(read, read.node)).join('') : quoted(first)
-  const advice = unwrittenAdvice(reads)
+  const advice =
+    unwrittenAdvice(reads) ??
+    `If this stands for an absent key, return null for it. In YAML, give operations.${first.request.f} a condition in \`absent:\``
   return (
     `read returned ${JSON.stringify(resultIn(first))} for a key that was never written. It must return null, and each run must ` +
-    `begin with an empty store${responses}${advice === undefined ? '' : `\n  ${advice}`}`
+    `begin with an empty store${responses}\n  ${advice}`
   )
 }
 
@@ -82,6 +84,9 @@ export function failuresAdvice(failures: readonly Call[], limitMs: number): stri
   const refusals = failures.filter((call) => call.response?.last && !served.includes(call))
   const matches = `\n  surelyFailed matches the responses of ${matched.length === failures.length ? 'all nodes' : namesOf(matched)}.`
   const slow = `If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
+  const bad = failures.find(isBadRequest)
+  if (served.length === 0 && bad)
+    return `\n  ${bad.node} rejects the request itself. Check the method, path, headers and body of operations.${bad.request.f}${quoted(bad, bad.node)}`
   if (served.length === 0) return `${matches} ${slow}`
   const condition = refusalCondition(responsesOf(refusals), responsesOf(served))
   const doubt = `${matches} That of ${namesOf(served)} does not look like a refusal`
@@ -136,7 +141,10 @@ export function wrongRole(role: unknown, response: Received | undefined): string
 function absentConditions(reads: readonly Sent[]): string | undefined {
   const valued = reads.filter((read) => resultIn(read) !== null)
   const conditions = valued.map((read) => {
-    const condition = read.response?.last && conditionOn(read.response.last, resultIn(read))
+    const last = read.response?.last
+    const condition = encodingsOf(resultIn(read))
+      .map((value) => last && conditionOn(last, value))
+      .findLast(Boolean)
     return condition?.replace(/^\{ (\S*faultline\S*):/, (_all, path) => `{ '${valuePath(path, read)}':`)
   })
   const [first] = conditions
@@ -146,6 +154,19 @@ function absentConditions(reads: readonly Sent[]): string | undefined {
   )
   const all = [...new Set([...conditions, ...empty])]
   return all.length === 1 ? first : `[${all.join(', ')}]`
+}
+
+/** A condition sees the response before `unjson`, which a definition may apply twice. */
+function encodingsOf(value: unknown): unknown[] {
+  const once = JSON.stringify(value)
+  return [...(typeof value === 'string' ? [value, once] : [once, value]), JSON.stringify(once)]
+}
+
+/** Whether the node objects to the request itself, and not to its own role or state. More time would not help. */
+function isBadRequest({ response }: Sent): boolean {
+  const { body, status } = response?.last ?? {}
+  const isAboutNode = /leader|primary|master|follower|candidate|elect|quorum|ready|starting|unavailable|retry|again/i
+  return /^4(00|01|04|05|06|11|13|14|15|22)$/.test(String(status)) && !isAboutNode.test(JSON.stringify(body ?? ''))
 }
 
 /** A line over TCP has no status, and that of a command is its exit code. */
