@@ -124,7 +124,9 @@ describe('a correct store passes', () => {
     test(`with the habit ${habit} and ${JSON.stringify(options)}`, { tags: tag ? [tag] : [] }, async () => {
       const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { habit } }))
       expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
-      if (note) expect(outcome.notes.join('\n')).toContain(note)
+      if (note === undefined) return
+      expect(outcome.notes.join('\n')).toContain(note)
+      expect(outcome.simulationHints).toContainEqual({ name: 'retry-loop', text: expect.stringContaining(note) })
     })
   }
 })

@@ -1,6 +1,8 @@
 import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from 'vitest'
+import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { FindingRow } from '../../results/findings/rows.ts'
+import { HintTally } from '../../results/summaries/hints.ts'
 import { type CampaignFacts, campaignSummary } from '../../results/summaries/of-campaign.ts'
 import { endingText } from './ending.ts'
 
@@ -55,7 +57,7 @@ test('an interrupted campaign does not read as a pass', () => {
 test('a pass says what it tested', () => {
   expect(linesOf({ findings: [finding(1, { status: 'known', issue: '7' })] }, 80)).toEqual([
     '40 runs: 40 valid; summaries in results/campaigns/b',
-    'tested      1,200 operations, 0 workloads, 7 faults of 1 kind, 0 scenarios',
+    'tested      1,200 operations, 0 workloads, 7 confirmed faults of 1 kind, 0 scenarios',
     'checklist   ✓ logs truncated 2',
     '            ✕ disk steps hit 0, which needs the fault disk-step',
     'not reached 1: pause',
@@ -84,4 +86,30 @@ test.each([0, 1])('with %i findings, no line in a pipe is shortened', (length) =
   const facts = { findings: many(length, finding), blindSpots, notSimulated: 'why\n'.repeat(90) }
   expect(linesOf(facts, 200).join()).toContain('…')
   expect(linesOf(facts, Number.POSITIVE_INFINITY).join()).not.toContain('…')
+})
+
+test.each([[[]], [[finding(1)]]])(
+  'a file that several nodes write is named beside rarer hints and findings',
+  (findings) => {
+    const tally = new HintTally()
+    const shared = { name: 'shared-file', text: 'n1 and n2 write the same file, /app/data/raft-state.json.' }
+    const rare = many(5, (at) => ({ name: `hint-${at}`, text: 'Odd.' }))
+    for (const hints of [[shared], [shared, ...rare]]) tally.add({ id: '1', hints } as unknown as CampaignRun)
+    expect(linesOf({ findings, hints: tally.rows() }, 80)).toContain(
+      `hints       shared-file in 2 runs: ${shared.text}`,
+    )
+  },
+)
+
+test('the totals do not deny faults that were cut short, or that belong to examinations', () => {
+  const coverage = { operations: 9, examinations: 2, rows: [{ kind: 'fault', name: 'kill', times: 0 }] } as const
+  expect(linesOf({ coverage }, Infinity)[1]).toMatch(
+    / no confirmed fault, 0 scenarios, 2 examinations with their own faults$/,
+  )
+})
+
+test('a campaign without faults does not list each fault and scenario as left out', () => {
+  const kinds = ['workload', 'fault', 'scenario'] as const
+  const rows = kinds.map((kind) => ({ kind, name: `a-${kind}`, times: 0, isLeftOut: true }) as const)
+  expect(linesOf({ coverage: { operations: 9, rows } }, Infinity)).toContain('left out    1: a-workload')
 })

@@ -20,7 +20,7 @@ import { visible } from '../../results/report/wording/html.ts'
 import { siteFiles } from '../../results/site/files.ts'
 import { briefRows, missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
-import { hintText } from '../../results/summaries/hints.ts'
+import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
 import { unstoredText } from '../../results/summaries/notable-runs.ts'
 import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
@@ -178,11 +178,16 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
  */
 function testedLines(summary: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
   const { hints = [], blindSpots } = summary
-  const rows = briefRows(summary).map(([label, text]) => ({ text: layout.oneLine(labelled(label, text)) }))
+  const rows = briefRows(summary).map(([label, text], at) => ({
+    text: layout.oneLine(labelled(label, text), at === 0 ? maxColumns : 0),
+  }))
   const unaudited = firstOf('not audited', blindSpotLines(blindSpots), layout.isTerminal ? 1 : maxBlindSpots)
+  const shown = hasOpen ? hints.filter(isAboutSetup) : hints
   const notes = [
     ...unaudited.map((text) => layout.oneLine(text, blindSpotLength)),
-    ...(hasOpen ? [] : firstOf('hints', hints.map(hintText), maxHints).map((text) => layout.oneLine(text))),
+    ...firstOf('hints', shown.map(hintText), maxHints).map((text, at) =>
+      layout.oneLine(text, at === 0 && shown.some(isAboutSetup) ? blindSpotLength : 0),
+    ),
   ]
   return [...(hasOpen ? rows.slice(0, 1) : rows), ...notes.map((text) => ({ text, colour: pc.yellow }))]
 }

@@ -170,11 +170,17 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     })
     const ignoredError = simulation.ignoredError?.()
     const cutoff = simulation.cutoff?.()
+    const loops = simulation.notes?.() ?? []
+    const shared = sharedFileNotes(simulation.sharedFile?.(), outcome)
+    const simulationHints = [
+      ...shared.map((text) => ({ name: 'shared-file', text }) as const),
+      ...loops.map((text) => ({ name: 'retry-loop', text }) as const),
+    ]
     const notes = [
       ...(traffic?.notesOf(outcome).map(masked) ?? []),
       ...(ignoredError ? [ignoredError] : []),
-      ...(simulation.notes?.() ?? []),
-      ...sharedFileNotes(simulation.sharedFile?.(), outcome),
+      ...loops,
+      ...shared,
     ]
     const keepsLogs = !isDiscarded || isFailure(outcome.outcome)
     return {
@@ -183,6 +189,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
         ...outcome,
         ...logged.summary,
         ...(ignoredError && { ignoredError }),
+        ...(outcome.outcome === 'valid' && simulationHints.length > 0 && { simulationHints }),
         notes: [...outcome.notes, ...notes],
       },
       seconds: clock.monotonicUs() / 1e6,

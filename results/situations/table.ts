@@ -58,12 +58,17 @@ export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
   const titled = titledRows(situations)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind && row.times > 0)
   const faults = ofKind('fault').reduce((sum, { times }) => sum + times, 0)
+  const hasNoFaults = rows.every(({ kind, isLeftOut }) => kind === 'workload' || isLeftOut)
+  // A fault counts only with evidence of its effect, which is missing if the run ended before the fault did.
+  const confirmed = `${plural(faults, 'confirmed fault')} of ${plural(ofKind('fault').length, 'kind')}`
   const totals = [
     plural(operations, 'operation'),
     plural(ofKind('workload').length, 'workload'),
-    `${plural(faults, 'fault')} of ${plural(ofKind('fault').length, 'kind')}`,
+    faults === 0 ? 'no confirmed fault' : confirmed,
     plural(ofKind('scenario').length, 'scenario'),
-    ...(examinations ? [plural(examinations, 'examination')] : []),
+    ...(examinations
+      ? [`${plural(examinations, 'examination')} with ${examinations === 1 ? 'its' : 'their'} own faults`]
+      : []),
   ]
   const cases = checklist(
     titled.filter(({ isOnChecklist }) => isOnChecklist),
@@ -84,7 +89,7 @@ export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
     ),
     ...named(
       'left out',
-      rows.filter(({ isLeftOut }) => isLeftOut),
+      rows.filter(({ kind, isLeftOut }) => isLeftOut && (kind === 'workload' || !hasNoFaults)),
     ),
     ...(fields.length > 0 ? [['to enable', fieldsText(Object.fromEntries(fields))] as const] : []),
   ]

@@ -1,4 +1,4 @@
-/** Sums up what the valid runs of a campaign showed without failing: hints of the audit, warnings, and logged errors. */
+/** Sums up what the valid runs of a campaign showed without failing: hints of the audit and the simulation, warnings, and logged errors. */
 import type { CampaignRun, RunHint } from '../findings/finding.ts'
 import { warningText } from '../report/headline/headline.ts'
 import { logErrorText } from '../report/panels/audit.ts'
@@ -15,9 +15,16 @@ const maxKinds = 40
 /** A summary lists this many of them. */
 const maxLogErrors = 5
 
-export function hintsOf({ logErrors = [], outcome, readings = [], warnings = [] }: Outcome): RunHint[] {
+export function hintsOf({
+  logErrors = [],
+  outcome,
+  readings = [],
+  simulationHints = [],
+  warnings = [],
+}: Outcome): RunHint[] {
   if (outcome !== 'valid') return []
   return [
+    ...simulationHints.map(({ name, text }) => ({ name, text: `${text}.` })),
     ...warnings.flatMap((each) => ('excuse' in each ? { name: each.kind, text: warningText(each) } : [])),
     ...readings.map(({ name, sentence }) => ({ name, text: `${sentence}.` })),
     ...logErrors.map((error) => ({ name: 'logged-error', pattern: error.pattern, text: logErrorText(error) })),
@@ -51,15 +58,22 @@ export class HintTally {
     return this.#unusual().some((row) => row.id === id)
   }
 
-  /** The rarest first, and logged errors last. */
+  /** Doubts about the setup first, then the rarest, and logged errors last. */
   rows(): HintRow[] {
-    const rows = this.#unusual().sort((a, b) => a.runs - b.runs || (a.text < b.text ? -1 : 1))
+    const rows = this.#unusual().sort(
+      (a, b) => Number(isAboutSetup(b)) - Number(isAboutSetup(a)) || a.runs - b.runs || (a.text < b.text ? -1 : 1),
+    )
     return [...rows.filter(({ pattern }) => !pattern), ...rows.filter(({ pattern }) => pattern).slice(0, maxLogErrors)]
   }
 
   #unusual(): HintRow[] {
     return [...this.#rows.values()].filter(({ pattern }) => !this.#usual.has(pattern))
   }
+}
+
+/** Such a hint puts the passes themselves in doubt, so the output of a campaign always has it. */
+export function isAboutSetup({ name }: RunHint): boolean {
+  return name === 'shared-file'
 }
 
 export const hintsHeading = 'hints in valid runs'
