@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { hintsOf } from '../../results/summaries/hints.ts'
 import { tryPlans } from '../batch/try-plans.ts'
 import { run } from '../library/run.ts'
 import type { PlanOptions } from '../plan/options.ts'
@@ -135,6 +136,25 @@ test('an HTTP/2 session does not connect to a closed port', async () => {
   expect(logs?.n1?.match(/connected|ECONNREFUSED/g)).toEqual(['ECONNREFUSED'])
 })
 
+test('a start that runs out of time after all nodes are ready blames no node', { tags: ['slow'] }, async () => {
+  const system = join(root, 'slow-steps.yaml')
+  const definition = readFileSync(join(stores, 'slow.yaml'), 'utf8').replace('slow.mjs', join(stores, 'slow.mjs'))
+  const steps = [...'abcdefghij'].map((name) => `${name}: { request: POST /write }`)
+  writeFileSync(system, `${definition}steps: { ${steps.join(', ')} }`)
+  const { outcome } = await simulate(system, { faults: [], systemOptions: { delay: 19_000 } })
+  expect(outcome.cause).toMatch(/ran out of time. The nodes needed [\d.]+ s of the 150 s .*`startTimeoutMs: 60000`/s)
+})
+
+test.for(['tsx', 'ts-node'])('a missing %s gets the advice to install it', { tags: ['slow'] }, async (launcher) => {
+  const system = join(root, `${launcher}.yaml`)
+  writeFileSync(join(root, 'store.ts'), '')
+  writeFileSync(
+    system,
+    readFileSync(join(stores, 'slow.yaml'), 'utf8').replace('node slow.mjs', `npx ${launcher} store.ts`),
+  )
+  await expect(simulate(system, { faults: [] })).rejects.toThrow(`npm install --save-dev ${launcher}`)
+})
+
 test('a file that all nodes write is a note in a valid run, and takes the place of a finding', {
   tags: ['long'],
 }, async () => {
@@ -145,6 +165,7 @@ test('a file that all nodes write is a note in a valid run, and takes the place 
   const what = 'n1, n2 and n3 write the same file, /faultline/log'
   const { outcome } = await simulate(system, { faults: [], durationMs: 4000 })
   expect([outcome.outcome, outcome.notes.join()]).toEqual(['valid', expect.stringContaining(what)])
+  expect(hintsOf(outcome)).toContainEqual({ name: 'shared-file', text: expect.stringContaining(what) })
   await expect(simulate(system, { faults: ['kill:n1'], faultLengthMs: 1200 })).rejects.toThrow(what)
 })
 

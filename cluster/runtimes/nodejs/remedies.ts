@@ -3,6 +3,10 @@ import { remedyFor } from '../../base/platform.ts'
 import { unknownHostIn } from '../../definitions/host-names.ts'
 
 const ofPackages = [
+  ...['tsx', 'ts-node typescript'].map((packages) => ({
+    refusal: new RegExp(`needs ${packages.split(' ')[0]} in the node_modules`),
+    remedy: `run \`npm install --save-dev ${packages}\` in the project of your store`,
+  })),
   {
     refusal: /starts a thread at .*\/node_modules\/thread-stream\//,
     remedy: "give pino no transport: `pino()`, or `pino(require('pino-pretty')({ sync: true }))` for readable lines",
