@@ -137,8 +137,8 @@ export function planWithoutFaults(subject: Subject, settings: Settings): Plan {
 function usualRecoveryMs({ kind, preset }: Subject, { nodes, opTimeoutMs }: Settings): number {
   const { recoveryMs = defaults.recoveryMs } = preset
   const isChosenForTimeout = preset.recoveryMs !== undefined && opTimeoutMs <= (preset.opTimeoutMs ?? 0)
-  // The built-in store is fast. Its long timeouts only leave room for retries.
-  if (!kind.isBlackBox || opTimeoutMs <= longTimeoutMs || isChosenForTimeout) return recoveryMs
+  // The built-in store is fast. The long timeouts of its sessions only leave room for retries.
+  if (kind.sessions || opTimeoutMs <= longTimeoutMs || isChosenForTimeout) return recoveryMs
   return Math.min(recoveryMs + (nodes + 2) * opTimeoutMs, longestMs)
 }
 
