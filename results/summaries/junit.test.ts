@@ -9,6 +9,7 @@ test('only valid passes; harness is an error, and every other outcome is a failu
     valid: 'passed',
     illegal: 'failure',
     stuck: 'failure',
+    runaway: 'failure',
     invariant: 'failure',
     'node-crash': 'failure',
     unknown: 'failure',
