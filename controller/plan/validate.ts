@@ -5,7 +5,6 @@ import { withUpgradeSpecs } from '../../cluster/base/upgrade.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { type Mode, onMachine } from '../../cluster/system/runtime.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan/plan.ts'
-import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { faultIn, isExtra, nameIn } from '../../nemesis/registry.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
 import { promisedIsolation } from './expected-isolation.ts'
@@ -22,8 +21,6 @@ export type Settings = Required<Pick<PlanOptions, Drawn>> &
 
 /** Upper bound on the number of clients. More clients find no further bugs, but slow the tester down. */
 const maxClients = 10_000
-/** The default time for a recovery suits operations with a timeout up to this one. */
-const longTimeoutMs = 5000
 
 /** How a stored plan is going to be run. */
 export interface PlanUse {
@@ -127,19 +124,10 @@ export function planWithoutFaults(subject: Subject, settings: Settings): Plan {
     // The check of availability needs requests at every node.
     ...((settings.prefersLeader ?? subject.preset.prefersLeader) &&
       availability === undefined && { prefersLeader: true }),
-    recoveryMs: settings.recoveryMs ?? usualRecoveryMs(subject, settings),
+    recoveryMs: settings.recoveryMs ?? subject.preset.recoveryMs ?? defaults.recoveryMs,
     faults: [],
     ...inlineOf(subject.inline),
   }
-}
-
-/** With slow operations, the probe of the recovery may use up a timeout at each node, and then needs a write and a read. */
-function usualRecoveryMs({ kind, preset }: Subject, { nodes, opTimeoutMs }: Settings): number {
-  const { recoveryMs = defaults.recoveryMs } = preset
-  const isChosenForTimeout = preset.recoveryMs !== undefined && opTimeoutMs <= (preset.opTimeoutMs ?? 0)
-  // The built-in store is fast. The long timeouts of its sessions only leave room for retries.
-  if (kind.sessions || opTimeoutMs <= longTimeoutMs || isChosenForTimeout) return recoveryMs
-  return Math.min(recoveryMs + (nodes + 2) * opTimeoutMs, longestMs)
 }
 
 /** Returns the system as a plan stores it, with secrets by name, and the values of its options. */

@@ -22,7 +22,10 @@ export interface FinalReadsOptions {
   /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
   readonly comparesReplicas?: boolean
   /** The session observes a black box before the first fault, and repeats its final reads until the recovery time is over. */
-  readonly kind: Pick<SystemKind, 'operations' | 'isBlackBox' | 'promises' | 'protocol' | 'audit'>
+  readonly kind: Pick<
+    SystemKind,
+    'operations' | 'isBlackBox' | 'promises' | 'protocol' | 'audit' | 'defaults' | 'sessions'
+  >
 }
 
 interface Limits {

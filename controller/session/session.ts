@@ -30,6 +30,7 @@ import { FailFast } from './fail-fast.ts'
 import { FinalReads, type FinalReadsOptions } from './final-reads.ts'
 import { hasRecovered, pollMs, RecoveryCheck } from './recovery-check.ts'
 import { requestStatuses, type SessionResult, trafficSince } from './result.ts'
+import { recoveryMsOf } from './slow-operations.ts'
 import { sweep } from './sweep.ts'
 import { type Alarm, type Watcher, watcherIfAny } from './watcher.ts'
 
@@ -99,7 +100,8 @@ export class Session {
       this.#workloadErrors.push(what)
       clock.after(0, () => this.interrupt())
     })
-    this.#options = { ...options, parts: { ...options.parts, workload: this.#workload } }
+    const plan = { ...options.plan, recoveryMs: recoveryMsOf(options.plan, options.kind) }
+    this.#options = { ...options, plan, parts: { ...options.parts, workload: this.#workload } }
     this.#startUs = clock.monotonicUs()
     this.#log = new EventLog(options.onSystem)
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))

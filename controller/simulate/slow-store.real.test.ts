@@ -1,6 +1,8 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { systemNamed } from '../plan/parts.ts'
 import { planOf } from '../planner/planner.ts'
+import { recoveryMsOf } from '../session/slow-operations.ts'
 import { runSimulated } from './simulate.ts'
 
 const system = join(import.meta.dirname, '../fixtures/stores/slow.yaml')
@@ -26,7 +28,9 @@ test.each([
   [{ opTimeoutMs: 60_000 }, 195_000],
   [{ opTimeoutMs: 60_000, recoveryMs: 9000 }, 9000],
 ])('one node with %j has %i ms to recover', (options, recoveryMs) => {
-  expect(planOf({ ...options, system, seed: 'v4-plain-1', isSimulated: true })).toMatchObject({ recoveryMs })
+  const plan = planOf({ ...options, system, seed: 'v4-plain-1', isSimulated: true })
+  expect(recoveryMsOf(plan, systemNamed(system))).toBe(recoveryMs)
+  expect(plan.recoveryMs).toBe('recoveryMs' in options ? recoveryMs : 15_000)
 })
 
 test.each([0, 10])(
