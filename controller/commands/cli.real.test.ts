@@ -41,7 +41,9 @@ describe('--help', () => {
     for (const command of ['run', 'simulate', 'replay', 'campaign', 'check', 'report', 'list', 'node']) {
       expect(out).toMatch(new RegExp(`^  ${command}\\b`, 'm'))
     }
-    expect(out).toMatch(/0 +valid\s+1 +illegal, stuck, invariant, node-crash\s+2 +unknown, vacuous\s+3 +harness/)
+    expect(out).toMatch(
+      /0 +valid\s+1 +illegal, stuck, invariant, node-crash, runaway\s+2 +unknown, vacuous\s+3 +harness/,
+    )
   })
 
   test.each([['--help'], ['help']])('%s lists each command under its task, on one line', async (flag) => {

@@ -17,7 +17,7 @@ import { writeReport } from '../../results/summaries/of-run.ts'
 import { nowOf } from '../batch/try-plans.ts'
 import { repeatPlan } from '../plan/repeat.ts'
 import type { OldCode } from '../simulate/old-code.ts'
-import { runSimulated, type SimulateOptions } from '../simulate/simulate.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { type Search, type Shrunk, shrink } from './shrink.ts'
 
@@ -34,6 +34,8 @@ export interface FailedPlan {
   readonly repeat: string | undefined
   /** The code with which it fails. Default: today's. */
   readonly oldCode?: OldCode | undefined
+  /** A run of it that can be stored. Without time for a search, it spares a simulation. */
+  readonly recorded?: SimulatedRun | undefined
 }
 
 /**
@@ -54,7 +56,7 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
  * still stores its best plan.
  */
 export async function simulatedExample(
-  { plan: given, repeat, oldCode }: FailedPlan,
+  { plan: given, repeat, oldCode, recorded }: FailedPlan,
   sought: Sought,
   { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
@@ -62,7 +64,9 @@ export async function simulatedExample(
   const startMs = nowOf(trials)
   const plan = oldCode?.planOf(given) ?? given
   const first =
-    oldCode?.again ?? (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
+    oldCode?.again ??
+    (search.forMs > 0 ? undefined : recorded) ??
+    (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
   const shrunk: Shrunk =

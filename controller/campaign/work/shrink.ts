@@ -69,13 +69,13 @@ function wasSearched({ signature }: Finding, { results }: Part): boolean {
 }
 
 async function fromSimulated(
-  { plan, run: { repeat }, failure }: FailedRun,
+  { plan, run: { repeat }, failure, recorded }: FailedRun,
   finding: Finding,
   turn: Turn,
 ): Promise<Example | undefined> {
   const { trials, leftMs } = turn
   const timeUp = leftMs < longestTimerMs ? [AbortSignal.timeout(Math.ceil(leftMs))] : []
-  const example = await simulatedExample({ plan, repeat }, soughtFor(failure, finding, turn), {
+  const example = await simulatedExample({ plan, repeat, recorded }, soughtFor(failure, finding, turn), {
     ...searchIn(turn),
     // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
     trials: { ...trials, mode: 'sim' },
