@@ -468,3 +468,13 @@ describe('evidence', () => {
     expect(() => run([planned('f1', 'sharks', 0, 10)])).toThrow(/given fault 'sharks'/)
   })
 })
+
+test('a fault that an examination releases after the end of the run has no end', () => {
+  const { schedule, at } = run([])
+  schedule.hold()
+  const fault = schedule.beginNow({ id: 'x1.1', fault: 'kill', target: all })
+  at(100)
+  schedule.stop()
+  fault.end()
+  expect(schedule.evidence().map(({ beganUs, endedUs }) => [beganUs, endedUs])).toEqual([[0, undefined]])
+})

@@ -399,7 +399,8 @@ export class Schedule {
   #end(entry: Entry): void {
     if (entry.occurrence) return entry.occurrence.end()
     entry.state = 'ended'
-    entry.endedUs = this.#options.clock.monotonicUs()
+    // An examination releases its faults after the run has stopped. They were active until the end of the run.
+    if (!this.#isStopped) entry.endedUs = this.#options.clock.monotonicUs()
     entry.change?.end()
     entry.steps?.end()
     for (const begun of entry.begun) this.#shared.end(begun)

@@ -1,7 +1,7 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
 import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { type FaultEvidence, isStillActive } from '../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../../results/report/headline/headline.ts'
 import { count, moment, shortened } from '../../results/report/wording/figures.ts'
 import { occurrences, type Problem } from '../../results/store/problems.ts'
@@ -26,7 +26,7 @@ export function crashProblems(deaths: readonly Death[]): Problem[] {
 
 /** The node that has exceeded the budget of a simulated run, which has ended the run. */
 export function runawayProblems(deaths: readonly Death[], faults: readonly FaultEvidence[]): Problem[] {
-  const active = faults.filter(({ beganUs, endedUs }) => beganUs !== undefined && endedUs === undefined).map(faultText)
+  const active = faults.filter(isStillActive).map(faultText)
   const situation = active.length === 0 ? 'No fault was active' : `Active faults: ${[...new Set(active)].join('; ')}`
   return deaths
     .filter(({ cause }) => cause === 'runaway')

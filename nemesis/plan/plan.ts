@@ -197,6 +197,11 @@ export interface FaultEvidence {
   readonly skipped?: string
 }
 
+/** Whether the run ended during this fault. The proof of an effect often comes only with the end of a fault. */
+export function isStillActive({ beganUs, endedUs }: FaultEvidence): boolean {
+  return beganUs !== undefined && endedUs === undefined
+}
+
 /** The kinds of those faults that took effect, sorted. */
 export function effectiveKinds(evidence: readonly FaultEvidence[]): string[] {
   return [...new Set(evidence.flatMap(({ effect, planned }) => (effect === undefined ? [] : planned.fault)))].sort()

@@ -268,3 +268,13 @@ test.each([
     expect(facts.find((fact) => fact.type === 'last-reports')?.nodes[0]?.status).toEqual(reported)
   },
 )
+
+test.each([
+  [2, false],
+  [2.001, true],
+])('if a node dies at 2 s and the first fault begins at %d s, it died before the faults: %s', (from, isBefore) => {
+  const death: SystemEvent = { type: 'node-dead', timeUs: 2e6, node: 'n1', wanted: false, how: 'exit 1' }
+  const observed = { events: [...started, death], faults: [fault('restart', from, 3)], operations: [] }
+  const { facts } = originOf({ type: 'crash', timesUs: [2e6] }, observed)
+  expect(facts.some(({ type }) => type === 'no-fault')).toBe(isBefore)
+})

@@ -142,8 +142,9 @@ function hasBroken({ invariant, lastUs }: Records): boolean {
   return invariant !== undefined && invariant.timeUs <= lastUs
 }
 
-function withoutFaults({ faults, lastUs }: Records): Fact | undefined {
-  const hasBegun = faults.some(({ beganUs = lastUs }) => beganUs < lastUs)
+function withoutFaults({ faults, lastUs, type }: Records): Fact | undefined {
+  // A simulated node can die at the very instant at which a fault begins, for example in its handler of SIGTERM.
+  const hasBegun = faults.some(({ beganUs = Infinity }) => beganUs < lastUs || (type === 'crash' && beganUs === lastUs))
   return hasBegun ? undefined : { type: 'no-fault', hasLaterFaults: faults.length > 0 }
 }
 

@@ -184,7 +184,8 @@ function faultRow(
   { planned, beganUs, endedUs, resolved, effect, skipped, refuted, unconfirmed }: FaultEvidence,
   recovery?: FaultRecovery,
 ): Html {
-  const doubt = unconfirmed === undefined ? '✕ no effect observed' : `? unconfirmed: ${unconfirmed}`
+  const unobserved = endedUs === undefined ? '? still active at the end' : '✕ no effect observed'
+  const doubt = unconfirmed === undefined ? unobserved : `? unconfirmed: ${unconfirmed}`
   const noEffect = refuted === undefined ? doubt : `✕ refuted: ${refuted}`
   const took =
     skipped !== undefined

@@ -116,3 +116,10 @@ test('a long request leaves room for its result', () => {
   const [lane] = coreLanes([{ process: 3, f: 'acquire', text, callUs: 0, returnUs: 1 }])
   expect(lane).toContain('acquire {"owner":"c3-6004","l…: 17 │')
 })
+
+test('a fault that the run has not outlasted is still active, and not without effect', () => {
+  const run = validRun()
+  const evidence = run.evidence.map(({ endedUs: _, ...fault }) => fault)
+  expect(reportText({ ...run, evidence })).toContain('4 took effect; still active at the end: f4 pause;')
+  expect(reportHtml({ ...run, evidence })).toContain('? still active at the end')
+})

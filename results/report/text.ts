@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { lostAppends } from 'porcupine-ts'
 import { effectsText } from '../../nemesis/faults/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
+import { isStillActive } from '../../nemesis/plan/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import { type LoadedRun, revisionText } from '../store/run.ts'
@@ -210,9 +211,11 @@ function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: nu
   if (evidence.length === 0) return `${count(faults.planned)} planned; it is not known which of them took effect`
   const ineffective = evidence.filter(({ effect, skipped }) => effect === undefined && skipped === undefined)
   const skipped = evidence.flatMap(({ planned, skipped: why }) => (why === undefined ? [] : [`${planned.id} (${why})`]))
-  const groups = Map.groupBy(ineffective, ({ refuted, unconfirmed }) =>
-    refuted ? 'refuted' : unconfirmed ? 'unconfirmed' : 'had no effect',
-  )
+  const groups = Map.groupBy(ineffective, (fault) => {
+    if (fault.refuted) return 'refuted'
+    if (fault.unconfirmed) return 'unconfirmed'
+    return isStillActive(fault) ? 'still active at the end' : 'had no effect'
+  })
   const withoutEffect = [...groups]
     .map(([label, group]) => `; ${label}: ${group.map(({ planned }) => `${planned.id} ${planned.fault}`).join(', ')}`)
     .join('')
