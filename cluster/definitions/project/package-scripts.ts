@@ -118,6 +118,7 @@ function lastCommandOf({ args, name, prefix, runs }: Call, outer: Launch): Launc
     if (at === lines.length - 1) launch = withoutVariables({ ...launch, words: [...(words ?? []), ...args] })
     else if (first === 'cd') launch = { ...launch, directory: resolve(launch.directory, others[0] ?? '.') }
     else if (first === 'export' || first === 'set') launch = withoutVariables({ ...launch, words: others })
+    else if (words?.every((word) => /^\w+=/.test(word))) launch = withoutVariables({ ...launch, words })
     else launch = { ...launch, skipped: [...launch.skipped, line] }
   }
   return launch
@@ -135,9 +136,10 @@ function scriptsIn(directory: string): Readonly<Record<string, string | undefine
 
 const quoted = /'[^']*'|"(?:\\.|[^"\\])*"|\\./.source
 
-/** Splits a script at `&&` and `;`. */
+/** Splits a script at `&&` and `;`, and removes its comments. */
 function commandsIn(script: string): string[] {
-  const lines = script.match(new RegExp(`(?:${quoted}|[^&;]|(?<!&)&(?!&))+`, 'g')) ?? []
+  const code = script.replace(new RegExp(`(${quoted})|(?<=^|[;&]|(?<!\\\\)\\s)#.*`, 'g'), '$1')
+  const lines = code.match(new RegExp(`(?:${quoted}|[^&;]|(?<!&)&(?!&))+`, 'g')) ?? []
   const commands = lines.map((line) => line.trim()).filter(Boolean)
   return commands.length > 0 ? commands : ['']
 }
@@ -166,19 +168,55 @@ function withoutVariables(launch: Launch): Launch {
   return isWrapper ? withoutVariables({ ...launch, words }) : launch
 }
 
+/** The flags of each watcher: those that stand alone, and those that take a value. */
+const watcherFlags = {
+  node: { alone: /^--watch(-preserve-output)?$/, withValue: /^--watch-(path|kill-signal)$/ },
+  tsx: { alone: /^--(no-)?clear-screen$/, withValue: /^--(include|exclude|ignore)$/ },
+  'ts-node-dev': {
+    alone: /^--(respawn|clear|cls|exit-child|poll|rs|quiet|no-notify|no-deps)$/,
+    withValue: /^--(watch|ignore-watch|debounce|interval)$/,
+  },
+  nodemon: {
+    alone: /^(-[qLVIC]|--(quiet|legacy-watch|verbose|no-stdin|no-colou?rs|exitcrash|no-update-notifier))$/,
+    withValue: /^(-[wiedsP]|--(watch|ignore|ext|delay|signal|polling-interval))$/,
+  },
+}
+
+/** The flags of Node.js, tsx and ts-node whose value is a path. */
+export const flagWithPath = /^(-r|--require|--import|--loader|--env-file|--env-file-if-exists|-P|--project|--tsconfig)$/
+
 /** Leaves out watchers, which would restart a node that has crashed or has written a file. */
 function asNodeCommand(launch: Launch): Launch | undefined {
-  const [program = '', ...args] = launch.words.slice(launch.words[0] === 'npx' ? 1 : 0)
-  const [first = ''] = args
+  const [path = '', ...args] = launch.words.slice(launch.words[0] === 'npx' ? 1 : 0)
+  const program = path.replace(/^(\.\/)?node_modules\/\.bin\//, '')
   const command = (...words: string[]): Launch => ({ ...launch, words })
-  const without = (flags: RegExp): string[] => {
-    const script = args.findIndex((word) => /\.[cm]?[jt]sx?$/.test(word))
-    return args.filter((word, at) => !flags.test(word) || (script >= 0 && at > script))
-  }
-  if (program === 'node') return command('node', ...without(/^--watch(-path=.*|-preserve-output)?$/))
-  if (program === 'tsx') return command('npx', 'tsx', ...args.slice(first === 'watch' ? 1 : 0))
   if (/^ts-node(-esm|-transpile-only)?$/.test(program)) return command('npx', program, ...args)
-  if (program === 'ts-node-dev') return command('npx', 'ts-node', ...without(/^--(respawn|clear|exit-child|poll)$/))
-  if (program !== 'nodemon' || !/\.[cm]?[jt]s$/.test(first)) return undefined
-  return first.endsWith('ts') ? command('npx', 'ts-node', ...args) : command('node', ...args)
+  if (program === 'node') return command('node', ...withoutWatcher(program, args).flat())
+  if (program === 'ts-node-dev') return command('npx', 'ts-node', ...withoutWatcher(program, args).flat())
+  if (program === 'tsx')
+    return command('npx', 'tsx', ...withoutWatcher(program, args.slice(args[0] === 'watch' ? 1 : 0)).flat())
+  if (program !== 'nodemon') return undefined
+  const [flags, rest] = withoutWatcher(program, args)
+  const [script = ''] = rest
+  // These flags choose another program or directory.
+  const isPlain = !flags.some((flag) => /^(-x|--exec|--config|--cwd)(=|$)/.test(flag))
+  if (!isPlain || !/\.[cm]?[jt]s$/.test(script)) return undefined
+  return command(...(script.endsWith('ts') ? ['npx', 'ts-node'] : ['node']), ...flags, ...rest)
+}
+
+/** Splits the arguments before the script, and removes the flags of the watcher from the first part. */
+function withoutWatcher(
+  watcher: keyof typeof watcherFlags,
+  args: readonly string[],
+): [flags: string[], rest: string[]] {
+  const { alone, withValue } = watcherFlags[watcher]
+  const flags: string[] = []
+  const rest = [...args]
+  while (rest[0]?.startsWith('-')) {
+    const [name = '', attached] = rest[0].split('=')
+    const hasValue = attached === undefined && (withValue.test(name) || flagWithPath.test(name))
+    const words = rest.splice(0, hasValue ? 2 : 1)
+    if (!alone.test(name) && !withValue.test(name)) flags.push(...words)
+  }
+  return [flags, rest]
 }

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { warn } from '../../base/warnings.ts'
 import type { CommandLine } from '../definition.ts'
-import { directoryWith, scriptLaunch, withPackageDirectory } from './package-scripts.ts'
+import { directoryWith, flagWithPath, scriptLaunch, withPackageDirectory } from './package-scripts.ts'
 
 interface Place {
   /** That of the definition. */
@@ -14,7 +14,6 @@ interface Place {
 
 /** The programs whose flags are those of Node.js. */
 export const nodeProgram = /^(node(js)?|tsx|ts-node(-[\w-]+)?)$/
-const flagWithPath = /^(-r|--require|--import|--loader|--env-file|--env-file-if-exists|-P|--project|--tsconfig)$/
 
 const onlyLastCommand =
   'faultline runs only the last command of the script in `start`. Run this yourself, also after each change of the code'
