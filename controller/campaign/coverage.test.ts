@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
-import { tableRows } from '../../results/situations/table.ts'
+import { coverageRows } from '../../results/situations/coverage.ts'
+import { missingText, tableRows } from '../../results/situations/table.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { type PlannedRun, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
@@ -103,6 +104,22 @@ test('a campaign does not pass if a named fault never took effect, and all its s
   expect(summary).toMatchObject({ passed: false, exitCode: 2, outcomes: { valid: 2 } })
   expect(table).toContainEqual(expect.stringMatching(/^never: disk \| No effect in \d+ attempts: it was busy/))
   for (const file of ['summary.md', 'junit.xml']) expect(read(file)).toContain('the fault disk never took effect')
+})
+
+test('a fault that a failure has cut off is no reason of its own, unless the campaign would pass otherwise', () => {
+  const [{ plan }] = imagined({ faults: [['kill']] }, 1).runs as [PlannedRun]
+  const planned = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 1 }
+  const counts = { ok: 1, fail: 0, info: 0, keys: 1 }
+  const outcome = { outcome: 'runaway', verdict: 'valid', cause: '', counts } as const
+  const textOf = (fault: FaultEvidence, exitCode: number) => {
+    const tally = tallyOf({ plan, outcome, evidence: [fault] }, allScenarios)
+    const rows = coverageRows([{ kind: 'fault', name: 'kill', isRequired: true }], tally, allScenarios)
+    return missingText({ coverage: { operations: 1, rows }, exitCode })
+  }
+  expect(textOf({ planned, skipped: 'the run ended before it could begin' }, 1)).toBeUndefined()
+  expect(textOf({ planned, beganUs: 0 }, 1)).toBeUndefined()
+  expect(textOf({ planned, beganUs: 0 }, 2)).toBe('the fault kill never took effect')
+  expect(textOf({ planned, beganUs: 0, endedUs: 1 }, 1)).toBe('the fault kill never took effect')
 })
 
 test('a campaign passes if a fault that was only drawn never took effect, and soon stops asking for it', () => {

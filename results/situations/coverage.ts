@@ -30,6 +30,8 @@ export interface CoverageRow extends Pick<CoverageItem, 'kind' | 'name' | 'field
   readonly isLeftOut?: true
   /** A fault of its kind took effect in an examination, but none that counts. Reports count both. */
   readonly isInExaminations?: true
+  /** No run has tried it, and failures may have ended the runs too early for it. */
+  readonly isCutOff?: true
   /** Why it never did, and what would help. Backticks enclose code. */
   readonly advice?: string
 }
@@ -56,6 +58,7 @@ export interface Coverage {
 
 const unreadable =
   'No message between the nodes could be read as Raft, so none can be held. The notes of a run say why.'
+const cutOff = 'No run got to it. A failure can end a run early, so fix the findings first.'
 const neverCaught =
   'No such message was ever caught. Either the store sends none with these settings, or `audit.fields` must describe it.'
 
@@ -64,7 +67,11 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
   const groups = Map.groupBy([...items, ...unplanned(items, tally)], ({ kind, name }) => `${kind} ${name}`)
   const rows = [...groups.values()].flatMap((group) => {
     const item = group.find(({ isRequired }) => isRequired) ?? group.find(({ leftOut }) => !leftOut) ?? group.at(-1)
-    return item === undefined ? [] : withExaminations(rowOf(item, countOf(item, tally)), tally)
+    if (item === undefined) return []
+    const count = countOf(item, tally)
+    const row = rowOf(item, count)
+    const isCutOff = tally.hasFailure && item.kind !== 'workload' && count.tries === 0 && !row.isLeftOut
+    return isCutOff ? { ...row, isCutOff, advice: cutOff } : withExaminations(row, tally)
   })
   if (isUnreadable(tally))
     return rows.map((row) =>

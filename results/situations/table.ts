@@ -1,5 +1,6 @@
 /** The table of what a campaign has tested. `summary.md` and the pages show it whole, and the terminal in brief. */
 import { count, plural } from '../report/wording/figures.ts'
+import { outcomes } from '../store/outcome.ts'
 import { isOfRaft, situationTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { SituationRow } from './rows.ts'
@@ -9,6 +10,7 @@ export interface Tested {
   readonly coverage?: Coverage | undefined
   readonly situations?: readonly SituationRow[] | undefined
   readonly tooFewResults?: string | undefined
+  readonly exitCode?: number | undefined
 }
 
 export const tableHeads = ['tested', 'how often it took effect, or why it never did'] as const
@@ -103,8 +105,10 @@ export function fieldsText(fields: Readonly<Record<string, string>>): string {
 }
 
 /** Why a campaign has tested too little to pass; `undefined` if its runs had results, and all that the user has named took effect. */
-export function missingText({ coverage, tooFewResults }: Tested): string | undefined {
-  const missing = coverage ? missingRows(coverage) : []
+export function missingText({ coverage, exitCode, tooFewResults }: Tested): string | undefined {
+  // If a finding fails the campaign, the faults that it has cut off are no second reason.
+  const hasFinding = exitCode === outcomes.illegal.exitCode
+  const missing = (coverage ? missingRows(coverage) : []).filter(({ isCutOff }) => !(isCutOff && hasFinding))
   const clause = (rows: readonly CoverageRow[], what: string): string[] =>
     rows.length === 0 ? [] : [`${rows.map(({ kind, name }) => `the ${kind} ${name}`).join(' and ')} ${what}`]
   const clauses = [

@@ -6,13 +6,15 @@ import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { nameIn } from '../../nemesis/registry.ts'
-import type { Outcome } from '../store/outcome.ts'
+import { type Outcome, outcomes } from '../store/outcome.ts'
 
 /** The faults that each scenario needs, by its name. */
 export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly string[] }>>
 
 export interface Tally {
   readonly runs: number
+  /** A run has failed, which may have ended it before its faults. */
+  readonly hasFailure?: true
   /** The successful operations of the histories that the checker has decided. */
   readonly operations: number
   readonly workloads: Counts
@@ -53,12 +55,17 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
   // The faults of examinations are no substitute for those that the campaign was meant to test.
   const planned = run.evidence.filter((each) => !isOfExamination(each))
+  const hasFailure = outcomes[outcome].exitCode === outcomes.illegal.exitCode
+  // A failure may end a run early. A fault or play that was cut off by it is no attempt.
+  const tried = planned.filter(({ effect, endedUs }) => !hasFailure || effect !== undefined || endedUs !== undefined)
+  const plays = scenarioCounts(run, known).filter(([, { effects }]) => !hasFailure || effects > 0)
   return {
     runs: 1,
+    ...(hasFailure && { hasFailure }),
     operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
-    faults: sumByName(planned.map((each) => faultCount(each, run))),
-    scenarios: sumByName(scenarioCounts(run, known)),
+    faults: sumByName(tried.map((each) => faultCount(each, run))),
+    scenarios: sumByName(plays),
     ...examinationCount(run.outcome.examinations?.length),
     ...examinationFaults(effectiveKinds(run.evidence.filter(isOfExamination))),
     ...(audited && { understood: audited.understood }),
@@ -72,6 +79,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     sumByName([...Object.entries(sum[kind]), ...Object.entries(run[kind])])
   return {
     runs: sum.runs + run.runs,
+    ...((sum.hasFailure || run.hasFailure) && { hasFailure: true }),
     operations: sum.operations + run.operations,
     workloads: both('workloads'),
     faults: both('faults'),
