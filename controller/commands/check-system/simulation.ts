@@ -1,24 +1,41 @@
 /** The simulated part of `check-system`: one step on Linux, and the whole check elsewhere. */
 import type { Obstacle } from '../../../cluster/base/platform.ts'
+import { readable } from '../../../cluster/processes/program-output.ts'
+import { SimulationRefused } from '../../../cluster/system/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
 import { refuseUnknownLevels } from '../../plan/expected-isolation.ts'
 import type { PlanOptions } from '../../plan/options.ts'
-import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../plan/parts.ts'
+import { asSimulationUsage, asUsage, NotSimulated, partsOf, runtimeOf } from '../../plan/parts.ts'
 import { repeatCommand } from '../../plan/repeat.ts'
 import { planOf } from '../../planner/planner.ts'
 import { testResponsesIsolated } from '../../simulate/isolated.ts'
-import { whyNotSimulated, withRemedy } from '../../simulate/trial.ts'
+import { runSimulated } from '../../simulate/simulate.ts'
+import { withRemedy } from '../../simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
+
+const trialMs = 3000
 
 /** Real runs do not need the simulation, so this step never fails the check. */
 export async function trySimulation(checklist: Checklist, plan: Plan): Promise<void> {
-  const why = await whyNotSimulated(plan)
+  const { runaway, why } = await trialOf(plan)
+  if (runaway !== undefined) return checklist.advise(runaway)
   if (why !== undefined) return checklist.note(`it runs only on real processes: ${withRemedy(why)}`)
-  checklist.pass(
-    `it can be simulated, and a run repeats exactly: npx faultline simulate --system ${quoted(plan.system.name)}`,
-  )
+  checklist.pass(`it can be simulated, and a run repeats exactly: ${simulateCommand(plan)}`)
+}
+
+/** For a system whose requests time out. A real process does not show where it spins, but a simulated one does. */
+export function adviseSimulation(checklist: Checklist, plan: Plan): void {
+  const isolation = partsOf(plan).system.runtimes.sim?.isolation
+  if (isolation === undefined) return
+  try {
+    isolation.check(plan.system)
+  } catch (error) {
+    if (error instanceof SimulationRefused) return
+    throw error
+  }
+  checklist.note(`if a node is in an endless loop, the simulation names its line: ${simulateCommand(plan)}`)
 }
 
 /** Checks a system on a machine that cannot test real processes. */
@@ -44,10 +61,29 @@ async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {
   refuseUnknownLevels(kind, plan.system)
   asUsage(name, () => isolation?.check(plan.system))
   checklist.pass('the definition is complete')
-  const why = await whyNotSimulated(plan)
+  const { runaway, why } = await trialOf(plan)
+  if (runaway !== undefined) return checklist.failStore(runaway)
   if (why !== undefined) return checklist.fail(why)
   checklist.pass(`${plural(nodes, 'simulated node')} started and served requests`)
   // Only a definition can misread a response.
   if (isolation === undefined || !('definition' in kind)) return
   checklist.addFindings(await testResponsesIsolated({ plan, flags: isolation.flags }))
+}
+
+/** Simulates a few seconds without faults. `runaway` describes a failure of the store, and `why` an obstacle. */
+async function trialOf({ scenarios, sweep, ...plan }: Plan): Promise<{ runaway?: string; why?: string }> {
+  try {
+    const { history, outcome } = await runSimulated({ ...plan, faults: [], durationMs: trialMs }, { repeats: 'always' })
+    const cause = `in simulation, ${readable(outcome.cause, 3000)}`
+    if (outcome.outcome === 'runaway') return { runaway: `${cause}\n  To get a report: ${simulateCommand(plan)}` }
+    // A store that needs a server outside its definition starts, but serves nothing.
+    return outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok') ? {} : { why: cause }
+  } catch (error) {
+    if (error instanceof NotSimulated) return { why: error.why }
+    throw error
+  }
+}
+
+function simulateCommand({ system }: Pick<Plan, 'system'>): string {
+  return `npx faultline simulate --system ${quoted(system.name)}`
 }

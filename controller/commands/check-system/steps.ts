@@ -14,7 +14,7 @@ import type { SystemKind } from '../../../cluster/system/system-kind.ts'
 import { scratchRequests } from '../../../cluster/system/workload-spec.ts'
 import { failoverBoundMs } from '../../../nemesis/examinations/bound.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { type Baseline, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { type Baseline, isSilent, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { changes, restartFaults } from '../../../nemesis/registry.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { fieldsText } from '../../../results/situations/table.ts'
@@ -35,7 +35,7 @@ import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
 import { grpcAdvice } from './grpc.ts'
 import { awaitVoters, tryMembers } from './members.ts'
 import { judgeMessages } from './messages.ts'
-import { trySimulation } from './simulation.ts'
+import { adviseSimulation, trySimulation } from './simulation.ts'
 import { seconds, Testbed } from './testbed.ts'
 
 /** A system that was created, but not started yet. */
@@ -95,6 +95,7 @@ async function start({ checklist, kind, plan, system, workload }: Check): Promis
   if (error) {
     const hasStarted = error instanceof TrialError || error instanceof DefinitionError
     checklist.fail(hasStarted ? error.message : `the system did not start: ${error.message}`)
+    if (error instanceof TrialError && error.message.includes('--op-timeout')) adviseSimulation(checklist, plan)
     const advice = await grpcAdvice(plan.system.name, system.access?.nodes[0])
     if (advice) checklist.advise(advice)
     return undefined
@@ -119,6 +120,7 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
   const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
   tellBaseline(checklist, baseline)
+  if (baseline.unserved?.includes('time-out') || baseline.refusals.some(isSilent)) adviseSimulation(checklist, plan)
   if (checklist.exitCode !== 0) return false
   if (!baseline.hasOneLeader) await quoteRoles(checklist, system)
   checklist.addFindings(await checkHealthy(system, subjectOfResponses(check)))

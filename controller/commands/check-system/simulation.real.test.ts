@@ -1,0 +1,23 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { planOf } from '../../planner/planner.ts'
+import { adviseSimulation, trySimulation } from './simulation.ts'
+import { recordingChecklist } from './testbed.fixture.ts'
+
+const calibration = join(import.meta.dirname, '../../../calibration')
+
+test('a node that runs wild in the simulated trial is shown with its failure', { tags: ['slow'] }, async () => {
+  const { checklist, lines } = recordingChecklist()
+  const system = join(calibration, 'runaway/store.yaml')
+  await trySimulation(checklist, planOf({ seed: 'v4-plain-1', system, systemOptions: { bug: 'timers' }, faults: [] }))
+  expect(lines).toEqual([expect.stringMatching(/^! in simulation, n\d kept scheduling callbacks at poll/)])
+})
+
+test.each([
+  ['runaway/store.yaml', [expect.stringContaining('the simulation names its line: npx faultline simulate --system')]],
+  ['systems/disk-store.yaml', []],
+])('after timeouts, only a Node.js store gets the advice to simulate: %s', (name, advice) => {
+  const { checklist, lines } = recordingChecklist()
+  adviseSimulation(checklist, planOf({ seed: 'v4-plain-1', system: join(calibration, name), faults: [] }))
+  expect(lines).toEqual(advice)
+})
