@@ -19,6 +19,7 @@ const log = stored.split('\n').slice(0, -1).map(JSON.parse)
 if (stored !== '') truncateSync('log', stored.lastIndexOf('\n') + 1)
 const kept = habit === 'large-cache' ? [Buffer.alloc(400e6, 1)] : []
 for (const cache of kept) for (let at = 0; at < cache.length; at += 2) cache[at] = at
+let heardMs = Date.now()
 let saving = Promise.resolve()
 
 const isWild = (name) => bug === name && log.length >= 10
@@ -58,6 +59,8 @@ async function awaitQuiet() {
 function remember(entry) {
   if (isWild('leak')) kept.push(new Array(500_000).fill(entry))
   if (isWild('leak-buffers')) kept.push(Buffer.alloc(4_000_000))
+  if (isWild('leak-small-buffers')) kept.push(Array.from({ length: 8000 }, () => Buffer.alloc(500)))
+  if (isWild('leak-strings')) kept.push(Buffer.alloc(6_000_000).toString('base64'))
 }
 
 function poll() {
@@ -83,11 +86,21 @@ function watchPrimary() {
   connect(Number(port), host).on('error', Boolean).on('close', watchPrimary).resume()
 }
 
+/** The last backup grants a lease only while it hears the primary. */
+async function renewLease() {
+  const ask = () => call(backups.at(-1), '/lease', {}).catch(() => ({ isGranted: true }))
+  let isRefused = false
+  while (!(await ask()).isGranted || (isRefused && bug === 'asks-for-ever')) isRefused = true
+  setTimeout(renewLease, 100)
+}
+
 async function handle(path, body) {
   if (path === '/append') {
+    heardMs = Date.now()
     if (body.entry && body.from === log.length) log.push(body.entry)
     return { length: log.length }
   }
+  if (path === '/lease') return { isGranted: Date.now() - heardMs < 300 }
   if (!isPrimary) return call(primary, path, body)
   if (isWild('forward')) return call(backups[0], path, body)
   if (path === '/write') {
@@ -111,3 +124,4 @@ createServer(async (incoming, response) => {
 poll()
 if (isPrimary) setInterval(heartbeat, heartbeatMs)
 else if (habit === 'reconnects') watchPrimary()
+else if (habit === 'asks-again' && index === '1') void renewLease()

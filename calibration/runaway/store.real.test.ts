@@ -31,6 +31,8 @@ function copy({ code = (text: string) => text, fields = '' } = {}) {
   return directory
 }
 
+const longPause = { faults: ['pause:n1'], faultLengthMs: 6000, durationMs: 12_000 }
+
 const withWrongReads = (code: string) => code.replace('log.findLast(({', 'log.slice(0, 15).findLast(({')
 
 const faultline = (cwd: string, words: string) =>
@@ -50,6 +52,8 @@ describe('a store that runs wild', () => {
     ['spin', 'endless-loop-in-compact', `from compact \\(.*store.mjs:${lineOf("isWild('spin')")}\\)`, 'slow'],
     ['promise-spin', 'endless-loop-in-awaitquiet', `store.mjs:${lineOf("isWild('promise-spin')")}\\)`, 'long'],
     ['spin-and-allocate', 'endless-loop-in-compact', `store.mjs:${lineOf("isWild('spin-and-allocate')")}\\)`, 'long'],
+    ['leak-small-buffers', 'memory-leak', `store.mjs:${lineOf("isWild('leak-small-buffers')")}\\b`, 'long'],
+    ['leak-strings', 'memory-leak', 'n1 kept growing', 'long'],
     ['leak', 'memory-leak', 'n1 kept growing, .* in remember \\(', 'long'],
     ['leak-buffers', 'memory-leak', `n1 kept growing, .*store.mjs:${lineOf("isWild('leak-buffers')")}\\)`, 'slow'],
   ] as const) {
@@ -73,6 +77,20 @@ describe('a store that runs wild', () => {
       outcome: 'runaway',
       cause: expect.stringContaining('Active faults: pause (n3)'),
     })
+  })
+
+  test('in a loop that has begun to wait for a fault fails if the loop outlasts it', { tags: ['slow'] }, async () => {
+    const systemOptions = { habit: 'asks-again', bug: 'asks-for-ever' }
+    const { outcome } = await runSimulated(planFor({ ...longPause, systemOptions }), { repeats: 'never' })
+    expect(outcome.cause).toMatch(/^n2 kept sending `POST \/lease` to n3.* went on when no fault was active/)
+  })
+
+  test('against an isolated peer fails, although no request leaves the node', { tags: ['slow'] }, async () => {
+    const code = (text: string) =>
+      text.replace("isWild('flood') ? 500 : 1", 'process.uptime() > 4 && backup === backups[0] ? 900 : 1')
+    const options = { system: join(copy({ code }), 'store.yaml'), faults: ['partition:n2'], faultLengthMs: 6000 }
+    const { outcome } = await runSimulated(planFor(options), { repeats: 'never' })
+    expect(outcome.cause).toMatch(/^n1 kept sending requests for new connections to n2.*Active faults: partition/)
   })
 
   test('in its first callback fails too, and is no error in the setup', { tags: ['slow'] }, async () => {
@@ -109,6 +127,7 @@ describe('a correct store passes', () => {
     ['none', { faults: ['disk:full:n1'] }, `repeated a write on its full disk in a loop at save`, 'slow'],
     ['retries-async', { faults: ['disk:error:n1'] }, 'on its failing disk in a loop', 'slow'],
     ['reconnects', { faults: ['kill:n1'] }, 'repeated a refused connection to n1 in a loop', 'slow'],
+    ['asks-again', longPause, 'n2 kept sending `POST /lease` to n3', 'slow'],
     // Its loop catches the error that unwinds a killed process.
     ['none', { faults: ['crash-point:before-write:n1'] }, undefined, undefined],
     ['large-cache', { faults: ['kill'] }, undefined, 'long'],

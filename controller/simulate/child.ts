@@ -65,8 +65,7 @@ async function simulate({ plan, isObserved, knownLoops, ...options }: Job): Prom
       (each): Observed => ('trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each),
     )
     const { user, system } = process.cpuUsage(before)
-    // The pages of a leaked buffer need not be resident.
-    const isLast = run.cutoff !== undefined || residentBytes() > maxBytes
+    const isLast = residentBytes() > maxBytes
     return { run: { ...run, cpuSeconds: (user + system) / 1e6 }, observed: shown, isLast }
   }
   setKnownLoops(knownLoops)

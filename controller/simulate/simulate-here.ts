@@ -77,7 +77,7 @@ export interface SimulateOptions extends Observers {
 }
 
 interface HereOptions extends SimulateOptions {
-  /** Gets the run instead of the caller if it has ended within an endless loop. It must end this process. */
+  /** Gets the run instead of the caller if it has ended within an endless loop, or has a cutoff. It must end this process. */
   readonly onAbandoned?: (run: SimulatedRun, loop: SourceLine | undefined) => void
 }
 
@@ -206,6 +206,8 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     session.start()
     const steps = await simulation.runUntil(() => result !== undefined)
     const run = conclude(steps)
+    // Its process is not used again, and closing thousands of sockets would keep an interrupted user waiting.
+    if (run.cutoff) onAbandoned?.(run, undefined)
     const before = uncaught
     await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
     return uncaught === before ? run : conclude(steps)

@@ -169,6 +169,7 @@ class NodeSystem implements System {
       ending: setup.ending,
       emit: (event) => this.#emitAsTester(event),
     })
+    this.#events.subscribe((event) => this.limits.budget.calm.observe(event))
     const roster: Roster = { generations: new Map() }
     this.#views = simulatedNodes(definition, { ...setup, roster })
     for (const view of this.#views) {
@@ -346,8 +347,14 @@ class NodeSystem implements System {
     this.#connections.add(connection)
     return {
       call: (request, timeoutMs, done, delivery) => {
-        this.limits.budget.onOperation(!this.#setup.workload.operations[request.f]?.readOnly)
-        if (this.#node(id).isReady) this.#asTester(() => connection.call(request, timeoutMs, done, delivery))
+        const { budget } = this.limits
+        const isWrite = !this.#setup.workload.operations[request.f]?.readOnly
+        const onReply: typeof done = (reply, ...more) => {
+          if (isWrite && reply.type === 'ok') budget.calm.onAcknowledgedWrite()
+          done(reply, ...more)
+        }
+        budget.onOperation(isWrite)
+        if (this.#node(id).isReady) this.#asTester(() => connection.call(request, timeoutMs, onReply, delivery))
         else this.clock.after(100, () => done(replyToUnreachable('refused')))
       },
       closeStream: (f) => this.#asTester(() => connection.closeStream(f)),

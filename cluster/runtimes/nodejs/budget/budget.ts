@@ -3,15 +3,18 @@
  * counts the callbacks, and connects the other parts to the loop. `watchdog.ts` notices a callback that never returns.
  */
 import type { Clock } from '../../../base/clock.ts'
+import type { Link } from '../../../system/controls.ts'
 import type { Cutoff } from '../../../system/runtime.ts'
 import type { Meter } from '../guest/meter.ts'
 import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 import type { Socket } from '../machine/network.ts'
+import { Calm } from './calm.ts'
 import { figure } from './figure.ts'
 import { MemoryBudget } from './memory.ts'
 import { MessageBudget } from './messages.ts'
 import { Retries } from './retries.ts'
+import { nextCallback } from './watchdog.ts'
 
 export interface BudgetOptions {
   readonly nodes: number
@@ -29,7 +32,8 @@ const callbacksForLine = 1000
 export class Budget implements Meter<Process> {
   readonly #messages: MessageBudget
   readonly memory: MemoryBudget
-  readonly retries = new Retries()
+  readonly calm: Calm
+  readonly #retries = new Retries()
   readonly #clock: Clock
   readonly #options: BudgetOptions
   #second = { endUs: 0, allowed: 0, callbacks: 0 }
@@ -37,8 +41,14 @@ export class Budget implements Meter<Process> {
   constructor(clock: Clock, options: BudgetOptions) {
     this.#clock = clock
     this.#options = options
-    this.#messages = new MessageBudget(clock, options)
+    this.calm = new Calm(clock)
+    this.#messages = new MessageBudget(clock, { ...options, calm: this.calm })
     this.memory = new MemoryBudget(options)
+  }
+
+  /** The loops for which the simulation has let time pass. */
+  notes(): string[] {
+    return [...this.#retries.notes.values(), this.#messages.note ?? []].flat()
   }
 
   /** A client begins an operation. The nodes may work more for each. */
@@ -61,17 +71,20 @@ export class Budget implements Meter<Process> {
     self.options.onRunaway?.({ kind: 'callback storm', what })
   }
 
-  /** The origin begins now, even if a fault delays the connection and its first message. */
-  onConnect(self: Process): void {
-    this.#messages.causeOf(self)
+  onCallback(): void {
+    nextCallback()
+  }
+
+  onConnect(self: Process, link: Link): void {
+    this.#messages.onConnect(self, link)
   }
 
   onRead(self: Process, socket: Socket, bytes: number): void {
     this.#messages.onRead(self, socket, bytes)
   }
 
-  onWrite(self: Process, socket: Socket, bytes: Buffer): void {
-    this.#messages.onWrite(self, socket, bytes)
+  onWrite(self: Process, socket: Socket, bytes: Buffer): number {
+    return this.#messages.onWrite(self, socket, bytes)
   }
 
   onHttp2Request(self: Process, path: string): void {
@@ -79,7 +92,7 @@ export class Budget implements Meter<Process> {
   }
 
   spares(self: Process, what: string): boolean {
-    return this.retries.spares(self, what)
+    return this.#retries.spares(self, what)
   }
 
   runAs(self: Process, run: () => void): void {
@@ -87,7 +100,7 @@ export class Budget implements Meter<Process> {
   }
 
   failureUs(self: Process, what: string): number {
-    return this.retries.delayUs(self, this.#messages.causeOf(self).origin, what)
+    return this.#retries.delayUs(self, this.#messages.causeOf(self).origin, what)
   }
 
   #currentSecond(): { allowed: number; callbacks: number } {

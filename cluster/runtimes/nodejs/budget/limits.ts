@@ -10,7 +10,7 @@ import { type Frame, frameText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 import { outside } from '../guest/replace.ts'
 import { Budget } from './budget.ts'
-import { state } from './watchdog.ts'
+import { nextCallback, state } from './watchdog.ts'
 
 interface LimitsOptions {
   readonly loop: Loop
@@ -41,13 +41,14 @@ export class RunLimits implements Limits {
   }
 
   notes(): string[] {
-    const notes = [...this.budget.retries.notes.values(), this.cutoff?.inCallback ?? []]
+    const notes = [...this.budget.notes(), this.cutoff?.inCallback ?? []]
     return notes.flat().map((note) => readable(note, 500))
   }
 
   onRunaway(node: NodeId, { kind, frame, what }: Runaway, logEnd: string | undefined): void {
     if (kind === 'memory leak') this.cutoff ??= { step: this.#options.loop.clock.events, leaker: node }
     this.#loop ??= frame
+    const advice = kind === 'endless loop' ? '' : ' If that is intended, raise `workBudget` in the definition.'
     this.#deaths.push({
       type: 'node-dead',
       node,
@@ -56,7 +57,7 @@ export class RunLimits implements Limits {
       cause: 'runaway',
       error: kind,
       ...(frame && { frame: frameText({ ...frame, file: basename(frame.file) }) }),
-      what: readable(what, 1000),
+      what: readable(what, 1000) + advice,
       ...(logEnd !== undefined && { logEnd }),
     })
     // The callback that has exceeded the budget may never return.
@@ -66,7 +67,7 @@ export class RunLimits implements Limits {
   beforeEvent(): void {
     const { ending, loop, tester } = this.#options
     const step = loop.clock.events
-    state.event[0] = step + 1
+    nextCallback()
     state.simulatedMs[0] = loop.clock.monotonicUs() / 1000
     if (this.#isClosed) return
     if (this.#deaths.length === 0) this.budget.memory.afterEvent(step)

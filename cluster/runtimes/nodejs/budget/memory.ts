@@ -1,9 +1,9 @@
 /**
  * Finds a node whose memory keeps growing. All nodes share one heap with the tester, so its size only says when to look.
  * From then on, V8's sampling profiler tells which living process has allocated the objects that survive, and in which
- * function. It does not see the contents of buffers, so their constructors are watched meanwhile.
+ * function. It does not see the contents of buffers, so their constructors are watched meanwhile. Other memory outside the
+ * heap, such as long strings and files, counts only if there is a lot of it, for the processes during whose callbacks it grew.
  */
-import crypto from 'node:crypto'
 import Inspector from 'node:inspector'
 import { findSourceMap } from 'node:module'
 import { getHeapStatistics } from 'node:v8'
@@ -11,8 +11,8 @@ import { compileFunction } from 'node:vm'
 import type { Cutoff } from '../../../system/runtime.ts'
 import { type Frame, frameText, isInPackage, ownCode, pathOfUrl, stack } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
-import { standIns } from '../guest/properties.ts'
 import { outside } from '../guest/replace.ts'
+import { watchBuffers } from './buffers.ts'
 import { figure } from './figure.ts'
 
 /** The heap of an ordinary run stays below this, with its garbage. */
@@ -27,7 +27,7 @@ const bytesPerOperationAndNode = 2000
 const bytesPerSocket = 64_000
 const eventsPerLook = 16
 const sampleBytes = 65_536
-const leastBufferBytes = 1024
+const leastUnexplainedBytes = 300e6
 
 /** Memory that a process has allocated at one place, and still holds. */
 interface Held {
@@ -43,6 +43,8 @@ interface Watched {
   bytes: number
   /** The number of steps in a row in which it has grown. */
   growing: number
+  /** By how much the memory outside the heap has grown during its callbacks, apart from the watched buffers. */
+  otherBytes: number
 }
 
 export class MemoryBudget {
@@ -56,6 +58,9 @@ export class MemoryBudget {
   #profiler: { readonly session: Inspector.Session; unwatchBuffers(): void } | undefined
   #nextBytes = suspiciousBytes
   #operations = 0
+  /** The size of all watched buffers so far, and the memory outside the heap when the profiler began. */
+  #createdBytes = 0
+  #firstExternalBytes: number | undefined
 
   constructor(options: { readonly nodes: number; readonly scale: number; readonly cutoff?: Cutoff | undefined }) {
     this.#nodes = options.nodes
@@ -75,11 +80,14 @@ export class MemoryBudget {
     if (watched === undefined) {
       // The proxy prevents inlining, which would remove the frame.
       const marker = new Proxy(outside(() => compileFunction('run()', ['run'], { filename })) as Watched['marker'], {})
-      watched = { process, marker, bytes: 0, growing: 0 }
+      watched = { process, marker, bytes: 0, growing: 0, otherBytes: 0 }
       this.#watched.set(filename, watched)
       process.onDeath(() => this.#watched.delete(filename))
     }
+    const otherBytes = (): number => outside(getHeapStatistics).external_memory - this.#createdBytes
+    const before = otherBytes()
     watched.marker(run)
+    watched.otherBytes += Math.max(0, otherBytes() - before)
   }
 
   /** Called after each event, outside of all processes. `step` is the number of events so far. */
@@ -95,7 +103,7 @@ export class MemoryBudget {
     // A repetition waits for the known step, and then needs less, so that it ends exactly like the first run.
     const share = isKnownStep ? 0.1 : known !== undefined && step <= known.step ? 4 : 1
     const leaker = (isKnownStep && suspects.find(({ process }) => process.machine.id === known.leaker)) || suspects[0]
-    if (leaker !== undefined && excess >= limitBytes * this.#scale * share) report(leaker, held)
+    if (leaker !== undefined && excess >= limitBytes * this.#scale * share) report(leaker, held, suspects)
   }
 
   close(): void {
@@ -130,8 +138,8 @@ export class MemoryBudget {
     this.#profiler.session.post('HeapProfiler.getSamplingProfile', (error, result) => {
       if (!error) visit(result.profile.head, [])
     })
-    this.#buffers = this.#buffers.filter(({ buffer, process }) => !process.isDead && buffer.deref() !== undefined)
-    const all = [...held, ...this.#buffers]
+    this.#buffers = this.#buffers.filter(({ buffer }) => buffer.deref() !== undefined)
+    const all = [...held, ...this.#buffers, ...this.#unexplained()]
     for (const watched of this.#watched.values()) {
       const bytes = sum(all.filter(({ process }) => process === watched.process))
       if (bytes >= watched.bytes + growthBytes) watched.growing++
@@ -142,18 +150,27 @@ export class MemoryBudget {
     return all
   }
 
+  #unexplained(): Held[] {
+    const { external_memory: externalBytes } = getHeapStatistics()
+    this.#firstExternalBytes ??= externalBytes
+    const bytes = externalBytes - this.#firstExternalBytes - sum(this.#buffers)
+    if (bytes < leastUnexplainedBytes * this.#scale) return []
+    const watched = [...this.#watched.values()]
+    const share = Math.min(1, bytes / watched.reduce((all, { otherBytes }) => all + otherBytes, 0))
+    return watched.map(({ process, otherBytes }) => ({ process, frame: undefined, bytes: share * otherBytes }))
+  }
+
   #startProfiler(): { readonly session: Inspector.Session; unwatchBuffers(): void } {
     const session = new Inspector.Session()
     session.connect()
     session.post('HeapProfiler.startSampling', { samplingInterval: sampleBytes })
-    const seen = new WeakSet<object>()
-    const unwatchBuffers = watchBuffers((buffer) => {
+    const unwatchBuffers = watchBuffers((buffer, bytes) => {
       const process = Process.current
-      if (process?.options.program === undefined || seen.has(buffer)) return
-      seen.add(buffer)
+      if (process?.options.program === undefined) return
+      this.#createdBytes += bytes
       const frames = stack()
       const frame = frames.find(({ file }) => !isInPackage(file)) ?? frames[0]
-      this.#buffers.push({ process, frame, bytes: buffer.byteLength, buffer: outside(() => new WeakRef(buffer)) })
+      this.#buffers.push({ process, frame, bytes, buffer: outside(() => new WeakRef(buffer)) })
     })
     return { session, unwatchBuffers }
   }
@@ -183,53 +200,15 @@ function originalFrame({ url, functionName, lineNumber, columnNumber }: CallFram
   return { name: functionName || undefined, file: pathOfUrl(source), line: line + 1 }
 }
 
-function report({ process, bytes }: Watched, held: readonly Held[]): void {
+function report({ process, bytes }: Watched, held: readonly Held[], suspects: readonly Watched[]): void {
   const byPlace = Map.groupBy(
     held.filter((each) => each.process === process),
     ({ frame }) => (frame ? frameText(frame) : ''),
   )
   const [place = '', largest = []] = [...byPlace].sort(([, a], [, b]) => sum(b) - sum(a))[0] ?? []
   const where = place === '' ? '' : ` It allocated ${figure((100 * sum(largest)) / bytes)} % of that in ${place}.`
-  const what = `kept growing, and held at least ${figure(bytes / 1e6)} MB more than before.${where}`
+  const allBytes = suspects.reduce((all, each) => all + each.bytes, 0)
+  const together = allBytes > 1.1 * bytes ? ` All nodes together held ${figure(allBytes / 1e6)} MB more.` : ''
+  const what = `kept growing, and held at least ${figure(bytes / 1e6)} MB more than before.${where}${together}`
   process.options.onRunaway?.({ kind: 'memory leak', what })
-}
-
-type Create = (...given: unknown[]) => { readonly byteLength: number }
-type Trap = (...given: never[]) => unknown
-
-/** The simulator's buffers are the files of a node, and the bytes on their way. */
-function isCalledBySimulator(trap: Trap): boolean {
-  const holder = { stack: '' }
-  return outside(() => {
-    Error.captureStackTrace(holder, trap)
-    return ownCode.test(holder.stack.split('\n').find((line) => /[ (](file:)?\//.test(line)) ?? '')
-  })
-}
-
-/** Shows each large buffer that a program creates, until the returned function is called. */
-function watchBuffers(onBuffer: (buffer: { readonly byteLength: number }) => void): () => void {
-  const shown = (created: ReturnType<Create>, [source]: readonly unknown[], trap: Trap): object => {
-    // A view of an existing buffer takes no memory.
-    const isView = typeof source === 'object' && Object.prototype.toString.call(source).endsWith('ArrayBuffer]')
-    if (created.byteLength >= leastBufferBytes && !isView && !isCalledBySimulator(trap)) onBuffer(created)
-    return created
-  }
-  const apply = (create: Create, receiver: unknown, given: unknown[]): object =>
-    shown(Reflect.apply(create, receiver, given), given, apply)
-  const construct = (create: Create, given: unknown[], target: Create): object =>
-    shown(Reflect.construct(create, given, target), given, construct)
-  const types = Object.getOwnPropertyNames(globalThis).filter((name) => /^(ArrayBuffer|\w+\d+\w*Array)$/.test(name))
-  const originals = [
-    ...['alloc', 'allocUnsafe', 'allocUnsafeSlow', 'from', 'concat'].map((name) => [Buffer, name] as const),
-    [crypto, 'randomBytes'] as const,
-    ...types.map((name) => [globalThis, name] as const),
-  ].map(([owner, name]) => ({ owner, name, original: Reflect.get(owner, name) }))
-  for (const { owner, name, original } of originals) {
-    const standIn = new Proxy(original, { apply, construct })
-    standIns.add(standIn)
-    Reflect.set(owner, name, standIn)
-  }
-  return () => {
-    for (const { owner, name, original } of originals) Reflect.set(owner, name, original)
-  }
 }

@@ -1,20 +1,23 @@
 /**
- * Finds storms of messages by counting writes to sockets, so the result is the same on each machine. The number alone says
- * little, as a busy store sends more than a loop does. A message is therefore charged only in two cases:
+ * Finds storms of messages by counting connections and writes to sockets, so the result is the same on each machine. The
+ * number alone says little, as a busy store sends more than a loop does. A message is therefore charged only in two cases:
  *
  * 1. Its origin has led to many messages already. No timer and no client has asked for it.
  * 2. Its link has carried more in this period than heartbeats every millisecond would. The backlog of a fault does not count.
  *
  * Correct stores do both for a while, for example when a follower catches up one entry at a time. The credit for charged
  * messages therefore grows with the clients' writes, and refills with time and with their operations.
+ *
+ * A node that repeats a request after each response may only be waiting for the end of a fault. Such a loop is slowed down
+ * when the credit is used up, and is a failure only if it outlasts the fault.
  */
+import { crc32 } from 'node:zlib'
 import type { Clock } from '../../../base/clock.ts'
-import { readable } from '../../../processes/program-output.ts'
-import type { Cause } from '../guest/meter.ts'
-import { callerText } from '../guest/own-code.ts'
+import type { Cause, Origin } from '../guest/meter.ts'
 import type { Process } from '../guest/process.ts'
 import type { Socket } from '../machine/network.ts'
-import { figure } from './figure.ts'
+import type { Calm } from './calm.ts'
+import { type Message, type Reason, Storm } from './storm.ts'
 
 const freePerOrigin = 100
 const periodUs = 100_000
@@ -24,74 +27,82 @@ const baseCredit = 4000
 const creditPerWrite = 16
 const refillPerSecond = 300
 const refillPerOperationAndPeer = 4
-/** In simple stores, each heartbeat of a backlog repeats the same catch-up. */
-const backlogCharge = 1 / 8
-/** A request that was passed on this often travels in a circle. */
-const forwardsOfLoop = 20
-/** A storm of messages that all differ must not fill the memory with their descriptions. */
-const maxKinds = 200
+/** A larger write counts as several messages. */
+const bytesPerMessage = 131_072
+/**
+ * The charge for a message of an origin that has many. New content suggests a catch-up, and in simple stores each heartbeat
+ * of a backlog repeats that catch-up. The same request that is passed on and on has hardly any excuse.
+ */
+const charges = {
+  forwarded: { repeated: 3, progress: 1, backlog: 1 / 8 },
+  chained: { repeated: 1, progress: 1 / 4, backlog: 1 / 8 },
+  frequent: { repeated: 1, progress: 1, backlog: 1 },
+} as const satisfies Record<Reason, object>
+/** Content is new if it is not among so many of the last messages of its origin. */
+const recentMessages = 16
+/** So many messages in a row are a loop. If each has passed a request on, it travels in a circle. */
+const loopLength = 20
+/** The delay of each message of a loop that waits. */
+const slowUs = 25_000
+/** A chain with new content is slowed down only from this length on. */
+const longChain = 2000
 
-/** The clients' operations and the messages on each link, within one period. */
-interface Period {
-  operations: number
-  readonly messagesByLink: Map<string, number>
+/** What is known about an origin with many messages. */
+interface Chain {
+  readonly contents: number[]
+  /** The number of messages since the last new content. */
+  repeats: number
+  /** Present once it was slowed down, as a part of this storm. */
+  storm?: Storm
 }
 
-/** The charged messages with one description on one link. */
-interface Kind {
-  readonly sender: Process
-  readonly to: string
-  readonly text: string
-  /** A request of HTTP says more than its body or its response, and a request says more than any response. */
-  readonly rank: number
-  readonly caller: string
-  count: number
-}
-
-/** The charged messages since the credit was last full. */
-interface Storm {
-  readonly sinceUs: number
-  readonly kinds: Map<string, Kind>
-  all: number
-  forwarded: number
+interface MessageOptions {
+  readonly nodes: number
+  readonly scale: number
+  readonly calm: Calm
 }
 
 export class MessageBudget {
+  /** Says that a loop was slowed down. */
+  note: string | undefined
   readonly #clock: Clock
-  readonly #peers: number
-  readonly #scale: number
+  readonly #options: MessageOptions
   /** For each socket, the writes of its peer that it has not read completely. */
   readonly #unread = new WeakMap<Socket, { readonly cause: Cause; bytes: number }[]>()
-  /** The bytes of HTTP/2 do not show it. */
-  readonly #lastPath = new WeakMap<Process, string>()
-  #period: Period = { operations: 0, messagesByLink: new Map() }
-  #periodEndUs = 0
+  readonly #lastPaths = new WeakMap<Process, string>()
+  readonly #chains = new WeakMap<Origin, Chain>()
+  /** The clients' operations and the messages on each link, in the current period. */
+  #period = { endUs: 0, operations: 0, messagesByLink: new Map<string, number>() }
   #credit: number
   #spent = 0
   #refilledUs = 0
+  /** The charged messages since the credit was last full. */
   #storm: Storm | undefined
+  /** A storm that has used up the credit, until the cluster is calm. */
+  #waiting: Storm | undefined
 
-  constructor(clock: Clock, { nodes, scale }: { readonly nodes: number; readonly scale: number }) {
+  constructor(clock: Clock, options: MessageOptions) {
     this.#clock = clock
-    this.#peers = Math.max(1, nodes - 1)
-    this.#scale = scale
-    this.#credit = baseCredit * scale
+    this.#options = options
+    this.#credit = baseCredit * options.scale
   }
 
   onOperation(isWrite: boolean): void {
+    const { nodes, scale } = this.#options
     this.#currentPeriod().operations++
-    if (isWrite) this.#credit += creditPerWrite * this.#scale
-    this.#refill(refillPerOperationAndPeer * this.#peers)
+    if (isWrite) this.#credit += creditPerWrite * scale
+    this.#refill(refillPerOperationAndPeer * Math.max(1, nodes - 1))
   }
 
   onHttp2Request(self: Process, path: string): void {
-    this.#lastPath.set(self, path)
+    this.#lastPaths.set(self, path)
   }
 
   /** The cause of what this process does next. If its callback has read several messages, they take turns. */
   causeOf({ causes }: Process): Cause {
     const cause = causes.shift() ?? {
       origin: { messages: 0, failures: 0, lastUs: this.#clock.monotonicUs(), isBacklog: false },
+      hops: 0,
       forwards: 0,
       isRequest: false,
     }
@@ -110,92 +121,102 @@ export class MessageBudget {
     }
   }
 
-  onWrite(self: Process, socket: Socket, bytes: Buffer): void {
-    const { from, to } = socket.link
-    if (to === 'clients' || bytes.length === 0) return
-    const { origin, forwards, isRequest } = this.causeOf(self)
-    const cause = { origin, forwards: forwards + Number(isRequest && socket.isOpener), isRequest: socket.isOpener }
-    const unread = this.#unread.get(socket.peer) ?? []
-    this.#unread.set(socket.peer, unread)
-    unread.push({ cause, bytes: bytes.length })
-    const nowUs = this.#clock.monotonicUs()
-    origin.isBacklog ||= nowUs - origin.lastUs >= periodUs
-    origin.lastUs = nowUs
-    const { messagesByLink, operations } = this.#currentPeriod()
-    const link = `${from} ${to}`
-    // An origin that meets failures waits for the end of a fault, and `retries.ts` slows it down.
-    const isOnTime = origin.failures === 0 && !origin.isBacklog
-    const onLink = isOnTime ? (messagesByLink.get(link) ?? 0) + 1 : 0
-    if (isOnTime) messagesByLink.set(link, onLink)
-    const isFree =
-      ++origin.messages <= freePerOrigin * this.#scale &&
-      onLink <= (freePerPeriod + freePerOperation * operations) * this.#scale
-    if (!isFree) this.#charge(self, { socket, bytes, cause })
+  onConnect(sender: Process, link: Message['link']): void {
+    this.#count({ sender, link, isOpener: true }, this.causeOf(sender))
   }
 
-  #charge(self: Process, { socket, bytes, cause }: { socket: Socket; bytes: Buffer; cause: Cause }): void {
+  /** See `Meter`. */
+  onWrite(sender: Process, socket: Socket, bytes: Buffer): number {
+    const { link, isOpener, peer } = socket
+    if (link.to === 'clients' || bytes.length === 0) return 0
+    const { origin, hops, forwards, isRequest } = this.causeOf(sender)
+    const cause = { origin, hops: hops + 1, forwards: forwards + Number(isRequest && isOpener), isRequest: isOpener }
+    const unread = this.#unread.get(peer) ?? []
+    this.#unread.set(peer, unread)
+    unread.push({ cause, bytes: bytes.length })
+    return this.#count({ sender, link, isOpener, bytes, path: this.#lastPaths.get(sender) }, cause)
+  }
+
+  /** Returns the delay of the message. */
+  #count(message: Message, cause: Cause): number {
+    const { origin } = cause
+    const { scale } = this.#options
+    const nowUs = this.#clock.monotonicUs()
+    const size = Math.ceil((message.bytes?.length ?? 1) / bytesPerMessage)
+    origin.isBacklog ||= nowUs - origin.lastUs >= periodUs
+    origin.lastUs = nowUs
+    if (++origin.messages > freePerOrigin * scale) return this.#countChained(message, cause, size)
+    // An origin that meets failures waits for the end of a fault, and `retries.ts` slows it down.
+    if (origin.failures > 0 || origin.isBacklog) return 0
+    const { messagesByLink, operations } = this.#currentPeriod()
+    const link = `${message.link.from} ${message.link.to}`
+    const onLink = (messagesByLink.get(link) ?? 0) + size
+    messagesByLink.set(link, onLink)
+    if (onLink > (freePerPeriod + freePerOperation * operations) * scale) this.#charge(message, 'frequent', size)
+    return 0
+  }
+
+  #countChained(message: Message, { origin, hops, forwards }: Cause, size: number): number {
+    const chain = this.#chains.get(origin) ?? { contents: [], repeats: 0 }
+    this.#chains.set(origin, chain)
+    const content = contentOf(message.bytes)
+    chain.repeats = chain.contents.includes(content) ? chain.repeats + 1 : 0
+    if (chain.repeats === 0 && chain.contents.push(content) > recentMessages) chain.contents.shift()
+    const hasProgress = chain.repeats < recentMessages
+    const isForwarded = forwards >= loopLength
+    if (this.#options.calm.isReached) {
+      this.#waiting = undefined
+      if (!hasProgress) chain.storm?.report('That went on when no fault was active, and the cluster served.')
+    } else if (this.#waiting && !isForwarded && (!hasProgress || origin.messages > longChain)) {
+      chain.storm = this.#waiting
+      return slowUs
+    }
+    // A callback or a chain of immediates may send all these messages by itself.
+    const reason = isForwarded ? 'forwarded' : hops >= loopLength ? 'chained' : 'frequent'
+    const { repeated, progress, backlog } = charges[reason]
+    this.#charge(message, reason, size * (!hasProgress ? repeated : origin.isBacklog ? backlog : progress))
+    return 0
+  }
+
+  #charge(message: Message, reason: Reason, amount: number): void {
     const nowUs = this.#clock.monotonicUs()
     this.#refill(((nowUs - this.#refilledUs) / 1e6) * refillPerSecond)
     this.#refilledUs = nowUs
-    this.#storm ??= { sinceUs: nowUs, kinds: new Map(), all: 0, forwarded: 0 }
-    const storm = this.#storm
-    storm.all++
-    if (cause.forwards >= forwardsOfLoop) storm.forwarded++
-    this.#count(storm, self, socket, bytes)
-    this.#spent += cause.origin.isBacklog ? backlogCharge : 1
+    const storm = this.#storm ?? new Storm(nowUs)
+    this.#storm = storm
+    storm.add(message, reason, nowUs)
+    this.#spent += amount
     if (this.#spent <= this.#credit) return
     this.#refill(Number.POSITIVE_INFINITY)
-    report(storm, self, nowUs)
-  }
-
-  #count({ kinds }: Storm, sender: Process, socket: Socket, bytes: Buffer): void {
-    const { from, to } = socket.link
-    const start = bytes.toString('latin1', 0, 100)
-    const isBinary = start.startsWith('\0') || start.startsWith('PRI * HTTP/2')
-    const request = socket.isOpener
-      ? (/^[A-Z]+ \/[^\s?]*/.exec(start)?.[0] ?? (isBinary ? this.#lastPath.get(sender) : undefined))
-      : undefined
-    const text = request ?? start.replace(/[^ -~]+/g, ' ').trim()
-    const key = `${from} ${to} ${text.replace(/\d+/g, '').slice(0, 40)}`
-    const rank = Number(socket.isOpener) + Number(request !== undefined)
-    const kind = kinds.get(key)
-    if (kind) kind.count++
-    else if (kinds.size < maxKinds) kinds.set(key, { sender, to, text, rank, caller: callerText('from'), count: 1 })
+    if (storm.reason !== 'chained' || this.#options.calm.isReached) return storm.report()
+    this.#waiting = storm
+    this.note ??= `${storm.text()} without a pause, so the simulation let each further message take more time`
   }
 
   #refill(messages: number): void {
-    this.#spent = Math.max(0, this.#spent - messages * this.#scale)
+    this.#spent = Math.max(0, this.#spent - messages * this.#options.scale)
     // A slow storm empties this account between two of its messages. It costs no more than heartbeats.
     if (this.#spent === 0) this.#storm = undefined
   }
 
-  #currentPeriod(): Period {
+  #currentPeriod(): { operations: number; readonly messagesByLink: Map<string, number> } {
     const nowUs = this.#clock.monotonicUs()
-    if (nowUs >= this.#periodEndUs) {
-      this.#period = { operations: 0, messagesByLink: new Map() }
-      this.#periodEndUs = nowUs + periodUs
-    }
+    if (nowUs >= this.#period.endUs)
+      this.#period = { endUs: nowUs + periodUs, operations: 0, messagesByLink: new Map() }
     return this.#period
   }
 }
 
-/** Blames the sender of the most frequent request. */
-function report({ all, forwarded, kinds, sinceUs }: Storm, last: Process, nowUs: number): void {
-  const frequent = [...kinds.values()].sort((a, b) => b.count - a.count)
-  const most = frequent[0]?.count ?? 0
-  const [top, ...others] = frequent.filter(({ count }) => count * 10 >= most).sort((a, b) => b.rank - a.rank)
-  if (top === undefined) return
-  const sender = top.sender.isDead ? last : top.sender
-  const { id } = top.sender.machine
-  const isLoop = forwarded * 2 > all
-  const receiver = top.to === id ? 'itself' : top.to
-  const next = others.find((kind) => kind.rank === top.rank && kind.sender.machine.id === top.to && top.to !== id)
-  const message = top.text === '' ? 'a binary message' : `\`${readable(top.text, 100)}\``
-  const sentences = [
-    `kept sending ${message} to ${receiver}${top.caller}.`,
-    isLoop && next ? `${top.to} sent \`${readable(next.text, 100)}\` on to ${next.to}.` : [],
-    `The nodes wrote ${figure(all)} messages beyond their usual traffic within ${((nowUs - sinceUs) / 1e6).toFixed(3)} s.`,
-    isLoop ? 'Each one triggered the next, without a timer or a client in between.' : [],
-  ]
-  sender.options.onRunaway?.({ kind: isLoop ? 'message loop' : 'message flood', what: sentences.flat().join(' ') })
+const frameHeaderBytes = 9
+
+/** A checksum. Of frames of HTTP/2 it covers only the data, because each request has another stream. */
+function contentOf(bytes: Buffer | undefined): number {
+  if (bytes === undefined) return 0
+  let [at, sum] = [0, 0]
+  while (at + frameHeaderBytes <= bytes.length) {
+    const end = at + frameHeaderBytes + bytes.readUIntBE(at, 3)
+    if (bytes[at + 3] === 0) sum = crc32(bytes.subarray(at + frameHeaderBytes, end), sum)
+    at = end
+  }
+  return at === bytes.length ? sum : crc32(bytes)
 }

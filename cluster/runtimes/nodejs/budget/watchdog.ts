@@ -12,6 +12,14 @@ import { type Alarm, type Shared, sharedState, type WatchdogData } from './watch
 
 export const state: Shared = sharedState()
 
+let callbacks = 0
+
+/** Shows the thread that the simulation is making progress. */
+export function nextCallback(): void {
+  callbacks = (callbacks % 1e9) + 1
+  state.event[0] = callbacks
+}
+
 /** A loop in one of these functions is endless after a short time, because an earlier run has waited for the whole limit. */
 let knownLoops: readonly Frame[] = []
 
@@ -57,7 +65,11 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
       const frame = loopIn(seen.samples, known)
       const what = `did not return to its event loop${frame ? ` from ${frameText(frame)}` : ''}`
       if (isEndless)
-        self.options.onRunaway?.({ kind: 'endless loop', frame, what: `${what}. ${evidence(alarm, data)}` })
+        self.options.onRunaway?.({
+          kind: 'endless loop',
+          frame,
+          what: `${what}. One callback kept ${keepsGrowing ? 'allocating memory' : 'running there'}.`,
+        })
       host?.abandon(alarm === 'stop' && !isEndless ? `${self.machine.id} ${what} when the run was stopped` : undefined)
     }
     // The simulator may be at work for a program, and then returns to it.
@@ -78,11 +90,6 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
     stdout: true,
     stderr: true,
   }).unref()
-}
-
-function evidence(alarm: Alarm, { limitS }: Pick<WatchdogData, 'limitS'>): string {
-  if (alarm === 'memory') return 'One callback kept allocating memory.'
-  return `One callback ran there for ${limitS} s of processor time${alarm === 'limit' ? '' : ' in an earlier run'}.`
 }
 
 /** The innermost function that is on the stack in all samples has the loop. Its most frequent line stands for it. */

@@ -1,13 +1,17 @@
 /** What simulated processes tell the budget of their run, which `../budget/` implements. */
+import type { Link } from '../../../system/controls.ts'
 import type { Socket } from '../machine/network.ts'
 import type { Frame } from './own-code.ts'
 
 export interface Meter<Process> {
   /** The process has scheduled a timer, an immediate or other work. */
   onScheduled(self: Process): void
-  onConnect(self: Process): void
+  /** Called before each callback. */
+  onCallback(): void
+  onConnect(self: Process, link: Link): void
   onRead(self: Process, socket: Socket, bytes: number): void
-  onWrite(self: Process, socket: Socket, bytes: Buffer): void
+  /** Returns the additional time that these bytes take on their way. */
+  onWrite(self: Process, socket: Socket, bytes: Buffer): number
   onHttp2Request(self: Process, path: string): void
   /** Returns the additional time that a failed call takes. `what` names it, such as `a refused connection to n2`. */
   failureUs(self: Process, what: string): number
@@ -33,7 +37,9 @@ export interface Runaway {
  */
 export interface Cause {
   readonly origin: Origin
-  /** How often a node has answered a request with another request, on the way from the origin. */
+  /** The number of messages on the way from the origin. */
+  readonly hops: number
+  /** How often a node has answered a request with another request, on that way. */
   readonly forwards: number
   /** Whether the last message on that way was a request, which here means that it was sent by the side that had connected. */
   readonly isRequest: boolean

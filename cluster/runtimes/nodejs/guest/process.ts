@@ -320,6 +320,7 @@ export class Process {
       const task = this.#nextTask()
       if (task === undefined) break
       this.callbacks++
+      this.budget?.onCallback()
       this.causes = task.causes ?? []
       if (task.run) this.#run(task.run)
       if (this.needsRealLoop) break

@@ -108,7 +108,7 @@ class TcpHandle implements Resource {
       const status = this.#isClosed ? errno('ECANCELED') : isAccepted ? 0 : errno('ECONNREFUSED')
       request.oncomplete(status, this, request, isAccepted, isAccepted)
     }
-    this.owner.budget?.onConnect(this.owner)
+    this.owner.budget?.onConnect(this.owner, { from, to })
     const { causes } = this.owner
     const onReply = (isAccepted: boolean): void =>
       this.#post(() => {
@@ -212,8 +212,8 @@ class TcpHandle implements Resource {
     if (socket.writeError && !this.#isReading) return errno(socket.writeError)
     const { machine } = this.owner
     if (socket.isBetweenNodes) machine.pass('before-send')
-    if (!this.owner.isDead) this.owner.budget?.onWrite(this.owner, socket, bytes)
-    this.owner.act(() => socket.send(bytes))
+    const delayUs = this.owner.isDead ? 0 : this.owner.budget?.onWrite(this.owner, socket, bytes)
+    this.owner.act(() => socket.send(bytes, delayUs))
     if (socket.isBetweenNodes) machine.pass('after-send')
     this.bytesWritten += bytes.length
     streams.streamBaseState[streams.kBytesWritten] = bytes.length

@@ -347,8 +347,9 @@ export class Socket {
   }
 
   /** The caller must not change `bytes` afterwards. */
-  send(bytes: Buffer): void {
+  send(bytes: Buffer, delayUs = 0): void {
     if (this.#isStranded) return
+    if (delayUs > 0) this.#arrivalUs = Math.max(this.#arrivalUs, this.#nowUs + delayUs)
     const { holds, random, world } = this.#path.options
     this.tapped?.sent(this.#path.link.from, bytes, this.#nowUs)
     const held = holds?.take(this.#path.link)
