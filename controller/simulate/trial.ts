@@ -8,17 +8,31 @@ import { runSimulated } from './simulate.ts'
 
 const trialMs = 3000
 
-/** Simulates a few seconds of a plan in two processes. Returns the obstacle as a clause, or `undefined` if there is none. */
-export async function whyNotSimulated({ scenarios, sweep, ...plan }: Plan): Promise<string | undefined> {
+/** Both are absent if the nodes have served requests. */
+export interface Trial {
+  /** What stands in the way of the simulation, as a clause. */
+  readonly why?: string
+  /** How a node has run wild. That is a result of the simulation, and no obstacle. */
+  readonly runaway?: string
+}
+
+/** Simulates a few seconds of a plan without faults, in two processes. */
+export async function trialOf({ scenarios, sweep, ...plan }: Plan): Promise<Trial> {
   try {
     const { history, outcome } = await runSimulated({ ...plan, faults: [], durationMs: trialMs }, { repeats: 'always' })
+    const runaway = outcome.problems?.find((problem) => problem.outcome === 'runaway')
+    if (runaway) return { runaway: readable(runaway.cause, 3000) }
     // A store that needs a server outside its definition starts, but serves nothing.
     const works = outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok')
-    return works ? undefined : `in simulation, ${readable(outcome.cause, 3000)}`
+    return works ? {} : { why: `in simulation, ${readable(outcome.cause, 3000)}` }
   } catch (error) {
-    if (error instanceof NotSimulated) return error.why
+    if (error instanceof NotSimulated) return { why: error.why }
     throw error
   }
+}
+
+export async function whyNotSimulated(plan: Plan): Promise<string | undefined> {
+  return (await trialOf(plan)).why
 }
 
 /** Adds the way to remove an obstacle, if one is known. */

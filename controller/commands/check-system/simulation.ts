@@ -1,26 +1,22 @@
 /** The simulated part of `check-system`: one step on Linux, and the whole check elsewhere. */
 import type { Obstacle } from '../../../cluster/base/platform.ts'
-import { readable } from '../../../cluster/processes/program-output.ts'
 import { SimulationRefused } from '../../../cluster/system/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
 import { refuseUnknownLevels } from '../../plan/expected-isolation.ts'
 import type { PlanOptions } from '../../plan/options.ts'
-import { asSimulationUsage, asUsage, NotSimulated, partsOf, runtimeOf } from '../../plan/parts.ts'
+import { asSimulationUsage, asUsage, partsOf, runtimeOf } from '../../plan/parts.ts'
 import { repeatCommand } from '../../plan/repeat.ts'
 import { planOf } from '../../planner/planner.ts'
 import { testResponsesIsolated } from '../../simulate/isolated.ts'
-import { runSimulated } from '../../simulate/simulate.ts'
-import { withRemedy } from '../../simulate/trial.ts'
+import { trialOf, withRemedy } from '../../simulate/trial.ts'
 import type { Checklist } from './checklist.ts'
-
-const trialMs = 3000
 
 /** Real runs do not need the simulation, so this step never fails the check. */
 export async function trySimulation(checklist: Checklist, plan: Plan): Promise<void> {
   const { runaway, why } = await trialOf(plan)
-  if (runaway !== undefined) return checklist.advise(runaway)
+  if (runaway !== undefined) return checklist.advise(runawayText(runaway, plan))
   if (why !== undefined) return checklist.note(`it runs only on real processes: ${withRemedy(why)}`)
   checklist.pass(`it can be simulated, and a run repeats exactly: ${simulateCommand(plan)}`)
 }
@@ -62,7 +58,7 @@ async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {
   asUsage(name, () => isolation?.check(plan.system))
   checklist.pass('the definition is complete')
   const { runaway, why } = await trialOf(plan)
-  if (runaway !== undefined) return checklist.failStore(runaway)
+  if (runaway !== undefined) return checklist.failStore(runawayText(runaway, plan))
   if (why !== undefined) return checklist.fail(why)
   checklist.pass(`${plural(nodes, 'simulated node')} started and served requests`)
   // Only a definition can misread a response.
@@ -70,20 +66,10 @@ async function checkPlan(checklist: Checklist, plan: Plan): Promise<void> {
   checklist.addFindings(await testResponsesIsolated({ plan, flags: isolation.flags }))
 }
 
-/** Simulates a few seconds without faults. `runaway` describes a failure of the store, and `why` an obstacle. */
-async function trialOf({ scenarios, sweep, ...plan }: Plan): Promise<{ runaway?: string; why?: string }> {
-  try {
-    const { history, outcome } = await runSimulated({ ...plan, faults: [], durationMs: trialMs }, { repeats: 'always' })
-    const cause = `in simulation, ${readable(outcome.cause, 3000)}`
-    if (outcome.outcome === 'runaway') return { runaway: `${cause}\n  To get a report: ${simulateCommand(plan)}` }
-    // A store that needs a server outside its definition starts, but serves nothing.
-    return outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok') ? {} : { why: cause }
-  } catch (error) {
-    if (error instanceof NotSimulated) return { why: error.why }
-    throw error
-  }
-}
-
 function simulateCommand({ system }: Pick<Plan, 'system'>): string {
   return `npx faultline simulate --system ${quoted(system.name)}`
+}
+
+function runawayText(cause: string, plan: Plan): string {
+  return `in simulation, ${cause}\n  To get a report: ${simulateCommand(plan)}`
 }
