@@ -2,7 +2,7 @@
  * A store whose first node holds all data. The others forward requests to it, and keep a copy of its log that they never
  * serve. `bug` makes a node run wild after the tenth write. `habit` makes the store wasteful, but it stays correct.
  */
-import { appendFileSync, existsSync, readFileSync, realpathSync, truncateSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, realpathSync, truncateSync, writeFileSync } from 'node:fs'
 import { appendFile } from 'node:fs/promises'
 import { Agent, createServer, request } from 'node:http'
 import { connect } from 'node:net'
@@ -37,6 +37,8 @@ async function save(entry) {
   const line = `${JSON.stringify(entry)}\n`
   for (;;) {
     try {
+      if (habit === 'large-saves')
+        writeFileSync('copy', JSON.stringify(Array.from({ length: 100_000 }, () => entry.key)))
       if (habit === 'retries-async') await appendFile('log', line, { flush: true })
       else appendFileSync(`${realpathSync('.')}/log`, line, { flush: true })
       return log.push(entry)

@@ -125,6 +125,7 @@ describe('a store that runs wild', () => {
 describe('a correct store passes', () => {
   for (const [habit, options, note, tag] of [
     ['none', { faults: ['disk:full:n1'] }, `repeated a write on its full disk in a loop at save`, 'slow'],
+    ['large-saves', { faults: ['disk:full:n1'] }, 'on its full disk in a loop', 'long'],
     ['retries-async', { faults: ['disk:error:n1'] }, 'on its failing disk in a loop', 'slow'],
     ['reconnects', { faults: ['kill:n1'] }, 'repeated a refused connection to n1 in a loop', 'slow'],
     ['asks-again', longPause, 'n2 kept sending `POST /lease` to n3', 'slow'],
@@ -141,6 +142,7 @@ describe('a correct store passes', () => {
     ['none', { faults: ['kill:n2'], workloadOptions: { rate: 300 } }, undefined, 'long'],
   ] as const) {
     test(`with the habit ${habit} and ${JSON.stringify(options)}`, { tags: tag ? [tag] : [] }, async () => {
+      if (habit === 'large-saves') vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
       const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { habit } }))
       expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
       if (note === undefined) return

@@ -5,7 +5,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Link } from '../../../system/controls.ts'
 import type { Cutoff } from '../../../system/runtime.ts'
-import type { Meter } from '../guest/meter.ts'
+import type { FailedCall, Meter } from '../guest/meter.ts'
 import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 import type { Socket } from '../machine/network.ts'
@@ -91,16 +91,16 @@ export class Budget implements Meter<Process> {
     this.#messages.onHttp2Request(self, path)
   }
 
-  spares(self: Process, what: string): boolean {
-    return this.#retries.spares(self, what)
+  spares(self: Process, call: FailedCall): boolean {
+    return this.#retries.spares(self, call)
   }
 
   runAs(self: Process, run: () => void): void {
     this.memory.runAs(self, run)
   }
 
-  failureUs(self: Process, what: string): number {
-    return this.#retries.delayUs(self, this.#messages.causeOf(self).origin, what)
+  failureUs(self: Process, call: FailedCall): number {
+    return this.#retries.delayUs(self, this.#messages.causeOf(self).origin, call)
   }
 
   #currentSecond(): { allowed: number; callbacks: number } {

@@ -42,8 +42,8 @@ const charges = {
 const recentMessages = 16
 /** So many messages in a row are a loop. If each has passed a request on, it travels in a circle. */
 const loopLength = 20
-/** The delay of each message of a loop that waits. */
-const slowUs = 25_000
+/** The delay of each message of a loop that waits. It grows with the traffic on the link, as many loops may wait at once. */
+const slowUs = { least: 25_000, perMessage: 1000, most: 250_000 }
 /** A chain with new content is slowed down only from this length on. */
 const longChain = 2000
 
@@ -122,7 +122,9 @@ export class MessageBudget {
   }
 
   onConnect(sender: Process, link: Message['link']): void {
-    this.#count({ sender, link, isOpener: true }, this.causeOf(sender))
+    const cause = this.causeOf(sender)
+    // `retries.ts` slows down a loop of refused connections.
+    if (cause.origin.failures === 0) this.#count({ sender, link, isOpener: true }, cause)
   }
 
   /** See `Meter`. */
@@ -146,14 +148,19 @@ export class MessageBudget {
     origin.isBacklog ||= nowUs - origin.lastUs >= periodUs
     origin.lastUs = nowUs
     if (++origin.messages > freePerOrigin * scale) return this.#countChained(message, cause, size)
-    // An origin that meets failures waits for the end of a fault, and `retries.ts` slows it down.
-    if (origin.failures > 0 || origin.isBacklog) return 0
+    if (!origin.isBacklog) this.#countOnLink(message, size)
+    return 0
+  }
+
+  /** Returns the messages on its link in this period. */
+  #countOnLink(message: Message, size: number): number {
     const { messagesByLink, operations } = this.#currentPeriod()
     const link = `${message.link.from} ${message.link.to}`
     const onLink = (messagesByLink.get(link) ?? 0) + size
     messagesByLink.set(link, onLink)
-    if (onLink > (freePerPeriod + freePerOperation * operations) * scale) this.#charge(message, 'frequent', size)
-    return 0
+    if (onLink > (freePerPeriod + freePerOperation * operations) * this.#options.scale)
+      this.#charge(message, 'frequent', size)
+    return onLink
   }
 
   #countChained(message: Message, { origin, hops, forwards }: Cause, size: number): number {
@@ -169,7 +176,8 @@ export class MessageBudget {
       if (!hasProgress) chain.storm?.report('That went on when no fault was active, and the cluster served.')
     } else if (this.#waiting && !isForwarded && (!hasProgress || origin.messages > longChain)) {
       chain.storm = this.#waiting
-      return slowUs
+      // Loops that multiply exceed the limit of their link all the same.
+      return Math.min(slowUs.most, slowUs.least + slowUs.perMessage * this.#countOnLink(message, size))
     }
     // A callback or a chain of immediates may send all these messages by itself.
     const reason = isForwarded ? 'forwarded' : hops >= loopLength ? 'chained' : 'frequent'

@@ -4,7 +4,7 @@
  * gives a run that real machines could have: a call fails slowly, or the disk works again for a moment.
  */
 
-import type { Origin } from '../guest/meter.ts'
+import type { FailedCall, Origin } from '../guest/meter.ts'
 import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 
@@ -25,26 +25,31 @@ export class Retries {
   readonly notes = new Map<string, string>()
   #repeated = 0
   /** The failures of the blocking calls in the latest callback that had one. */
-  #blocking = { callback: '', failures: 0, sinceUs: 0 }
+  #blocking = { callback: '', calls: 0, failures: 0, sinceUs: 0 }
 
   /** See `failureUs` in `Meter`. */
-  delayUs(self: Process, origin: Origin, what: string): number {
-    origin.messages = 0
+  delayUs(self: Process, origin: Origin, call: FailedCall): number {
     // `spares` takes care of a loop within one callback.
-    if (this.#blocking.failures > 1 && this.#blocking.callback === callbackOf(self)) return 0
-    if (++origin.failures <= freePerOrigin || ++this.#repeated <= freePerRun) return 0
-    this.#note(self, what, 'so the simulation let each further try take more time')
+    if (this.#blocking.calls > 1 && this.#blocking.callback === callbackOf(self)) return 0
+    origin.failures += weightOf(call)
+    if (origin.failures <= freePerOrigin) return 0
+    this.#repeated += weightOf(call)
+    if (this.#repeated <= freePerRun) return 0
+    this.#note(self, call.what, 'so the simulation let each further try take more time')
     return Math.min(maxDelayUs, (origin.failures - freePerOrigin) * delayStepUs)
   }
 
   /** See `Meter`. */
-  spares(self: Process, what: string): boolean {
+  spares(self: Process, call: FailedCall): boolean {
     const callback = callbackOf(self)
-    if (this.#blocking.callback !== callback) this.#blocking = { callback, failures: 0, sinceUs: self.uptimeUs }
-    const failures = ++this.#blocking.failures
-    if (failures === failuresPerCallback) self.block(blockedUs)
+    if (this.#blocking.callback !== callback)
+      this.#blocking = { callback, calls: 0, failures: 0, sinceUs: self.uptimeUs }
+    const before = this.#blocking.failures
+    const failures = before + weightOf(call)
+    Object.assign(this.#blocking, { failures, calls: this.#blocking.calls + 1 })
+    if (before < failuresPerCallback && failures >= failuresPerCallback) self.block(blockedUs)
     if (failures < failuresPerCallback && self.uptimeUs - this.#blocking.sinceUs < waitUs) return false
-    this.#note(self, what, 'so the simulation let time pass, and then let that try succeed')
+    this.#note(self, call.what, 'so the simulation let time pass, and then let that try succeed')
     return true
   }
 
@@ -53,6 +58,11 @@ export class Retries {
     if (!this.notes.has(key))
       this.notes.set(key, `${self.machine.id} repeated ${what} in a loop${callerText('at')}, ${remedy}`)
   }
+}
+
+/** A store that saves its whole state encodes it again for each try, so a large write counts as up to 50 failures. */
+function weightOf({ bytes }: FailedCall): number {
+  return Math.min(50, 1 + Math.floor(bytes / 8192))
 }
 
 function callbackOf({ options, callbacks }: Process): string {

@@ -2,12 +2,13 @@
 import type Fs from 'node:fs'
 import { join } from 'node:path'
 import { getSystemErrorMap, inspect } from 'node:util'
-import type { DiskCall } from '../machine/disk.ts'
+import type { Disk, DiskCall } from '../machine/disk.ts'
 import { Directory, File, FileError, type RealFiles } from '../machine/files.ts'
 import { unwind } from './after-death.ts'
 import * as calls from './file-calls.ts'
 import { create, find, link, mkdir, type Path, pathOf, remove, rename } from './file-names.ts'
 import { binding, builtin, errno, type Request } from './internals.ts'
+import type { FailedCall } from './meter.ts'
 import { exited, type Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { type Original, outside, replaceIo } from './replace.ts'
@@ -254,10 +255,9 @@ function begin(
     if (isOnDisk) self.machine.pass(point)
     if (self.isDead && !wasDead) throw exited
   }
-  const failure = isOnDisk ? disk.errorOf(call.kind) : undefined
-  const what = `a ${call.kind} on its ${failure === 'enospc' ? 'full' : 'failing'} disk`
-  const isSpared = failure !== undefined && isBlocking && self.budget?.spares(self, what)
-  const retryUs = (failure && !isSpared && self.budget?.failureUs(self, what)) || 0
+  const failed = isOnDisk ? failedCall(disk, call.kind, given[1]) : undefined
+  const isSpared = failed !== undefined && isBlocking && self.budget?.spares(self, failed)
+  const retryUs = (failed && !isSpared && self.budget?.failureUs(self, failed)) || 0
   return {
     us: isOnDisk ? disk.latencyUs(call.kind, path, isBlocking) + retryUs : 0,
     complete() {
@@ -277,6 +277,14 @@ function begin(
       }
     },
   }
+}
+
+/** Returns `undefined` unless a fault of the disk would fail this call now. */
+function failedCall(disk: Disk, kind: DiskCall, data: unknown): FailedCall | undefined {
+  const error = disk.errorOf(kind)
+  const bytes =
+    kind !== 'write' ? 0 : typeof data === 'string' ? data.length : ArrayBuffer.isView(data) ? data.byteLength : 0
+  return error && { what: `a ${kind} on its ${error === 'enospc' ? 'full' : 'failing'} disk`, bytes }
 }
 
 function systemError({ code, syscall: onOpenFile }: FileError, call: Call, given: readonly unknown[]): Error {

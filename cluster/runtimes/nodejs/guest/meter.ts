@@ -13,12 +13,19 @@ export interface Meter<Process> {
   /** Returns the additional time that these bytes take on their way. */
   onWrite(self: Process, socket: Socket, bytes: Buffer): number
   onHttp2Request(self: Process, path: string): void
-  /** Returns the additional time that a failed call takes. `what` names it, such as `a refused connection to n2`. */
-  failureUs(self: Process, what: string): number
+  /** Returns the additional time that a failed call takes. */
+  failureUs(self: Process, call: FailedCall): number
   /** Called for a blocking call that a disk fault would fail. Returns whether it succeeds instead. */
-  spares(self: Process, what: string): boolean
+  spares(self: Process, call: FailedCall): boolean
   /** Runs callbacks of the process. */
   runAs(self: Process, run: () => void): void
+}
+
+export interface FailedCall {
+  /** Such as `a refused connection to n2`. */
+  readonly what: string
+  /** The size of the data that it was given. */
+  readonly bytes: number
 }
 
 /** What the budget reports about a process that has exceeded it. */
@@ -46,7 +53,7 @@ export interface Cause {
 }
 
 export interface Origin {
-  /** The messages that it has led to since its last failure. */
+  /** The messages that it has led to. */
   messages: number
   /** The connections that were refused, and the file operations that a disk fault has failed. */
   failures: number

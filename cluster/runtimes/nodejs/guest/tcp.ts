@@ -112,7 +112,9 @@ class TcpHandle implements Resource {
     const { causes } = this.owner
     const onReply = (isAccepted: boolean): void =>
       this.#post(() => {
-        const delayUs = isAccepted ? 0 : this.owner.budget?.failureUs(this.owner, `a refused connection to ${to}`)
+        const delayUs = isAccepted
+          ? 0
+          : this.owner.budget?.failureUs(this.owner, { what: `a refused connection to ${to}`, bytes: 0 })
         if (delayUs) this.owner.inPool(() => complete(isAccepted), delayUs)
         else complete(isAccepted)
       }, causes)
