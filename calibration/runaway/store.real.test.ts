@@ -93,6 +93,15 @@ describe('a store that runs wild', () => {
     expect(outcome.cause).toMatch(/^n1 kept sending requests for new connections to n2.*Active faults: partition/)
   })
 
+  test('is not blamed for a slow start in the file of its known loop', { tags: ['long'] }, async () => {
+    vi.stubEnv('FAULTLINE_LOOP_LIMIT', '6')
+    const slowStart = 'if (isPrimary) for (let at = 0, sum = 0; at < 3e8; at++) sum = (sum + at) % 7'
+    const code = (text: string) => `${text}${slowStart}\nif (isPrimary) setTimeout(() => { for (;;); }, 2000)\n`
+    const plan = planFor({ system: join(copy({ code }), 'store.yaml') })
+    const { outcome } = await runSimulated(plan)
+    expect([outcome.outcome, outcome.counts.ok > 0]).toEqual(['runaway', true])
+  })
+
   test('in its first callback fails too, and is no error in the setup', { tags: ['slow'] }, async () => {
     const directory = copy({ code: (text) => `${text}for (;;) setTimeout(poll, 1)\n` })
     const { outcome } = await runSimulated(planFor({ system: join(directory, 'store.yaml') }), { repeats: 'never' })

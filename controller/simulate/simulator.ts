@@ -94,7 +94,7 @@ export class Simulator {
     this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
     const response = await this.send({ ...job, knownLoops: [...knownLoops.values()] }, watching)
     assert('run' in response)
-    if (response.loop) knownLoops.set(`${response.loop.file} ${response.loop.name}`, response.loop)
+    if (response.loop) knownLoops.set(`${response.loop.file} ${response.loop.line}`, response.loop)
     return response
   }
 

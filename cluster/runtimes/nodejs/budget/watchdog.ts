@@ -57,7 +57,7 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
         stopHook = undefined
       })
     if (seen.samples.length < leastSamples && ++seen.interrupts < 20 * leastSamples) return
-    const known = knownLoops.find((loop) => isInAll(loop, seen.samples))
+    const known = knownLoops.find((loop) => isInAll(loop, seen.samples) && isOnLine(loop, seen.samples))
     // A program may well begin with one large allocation.
     const keepsGrowing = alarm === 'memory' && outside(usedBytes) - seen.bytes > furtherBytes
     const isEndless = alarm === 'limit' || keepsGrowing || known !== undefined
@@ -113,7 +113,11 @@ function isInAll(frame: Frame, samples: readonly (readonly Frame[])[]): boolean 
   return samples.length > 0 && samples.every((frames) => frames.some((each) => isSameFunction(each, frame)))
 }
 
-/** Only their lines tell the anonymous functions of one file apart. */
+/** Only their lines tell the anonymous functions of one file apart, such as a handler and a slow start. */
+function isOnLine({ file, line }: Frame, samples: readonly (readonly Frame[])[]): boolean {
+  return samples.some((frames) => frames.some((each) => each.file === file && each.line === line))
+}
+
 function isSameFunction(a: Frame, b: Frame): boolean {
   return a.file === b.file && a.name === b.name
 }
