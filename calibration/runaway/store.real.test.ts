@@ -122,9 +122,11 @@ describe('a store that runs wild', () => {
       const settings = `--system store.yaml --set bug=${bug} --faults kill --scenario none --time 8 --clients 3 --jobs 1`
       const campaign = await faultline(directory, `simulate ${settings} --runs 2 --keep-going --plain`)
       const [finding] = /store\/runaway\/[\w-]+/.exec(campaign.all) ?? []
-      expect([campaign.exitCode, campaign.all]).toEqual([1, expect.stringContaining('2 of 2 runs')])
+      expect([campaign.exitCode, campaign.all]).toEqual([1, expect.stringContaining('2 runs: ')])
       expect((await faultline(directory, `replay ${finding}`)).all).toContain('identical')
-      expect((await faultline(directory, `shrink ${finding} --for 30s`)).all).toMatch(/RUNAWAY/)
+      expect((await faultline(directory, `shrink ${finding} --for 30s`)).all).toMatch(
+        /Runaway node.*\n {2}after +\d fault/s,
+      )
       expect((await faultline(directory, `verify ${finding}`)).all).toContain('still failing')
       expect((await faultline(directory, `verify ${finding} --set bug=none`)).all).toMatch(/^fixed/m)
     },

@@ -135,6 +135,8 @@ export interface EarlyEnding {
 export interface Cutoff {
   readonly step: number
   readonly leaker?: NodeId
+  /** The step from which the memory of that node was measured. */
+  readonly measuredFrom?: number | undefined
   /** A sentence about the node whose callback had not returned when the run was interrupted. */
   readonly inCallback?: string
 }

@@ -49,7 +49,7 @@ export function isLast(response: Response): boolean {
 
 const headerBytes = 4
 
-export function frameOf(message: Request | Response): Buffer {
+export function frameOf(message: Request | Response): Uint8Array {
   const body = serialize(message)
   const header = Buffer.alloc(headerBytes)
   header.writeUInt32BE(body.length)
@@ -57,8 +57,8 @@ export function frameOf(message: Request | Response): Buffer {
 }
 
 /** Returns a function that takes the chunks of a stream. The other side sends one message at a time. */
-export function frameReader<Message>(): (chunk: Buffer) => Message | undefined {
-  let chunks: Buffer[] = []
+export function frameReader<Message>(): (chunk: Uint8Array) => Message | undefined {
+  let chunks: Uint8Array[] = []
   let bytes = 0
   return (chunk) => {
     chunks.push(chunk)

@@ -60,12 +60,12 @@ export function baseOf(definition: string): string {
   return fs.realpathSync(dirname(resolve(definition)))
 }
 
-export function packed(archive: Archive): Buffer {
+export function packed(archive: Archive): Uint8Array {
   return gzipSync(JSON.stringify(archive))
 }
 
 /** Throws if the bytes are no archive. */
-export function unpacked(bytes: Buffer): Archive {
+export function unpacked(bytes: Uint8Array): Archive {
   return v.parse(schema, JSON.parse(gunzipSync(bytes).toString()))
 }
 

@@ -70,6 +70,6 @@ function fileOf(hash: string): string {
   return join(directory(), `${hash}.json.gz`)
 }
 
-function hashOf(bytes: Buffer): string {
+function hashOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }

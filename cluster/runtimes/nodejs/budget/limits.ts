@@ -46,7 +46,12 @@ export class RunLimits implements Limits {
   }
 
   onRunaway(node: NodeId, { kind, frame, what }: Runaway, logEnd: string | undefined): void {
-    if (kind === 'memory leak') this.cutoff ??= { step: this.#options.loop.clock.events, leaker: node }
+    if (kind === 'memory leak')
+      this.cutoff ??= {
+        step: this.#options.loop.clock.events,
+        leaker: node,
+        measuredFrom: this.budget.memory.measuredFrom,
+      }
     this.#loop ??= frame
     const advice = kind === 'endless loop' ? '' : ' If that is intended, raise `workBudget` in the definition.'
     this.#deaths.push({

@@ -48,6 +48,8 @@ interface Watched {
 }
 
 export class MemoryBudget {
+  /** The step at which the profiler began. */
+  measuredFrom: number | undefined
   readonly #nodes: number
   readonly #scale: number
   /** Where an earlier run of the same plan has found the leak. Garbage shifts that moment from run to run. */
@@ -94,14 +96,18 @@ export class MemoryBudget {
   afterEvent(step: number): void {
     const known = this.#known
     const isKnownStep = step === known?.step && known.leaker !== undefined
-    if (!isKnownStep && (step % eventsPerLook !== 0 || usedBytes() < this.#nextBytes)) return
+    const firstStep = known?.measuredFrom ?? 0
+    const isDue = step === firstStep && step > 0
+    if (step < firstStep || !(isKnownStep || isDue || (step % eventsPerLook === 0 && usedBytes() >= this.#nextBytes)))
+      return
+    this.measuredFrom ??= step
     const held = this.#measure()
     this.#nextBytes = Math.max(suspiciousBytes, usedBytes() + stepBytes)
     const all = [...this.#watched.values()].sort((a, b) => b.bytes - a.bytes)
     const suspects = isKnownStep ? all : all.filter(({ growing }) => growing >= growingSteps)
     const excess = suspects.reduce((sum, { bytes, process }) => sum + bytes - this.#usualBytes(process), 0)
-    // A repetition waits for the known step, and then needs less, so that it ends exactly like the first run.
-    const share = isKnownStep ? 0.1 : known !== undefined && step <= known.step ? 4 : 1
+    // A repetition measures between the same two steps, and needs less at the second, so that it ends exactly like the first run.
+    const share = isKnownStep ? 0.3 : known !== undefined && step <= known.step ? 4 : 1
     const leaker = (isKnownStep && suspects.find(({ process }) => process.machine.id === known.leaker)) || suspects[0]
     if (leaker !== undefined && excess >= limitBytes * this.#scale * share) report(leaker, held, suspects)
   }
@@ -154,7 +160,7 @@ export class MemoryBudget {
     const { external_memory: externalBytes } = getHeapStatistics()
     this.#firstExternalBytes ??= externalBytes
     const bytes = externalBytes - this.#firstExternalBytes - sum(this.#buffers)
-    if (bytes < leastUnexplainedBytes * this.#scale) return []
+    if (bytes < leastUnexplainedBytes * this.#scale * (this.#known?.leaker ? 0.5 : 1)) return []
     const watched = [...this.#watched.values()]
     const share = Math.min(1, bytes / watched.reduce((all, { otherBytes }) => all + otherBytes, 0))
     return watched.map(({ process, otherBytes }) => ({ process, frame: undefined, bytes: share * otherBytes }))
