@@ -29,7 +29,7 @@ export function plainName(name: string): string {
 /** Linux limits the name of a machine to 64 characters. Resolvers read a name of digits and dots as an address. */
 const validName = /^(?=.{1,64}$)(?![\d.]+$)\w[\w-]*(\.\w[\w-]*)*$/
 
-/** Throws a `DefinitionError` unless each node has a valid name of its own. */
+/** Throws a `DefinitionError` unless each node has its own valid name. */
 export function checkHostNames(nodes: readonly Named[]): void {
   const owners = new Map<string, string>()
   for (const { hostname, id } of nodes) {
