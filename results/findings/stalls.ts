@@ -1,5 +1,5 @@
 /**
- * Names a stall after what is known about it, so that the stalls of different bugs are different findings. Releases up to
+ * Names a stall by who led and what did not work, so that the stalls of different bugs are different findings. Releases up to
  * 0.4.0 had two general names for all of them. A general name still stands for each of its kinds.
  */
 import type { Problem, StallKind } from '../store/outcome.ts'

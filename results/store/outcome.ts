@@ -134,7 +134,7 @@ export interface Problem extends Reason {
   readonly name: string
   /** Which rule of the invariant `name` was broken. Absent for other problems, and for invariants without rules. */
   readonly rule?: string
-  /** What is known about a majority that made no progress. Absent for other problems, and in older releases. */
+  /** The kind of stall of a majority that made no progress. Absent for other problems, and in older releases. */
   readonly stall?: StallKind
   /** How many occurrences were found. There may have been more. */
   readonly count: number

@@ -47,7 +47,7 @@ const slowUs = { least: 25_000, perMessage: 1000, most: 250_000 }
 /** A chain with new content is slowed down only from this length on. */
 const longChain = 2000
 
-/** What is known about an origin with many messages. */
+/** The recent messages of an origin that has many. */
 interface Chain {
   readonly contents: number[]
   /** The number of messages since the last new content. */
