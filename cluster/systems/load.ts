@@ -6,6 +6,7 @@ import { loadModule } from '../base/modules.ts'
 import { storedOption, storedOptions } from '../base/secrets.ts'
 import { type Options, optionsToUse } from '../base/settings.ts'
 import { warn } from '../base/warnings.ts'
+import { parseYaml } from '../base/yaml-text.ts'
 import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
 import type { CommandLine, MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { definedIn, type InProject } from '../definitions/project/project-files.ts'
@@ -40,6 +41,12 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
     ? (maelstromTemplate(text) ?? clusterTemplate(text, directory, path) ?? templateDefinition(text, directory, path))
     : defaultExportOf(path)
   return isData ? checkedDefinition(definition, directory) : readDefinition(definition, directory)
+}
+
+/** The fields of a definition as its author wrote them. `loadDefinition` has accepted it. */
+export function fieldsOfDefinition(name: string): unknown {
+  const isData = dataExtensions.includes(extname(name).toLowerCase())
+  return isData ? parseYaml(readFileSync(name, 'utf8').replace(/\r\n?/g, '\n')).toJS() : defaultExportOf(resolve(name))
 }
 
 /** Checks a definition in code, whose files are in `directory`. Throws a `DefinitionError` that says what is wrong. */

@@ -2,10 +2,11 @@
 
 import { planTimeUs } from '../../nemesis/plan/examination.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
-import { failuresOf } from '../../results/findings/failures.ts'
+import { failuresOf, kindsOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline/headline.ts'
 import { situationsOf } from '../../results/situations/of-run.ts'
+import { type ResponseCounts, responseCountsOf } from '../../results/situations/responses.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
@@ -27,6 +28,8 @@ export interface FinishedRun {
   readonly evidence?: readonly FaultEvidence[]
   /** The length of the main phase, if it ended early. */
   readonly mainMs?: number
+  /** Only a simulated run has them. A real one has its history on disk. */
+  readonly responses?: ResponseCounts
   /** See `SimulatedRun`. */
   readonly branchFingerprint?: string
   /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
@@ -41,12 +44,12 @@ export async function simulate(
   planned: PlannedRun,
   options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress'> = {},
 ): Promise<FinishedRun> {
-  const { plan } = planned
+  const { isTry, plan } = planned
   const signaturesOf = (outcome: Outcome): string[] =>
-    failuresOf(plan.system.name, outcome).map(({ signature }) => signature)
+    kindsOf(failuresOf(plan.system.name, outcome)).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
-  const run = await runSimulated(plan, { ...options, repeats, isDiscarded: true })
-  for (const each of signaturesOf(run.outcome)) repeated.add(each)
+  const run = await runSimulated(plan, { ...options, repeats: isTry ? 'never' : repeats, isDiscarded: true })
+  for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {
     seconds: run.seconds,
@@ -57,6 +60,7 @@ export async function simulate(
   const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
   return {
     ...withFaults(finished, run),
+    responses: responseCountsOf(run.history),
     ...(branchFingerprint && { branchFingerprint }),
     ...(isRecorded && { recorded: run }),
   }
@@ -84,6 +88,16 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
     return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }, allScenarios) }) }
   } catch (error) {
     if (error instanceof DamagedRunError) return {}
+    throw error
+  }
+}
+
+/** Returns nothing in the same cases. */
+export function storedResponses(dir: string): ResponseCounts | undefined {
+  try {
+    return responseCountsOf(readRun(dir).history)
+  } catch (error) {
+    if (error instanceof DamagedRunError) return undefined
     throw error
   }
 }

@@ -23,6 +23,8 @@ import { Steering } from './steering.ts'
 
 /** One run, ready to be done on any machine. */
 export interface PlannedRun {
+  /** A try of a search or a proof. Its failure is repeated in a new process only when its run is stored. */
+  readonly isTry?: boolean
   /** Unique in the campaign, with the seed at the end: `register partition+kill 3`, `seed 7`. */
   readonly id: string
   readonly mode: Mode

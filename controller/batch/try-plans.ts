@@ -3,9 +3,10 @@ import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
-import type { RunFailure } from '../../results/findings/failures.ts'
+import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
+import type { FailedTry } from '../../results/store/experiments.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { doRunsHere, type RunsOptions } from './do-runs.ts'
 import type { FinishedRun } from './finished-run.ts'
@@ -75,7 +76,7 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
       const { value: plan } = left.next()
-      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan } : undefined
+      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan, isTry: true } : undefined
     },
     onFinished(finished) {
       tries++
@@ -117,8 +118,27 @@ export function endingAtViolation(plan: Plan): Plan {
 }
 
 /** The same plan, with its whole main phase even after a failure. */
-export function runningToEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
+export function runningToEnd(plan: Plan): Plan {
+  return { ...withUsualEnd(plan), ...(plan.hasOpenPace && { endsAtBrokenRule: false }) }
+}
+
+export function withUsualEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
   return plan
+}
+
+/** Whether the main phase of a run has ended before its time. */
+export function isCutShort({ mainMs, outcome }: FinishedRun): boolean {
+  return mainMs !== undefined || outcome.isInterrupted === true
+}
+
+/** What a rate keeps of a try. */
+export function failedTryOf(finished: FinishedRun, isHit: boolean): FailedTry {
+  return {
+    seed: finished.plan.seed,
+    failures: kindsOf(failuresIn(finished.run)).map(({ layer: _layer, ...kind }) => kind),
+    ...(isHit && { isHit }),
+    ...(isCutShort(finished) && { isCutShort: true }),
+  }
 }
 
 /** A try is a hit if it shows this finding, under any symptom. */

@@ -25,7 +25,10 @@ interface PlaceOptions {
   readonly jobs?: number
 }
 
-export type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision'>
+export type Place = Pick<
+  CampaignOptions,
+  'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision' | 'definition'
+>
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
 export async function inCampaign(
@@ -50,7 +53,8 @@ export async function inCampaign(
   const workers = queue === undefined ? {} : { doRuns: distribute.bind(undefined, queue) }
   const revision = () => revisionOf(system, systemNamed(system), root)
   try {
-    return await run({ dir, root, signal, issues, revision, jobs: jobs ?? 'auto', ...workers })
+    const definition = systemNamed(system).fieldHashes
+    return await run({ dir, root, signal, issues, revision, definition, jobs: jobs ?? 'auto', ...workers })
   } finally {
     await queue?.close()
     unlock()

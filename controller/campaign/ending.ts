@@ -11,6 +11,8 @@ import {
   type FindingRow,
   isOpen,
   issueText,
+  kindsText,
+  otherTexts,
   seenText,
   statusWord,
   symptomsText,
@@ -48,6 +50,7 @@ const maxLines = 25
 const maxHints = 3
 const maxBlindSpots = 3
 const maxClosed = 3
+const maxOthers = 3
 /** The width to which lists are shortened in a wide terminal. */
 const maxColumns = 160
 /** The longest description of a failure in a terminal. */
@@ -75,6 +78,7 @@ export function endingText(ending: Ending, columns = process.stdout.columns || N
   const shown = [...open, ...closed.slice(0, maxClosed)]
   const bodyWith = (listed: number, detailed: number): Line[] => [
     ...(findings.length > 0 ? [{ text: '' }] : []),
+    ...(kindsText(findings) === '' ? [] : [{ text: layout.oneLine(kindsText(findings)) }]),
     ...shown
       .slice(0, listed)
       .flatMap((row, at) => [layout.heading(row), ...(at < detailed ? detailLines(row, layout) : [])]),
@@ -198,8 +202,9 @@ function firstOf(label: string, texts: readonly string[], most: number): string[
 }
 
 function detailLines(row: FindingRow, layout: Layout): Line[] {
+  const others = otherTexts(row)
   const facts = Object.entries({
-    symptoms: symptomsText(row),
+    symptoms: others.length > 0 ? '' : symptomsText(row),
     revision: revisionsText(row),
     simulated: row.confirmation && confirmationText(row.confirmation),
     reproducer: row.dir && `${row.dir}: ${exampleText(row)}`,
@@ -208,6 +213,7 @@ function detailLines(row: FindingRow, layout: Layout): Line[] {
   return [
     findingTitle(row),
     layout.cut(detailsOf(row), detailsLength),
+    ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),
     ...facts.flatMap(([label, text]) => (text ? labelled(label, text) : [])),
   ].flatMap((text) => layout.paragraph(`  ${text}`))
 }

@@ -9,6 +9,7 @@ import { type CampaignRun, type Finding, isPlanned } from '../../results/finding
 import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'
 import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
 import { type ListedIssues, unexplainedIn } from '../../results/findings/known-issues.ts'
+import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { formerSignatureOf, systemWord } from '../../results/findings/signatures.ts'
@@ -43,6 +44,7 @@ export interface ResultsOptions {
   /** Returns the findings of earlier campaigns, with the events of this one. */
   readonly known: () => readonly Finding[]
   readonly issues?: ListedIssues
+  readonly definition?: Finding['definition']
   /** Returns the present revision of the store. */
   readonly revision?: () => Revision | undefined
   readonly modes: readonly Mode[]
@@ -205,6 +207,7 @@ export class CampaignResults implements Results {
       ...(this.#revision && { revision: this.#revision }),
       passes: this.#passes,
       issues: this.#options.issues,
+      definition: this.#options.definition,
     }
   }
 
@@ -214,10 +217,7 @@ export class CampaignResults implements Results {
   }
 
   refersTo(name: string): boolean {
-    return (
-      this.earlier.some(({ example }) => example.run === name) ||
-      this.runs().some(({ dir = '' }) => basename(dir) === name)
-    )
+    return runsOf(this.earlier).includes(name) || this.runs().some(({ dir = '' }) => basename(dir) === name)
   }
 
   /** Writes the summaries. Throws a `StoreError` if they cannot be written. */

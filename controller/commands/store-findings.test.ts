@@ -28,6 +28,6 @@ test.each<[string, string, Parameters<typeof storeAnswer>[2][], Partial<Reproduc
   const root = freshRoot()
   onTestFinished(() => rmSync(root, { recursive: true }))
   storeFindings(root, [finding])
-  for (const answer of answers) storeAnswer(root, { ...reproducerOfFinding(root, finding)!, ...changed }, answer)
+  for (const answer of answers) storeAnswer(root, [{ ...reproducerOfFinding(root, finding)!, ...changed }], answer)
   expect(readFindings(root).map(statusOf)).toEqual([status])
 })

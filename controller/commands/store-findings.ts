@@ -1,21 +1,27 @@
 /** Stores the findings that a command has seen outside of a campaign. Its name stands in for that of the campaign. */
 import { isDeepStrictEqual } from 'node:util'
-import { findingNamed } from '../../results/findings/causes.ts'
+import { findingNamed, isAmong } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
-import type { Example } from '../../results/findings/finding.ts'
-import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
+import type { Example, Finding } from '../../results/findings/finding.ts'
+import { failuresIn, findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
+import { failsOften } from '../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
-import { soughtOf, type Wanted } from '../../results/findings/wanted.ts'
+import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/report/wording/html.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
+import { outcomes } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { asWord } from '../batch/planned-runs.ts'
-import { keepingOthers } from '../batch/try-plans.ts'
+import { failedTryOf, keepingOthers } from '../batch/try-plans.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { relocated } from '../plan/relocate.ts'
 import { realExample, simulatedExample } from '../shrink/example.ts'
+import type { Shrunk } from '../shrink/shrink.ts'
+import { hasKind } from '../verify/comparison.ts'
+import type { Made } from '../verify/experiments.ts'
 import type { Reproducer } from '../verify/reproducer.ts'
-import type { Verification } from '../verify/verify.ts'
+import type { OtherFailure, Verification } from '../verify/verify.ts'
 
 /** Collects the new findings that the tries of another one show. */
 export class OtherFindings {
@@ -37,11 +43,7 @@ export class OtherFindings {
   async store(campaign: string): Promise<void> {
     const root = this.#root
     for (const other of this.#found.splice(0)) {
-      const { plan, run } = other.finished
-      const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
-      const example = await (run.dir === undefined
-        ? simulatedExample({ plan, repeat: undefined }, soughtOf(other.failure), asItIs)
-        : realExample(readWithoutHistory(run.dir), soughtOf(other.failure), asItIs))
+      const example = await exampleFrom(root, other)
       if (example !== undefined) storeExample(other, example, { root, campaign })
     }
   }
@@ -77,13 +79,76 @@ export function storeExample(
  */
 export function storeAnswer(
   root: string,
-  reproducer: Reproducer,
+  reproducers: readonly Reproducer[],
   { answer, changes }: Pick<Verification, 'answer' | 'changes'>,
 ): void {
-  if (answer === 'undecided' || reproducer.isFromFile || Object.keys(changes).length > 0) return
-  const { signature } = reproducer.finding
+  const [given] = reproducers
+  if (answer === 'undecided' || !given || given.isFromFile || Object.keys(changes).length > 0) return
+  const { signature } = given.finding
   const plan = findingNamed(readFindings(root), signature)?.example.plan
-  if (plan === undefined || !isDeepStrictEqual(relocated({ plan }).plan, reproducer.plan)) return
-  const by = { campaign: `verify ${new Date().toISOString()}`, isFromCommand: true, runs: 0 }
-  record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature })
+  if (plan === undefined || !reproducers.some((each) => isDeepStrictEqual(relocated({ plan }).plan, each.plan))) return
+  const by = { campaign: verifyName(), isFromCommand: true, runs: 0 }
+  const definition = systemNamed(given.plan.system.name).fieldHashes
+  record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature, definition })
+}
+
+/** Beside fewer tries without the named failure, another form of it is still taken for a symptom. */
+const fewestTries = 5
+
+/**
+ * Groups the other failures of a verification into findings, as a campaign does. Each gets a try as its reproducer, with
+ * the rate of the other tries, unless it has a good one. Returns these findings.
+ */
+export async function storeRemaining(root: string, verification: Verification): Promise<Finding[]> {
+  const { answer, now, used } = verification
+  const isApart = answer === 'fixed' || (answer === 'undecided' && now.length >= fewestTries)
+  const others = verification.others.filter(
+    ({ failure }) => outcomes[failure.outcome].exitCode === 1 && (isApart || !shows(failure, used.finding)),
+  )
+  if (others.length === 0) return []
+  const signatures = others.map(({ failure }) => failure.signature)
+  const runs = now.flatMap(({ finished: { plan, run }, seed }) => {
+    const failures = failuresIn(run).filter(({ signature }) => isAmong(signature, signatures))
+    return failures.length === 0 ? [] : { ...run, id: seed, group: asWord(plan.workload.name), failures }
+  })
+  const [name, definition] = [verifyName(), systemNamed(used.plan.system.name).fieldHashes]
+  const campaign = { name, isFromCommand: true, runs, finished: now.length, definition }
+  const seen = record(root, { type: 'remained', campaign }).filter(
+    ({ sightings }) => sightings.at(-1)?.campaign === name,
+  )
+  const found: Finding[] = []
+  for (const other of others) {
+    const finding = seen.find((each) => isOwn(other.failure, each))
+    if (finding === undefined) continue
+    const measured = measuredIn(verification, other)
+    const isWanted = finding.example.run === undefined || (!failsOften(finding.example) && measured?.rate?.hits)
+    const example = isWanted && (await exampleFrom(root, { ...other, finished: other.made.finished }, measured))
+    const { signature } = finding
+    found.push(
+      (example && findingNamed(record(root, { type: 'reproduced', signature, example }), signature)) || finding,
+    )
+  }
+  return found
+}
+
+function verifyName(): string {
+  return `verify ${new Date().toISOString()}`
+}
+
+/** The try itself was chosen because it failed, so it is no part of the rate. */
+function measuredIn({ now, plan, used }: Verification, { failure, made }: OtherFailure): Shrunk | undefined {
+  const drawn = now.filter(({ isExact, reproducer }) => reproducer === plan.id && !isExact)
+  if (!drawn.includes(made) || drawn.length === 1 || plan.isBranch || used.keepsSeed) return undefined
+  const tries = drawn.filter((each) => each !== made)
+  const isHit = (each: Made): boolean => hasKind(each, failure.signature)
+  const failedTries = tries.flatMap((each) => (each.failures.length > 0 ? failedTryOf(each.finished, isHit(each)) : []))
+  return { rate: { hits: tries.filter(isHit).length, tries: tries.length }, failedTries, experiments: [] }
+}
+
+function exampleFrom(root: string, { finished, failure }: Failed, measured?: Shrunk): Promise<Example | undefined> {
+  const { plan, run } = finished
+  const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
+  return run.dir === undefined
+    ? simulatedExample({ plan, repeat: undefined, measured }, soughtOf(failure), asItIs)
+    : realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
 }

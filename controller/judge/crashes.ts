@@ -51,11 +51,14 @@ function faultText({ planned, resolved }: FaultEvidence): string {
 
 /** Counts the crashes that the definition lists in `expectedCrashes`. */
 export function expectedCrashNotes(events: readonly SystemEvent[]): string[] {
-  const expected = events.flatMap((event) => (event.type === 'node-dead' && event.isExpected ? event : []))
-  return byName(expected).map(({ first, name, same }) => {
+  return expectedCrashes(events).map(({ first, name, same }) => {
     const crashes = same.length === 1 ? '1 expected crash' : `${count(same.length)} expected crashes`
     return `${crashes} of ${nodesOf(same)}, first at ${moment(first.timeUs)}: ${name}`
   })
+}
+
+export function expectedCrashes(events: readonly SystemEvent[]): ReturnType<typeof byName> {
+  return byName(events.flatMap((event) => (event.type === 'node-dead' && event.isExpected ? event : [])))
 }
 
 function byName(deaths: readonly Death[]): { name: string; first: Death; same: Death[] }[] {

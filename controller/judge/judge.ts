@@ -16,7 +16,7 @@ import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { mainEndUs, type SessionResult } from '../session/result.ts'
 import { availabilityOf } from './availability.ts'
-import { crashProblems, runawayProblems } from './crashes.ts'
+import { crashProblems, expectedCrashes, runawayProblems } from './crashes.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
@@ -131,6 +131,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ? warningsOf({ counts: verdict.counts, events, failover, liveness: liveness.warnings })
       : []
   const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
+  const tolerated = expectedCrashes(events).map(({ name }) => name)
   const judged: Outcome = {
     ...verdict,
     ...(headline?.anomaly && anomalies.length === 0 && { anomaly: headline.anomaly }),
@@ -140,6 +141,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
     ...(problems.length > 0 && { problems }),
     ...(warnings.length > 0 && { warnings }),
+    ...(tolerated.length > 0 && { expectedCrashes: tolerated }),
     traits: [],
     ...(headline && explain(headline)),
     ...(worst?.setupError && { setupError: worst.setupError }),

@@ -16,7 +16,13 @@ import type { Fault } from '../../cluster/system/fault.ts'
 import { type Mode, SimulationRefused } from '../../cluster/system/runtime.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
-import { defaultExportOf, isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
+import {
+  defaultExportOf,
+  fieldsOfDefinition,
+  isDefinitionFile,
+  loadDefinition,
+  withSecrets,
+} from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { faultsWith } from '../../nemesis/registry.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
@@ -24,6 +30,7 @@ import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../workloads/index.ts'
 import { refuseCodeInRun } from './code-in-runs.ts'
+import { type FieldHashes, hashesOf } from './field-hashes.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
@@ -36,6 +43,8 @@ export interface Parts {
 export interface SystemPart extends SystemKind {
   /** The workloads that its definition lists. */
   readonly listed?: readonly Workload[]
+  /** Absent unless its definition is a file. */
+  readonly fieldHashes?: FieldHashes
 }
 
 /** The parts that a program has passed to `run` as objects. They come before others of the same name. */
@@ -81,12 +90,10 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
   if (!loaded.has(path)) refuseCodeInRun(name)
   const system =
     loaded.get(path) ??
-    asUsage(name, () =>
-      systemOfDefinition(
-        withUserModules(() => loadDefinition(name)),
-        dirname(path),
-      ),
-    )
+    asUsage(name, () => {
+      const [definition, fields] = withUserModules(() => [loadDefinition(name), fieldsOfDefinition(name)] as const)
+      return { ...systemOfDefinition(definition, dirname(path)), fieldHashes: hashesOf(fields) }
+    })
   loaded.set(path, system)
   return system
 }

@@ -80,6 +80,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
     ...(revision && { revision }),
+    ...(kind.fieldHashes && { definition: kind.fieldHashes }),
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(faults, recordsMessages) }),
   }

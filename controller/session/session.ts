@@ -495,7 +495,7 @@ export class Session {
     // Not synchronously, because a node is sending the message.
     if (failFast) clock.after(0, () => this.#freeze({ rule, time: timeUs - this.#startUs }))
     else if (plan.endsAtBrokenRule && this.#phase === 'main') this.#endAtViolation(reason)
-    else if (plan.hasOpenPace && this.#patience && this.#phase === 'main')
+    else if (plan.hasOpenPace && plan.endsAtBrokenRule !== false && this.#patience && this.#phase === 'main')
       clock.after(harmFailovers * this.#patience.failoverMs * 1000, () => this.#endAtViolation(reason))
   }
 

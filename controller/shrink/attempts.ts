@@ -4,12 +4,14 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { causeOf } from '../../results/findings/causes.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows } from '../../results/findings/wanted.ts'
+import type { FailedTry } from '../../results/store/experiments.ts'
 import { isFailure } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepBusy } from '../batch/keep-busy.ts'
 import { clustersAtOnce } from '../batch/real-runs.ts'
 import {
   endingAtViolation,
+  failedTryOf,
   nowOf,
   overheadOf,
   reproducing,
@@ -19,6 +21,7 @@ import {
   tryPlans,
   usualOverheadMs,
   withSeed,
+  withUsualEnd,
 } from '../batch/try-plans.ts'
 import { withBranch } from '../simulate/branches.ts'
 import { type Loop, roundedMs, unrolled } from './loop.ts'
@@ -32,8 +35,7 @@ export interface Tally {
   readonly deepHits: number
   /** The hits that ended the main phase early. */
   readonly earlyHits: number
-  /** The seeds of the hits. */
-  readonly failedSeeds: readonly string[]
+  readonly failedTries: readonly FailedTry[]
   readonly passes: number
   /** The time of all tries, and that of their main phases. */
   readonly seconds: number
@@ -48,7 +50,7 @@ export const untried: Tally = {
   hits: 0,
   deepHits: 0,
   earlyHits: 0,
-  failedSeeds: [],
+  failedTries: [],
   passes: 0,
   seconds: 0,
   mainMs: 0,
@@ -140,7 +142,8 @@ export class Attempts {
   }
 
   /** From now on, all tries of one loop have the same plan, as a rate needs. */
-  settle(): void {
+  settle({ runsToEnd = false }: { readonly runsToEnd?: boolean | undefined } = {}): void {
+    if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
     this.#isSettled = true
   }
 
@@ -198,8 +201,8 @@ export class Attempts {
 
   /** Tries stop ending early once another failure keeps ending them, because that would hide the sought one. */
   #planOf(loop: Loop): Plan {
-    const plan = runningToEnd(unrolled(loop))
-    if (this.#masked >= 2) return plan
+    const plan = withUsualEnd(unrolled(loop))
+    if (this.#masked >= 2) return runningToEnd(plan)
     return endingAtViolation(this.sought.failure.outcome === 'invariant' ? { ...plan, endsAtBrokenRule: true } : plan)
   }
 
@@ -222,7 +225,7 @@ export class Attempts {
       hits: tally.hits + Number(isHit),
       deepHits: tally.deepHits + Number(isDeep),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
-      failedSeeds: isHit ? [...tally.failedSeeds, plan.seed] : tally.failedSeeds,
+      failedTries: isFailure(run.outcome) ? [...tally.failedTries, failedTryOf(finished, isHit)] : tally.failedTries,
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,
       mainMs: tally.mainMs + mainMs,

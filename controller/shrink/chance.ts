@@ -5,6 +5,9 @@ import type { Rate } from '../../results/findings/finding.ts'
 const risk = 0.05
 const simulated = { least: 10, mostAdded: 100, mostAddedToSaved: 30 }
 
+/** A simulated rate is measured until so many hits. More would take more tries than they save in a proof. */
+export const proofHits = 6
+
 /** A branch tests only one path to the bug, which a partial fix may close. So it replaces only a longer proof than this. */
 export const mostPassesWithoutBranch = 100
 

@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { isAmong } from '../../results/findings/causes.ts'
 import { failuresOf, focusedOn, type RunFailure } from '../../results/findings/failures.ts'
 import type { Example } from '../../results/findings/finding.ts'
 import { isOwn } from '../../results/findings/grouping.ts'
@@ -36,6 +37,8 @@ export interface FailedPlan {
   readonly oldCode?: OldCode | undefined
   /** A run of it that can be stored. Without time for a search, it spares a simulation. */
   readonly recorded?: SimulatedRun | undefined
+  /** What is known about it without a search. */
+  readonly measured?: Shrunk | undefined
 }
 
 /**
@@ -44,7 +47,10 @@ export interface FailedPlan {
  */
 export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
   const failures = failuresOf(plan.system.name, outcome)
-  const failure = failures.find((each) => named !== undefined && isOwn(each, named)) ?? failures[0]
+  const failure =
+    (named && failures.find((each) => isOwn(each, named))) ??
+    (named && failures.find(({ explains }) => explains.some((each) => isAmong(each, [named.signature])))) ??
+    failures[0]
   return failure && soughtOf(failure, readFindings(root))
 }
 
@@ -56,7 +62,7 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
  * still stores its best plan.
  */
 export async function simulatedExample(
-  { plan: given, repeat, oldCode, recorded }: FailedPlan,
+  { plan: given, repeat, oldCode, recorded, measured = { experiments: [] } }: FailedPlan,
   sought: Sought,
   { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
@@ -69,14 +75,15 @@ export async function simulatedExample(
     (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
-  const shrunk: Shrunk =
-    forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
+  const shrunk: Shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : measured
   if (search.isForProof && !hasRecurred(shrunk)) return undefined
   const smallest = shrunk.hit?.plan ?? plan
-  const run = search.forMs > 0 ? await runSimulated(smallest, shrunk.hit ? {} : { signal }) : first
+  // The old code has repeated its run in this process already.
+  const again = { ...(!shrunk.hit && { signal }), ...(oldCode && { repeats: 'never' as const }) }
+  const run = search.forMs > 0 ? await runSimulated(smallest, again) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
-  const outcome = withFacts(run.outcome, shrunk)
+  const outcome = withFacts(run.outcome, shrunk, 'sim')
   const stored = oldCode?.withOwnName(smallest) ?? smallest
   const { dir } = await storeSimulated(stored, { ...run, outcome }, { root: trials.root, oldCode, ...own })
   const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
@@ -87,14 +94,19 @@ export async function simulatedExample(
  * Shrinks the plan of a failed run on real processes. Returns the run itself if no try fails again. Throws a `StoreError`
  * if the report of the reproducer cannot be written.
  */
-export async function realExample(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example> {
+export async function realExample(
+  run: RunWithoutHistory & Pick<FailedPlan, 'measured'>,
+  sought: Sought,
+  search: Search,
+): Promise<Example> {
   const forMs = search.forMs - reportMs
-  const shrunk = forMs > 0 ? await shrink(run, sought, { ...search, forMs }) : { experiments: [] }
+  const shrunk = forMs > 0 ? await shrink(run, sought, { ...search, forMs }) : (run.measured ?? { experiments: [] })
   const { hit } = shrunk
   const dir = hit?.run.dir
+  if (run.measured && run.outcome) writeOutcome(run.dir, withFacts(run.outcome, shrunk, 'real'))
   if (hit === undefined || dir === undefined)
     return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, shrunk)
-  writeOutcome(dir, withFacts(hit.outcome, shrunk))
+  writeOutcome(dir, withFacts(hit.outcome, shrunk, 'real'))
   writeReport(dir)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
@@ -104,13 +116,16 @@ function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
   return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
 }
 
-function withFacts(outcome: Outcome, { branch, experiments, failedSeeds, rate, signatures }: Shrunk): Outcome {
+function withFacts(outcome: Outcome, shrunk: Shrunk, mode: Example['mode']): Outcome {
+  const { branch, experiments, failedTries, rate, signatures } = shrunk
   if (rate === undefined && branch === undefined) return outcome
+  const failedSeeds = (failedTries ?? []).flatMap(({ isHit, seed }) => (isHit && mode === 'sim' ? seed : []))
   const reproducer = {
     hits: 0,
     tries: 0,
     ...rate,
-    ...(failedSeeds && { failedSeeds }),
+    ...(failedSeeds.length > 0 && { failedSeeds }),
+    ...(failedTries && { failedTries }),
     experiments,
     ...(branch && { branch }),
     ...signatures,

@@ -1,6 +1,7 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
 import type { Sought } from '../../results/findings/wanted.ts'
 import { type Attempts, costOf, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
+import { proofHits, simulatedPassesNeeded } from './chance.ts'
 import { type Candidate, candidatesOf, type FailedRun } from './focus.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
 
@@ -59,13 +60,24 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     const hasOne = arms.some((arm) => (limits.isForProof ? isCandidate(arm) : !arm.isBroad && isConfirmed(arm)))
     const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
     const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
-    const isOver = arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
+    const isEnough = limits.isForProof && arms.some(({ tally }) => isWorthProving(tally, attempts.count))
+    const isOver = isEnough || arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
     return arm === undefined || isOver ? undefined : tryOnce(arm, hasOne ? limits.betterUntilMs : limits.untilMs)
   })
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
   const best = arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
   return best?.key === 'whole' && limits.isForProof ? withoutQuietEnd(best, run, sought) : best
+}
+
+/** A better loop would shorten the rate and the proof. The search may spend half of the tries that it could save. */
+function isWorthProving(tally: Tally, spent: number): boolean {
+  const { hits, tries } = tally
+  const triesFor = (share: number): number => {
+    const rate = { hits: proofHits, tries: Math.ceil(proofHits / share) }
+    return rate.tries + simulatedPassesNeeded(rate)
+  }
+  return isFaithful(tally) && hits >= 3 && hits < tries && 2 * spent >= triesFor(hits / tries) - triesFor(1)
 }
 
 /** If the run and its best repetition both failed early, the rest of the plan would only lengthen each pass of a proof. */

@@ -98,7 +98,7 @@ test('a search for a proof removes nothing from a loop that fails, and ends at t
     experiments: [],
     hit: { plan: { clients: plan.clients } },
   })
-  expect(found.failedSeeds).toEqual(['try-5', 'try-6', 'try-7', 'try-8', 'try-9', 'try-10'])
+  expect(found.failedTries?.map(({ seed }) => seed)).toEqual(['try-5', 'try-6', 'try-7', 'try-8', 'try-9', 'try-10'])
 })
 
 test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', async () => {

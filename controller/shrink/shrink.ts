@@ -12,12 +12,12 @@ import type { Rate } from '../../results/findings/finding.ts'
 import { isRare } from '../../results/findings/reproducers.ts'
 import type { Sought } from '../../results/findings/wanted.ts'
 import { plural } from '../../results/report/wording/figures.ts'
-import type { BranchFacts, Experiment, ReproducerFacts } from '../../results/store/experiments.ts'
+import type { BranchFacts, Experiment, FailedTry, ReproducerFacts } from '../../results/store/experiments.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { Attempts, type Counting, fitted, type Measured, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
-import { mostPassesWithoutBranch, passesNeeded, simulatedPassesNeeded } from './chance.ts'
+import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
 import { experimentsOn } from './experiments.ts'
 import { aimsAtRule, type FailedRun, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
@@ -34,6 +34,8 @@ export interface Search {
   readonly isForProof?: boolean
   /** The start of the seeds of the tries. Default: `try`. */
   readonly seedPrefix?: string
+  /** The tries of the rate go on after a failure, and so show the other failures of the store too. Default: false. */
+  readonly runsToEnd?: boolean
 }
 
 export interface Progress {
@@ -48,7 +50,7 @@ export interface Shrunk {
   readonly hit?: FinishedRun
   /** That of the plan of `hit`, or else of the original plan. Absent if no time was left to measure it. */
   readonly rate?: Rate
-  readonly failedSeeds?: readonly string[]
+  readonly failedTries?: readonly FailedTry[]
   readonly secondsPerFailure?: number
   readonly branch?: BranchFacts
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
@@ -76,8 +78,6 @@ const affordablePasses = 20
 const rateTries = { sim: 20, real: 5 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
-/** More hits would take more tries than they save in a proof. */
-const proofHits = 6
 
 /** Whether the tries so far, with those in progress, are enough for a rate. */
 type IsKnown = (rate: Rate) => boolean
@@ -122,7 +122,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     }
 
     enter('rate')
-    attempts.settle()
+    attempts.settle(search)
     smallest = withinTime(smallest, attempts)
     const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
     const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
@@ -142,8 +142,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     enter('experiments')
     const experiments = isForProof ? [] : await experimentsOn(loop, rate, attempts)
     const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
-    const seeds = mode === 'sim' && rate.hits > 0 && { failedSeeds: tally.failedSeeds }
-    return { ...found, rate, ...seeds, ...speed, experiments }
+    return { ...found, rate, failedTries: tally.failedTries, ...speed, experiments }
   } finally {
     attempts.finish(hit)
   }

@@ -33,9 +33,11 @@ export async function storeSimulated(
   const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
+  const definition = oldCode ? oldCode.run.environment.definition : system.fieldHashes
   const environment = {
     ...describeEnvironment('sim', repeat),
     ...(revision && { revision }),
+    ...(definition && { definition }),
     repeatsPlanFile,
     ...(run.frozen && { hasFailedFast: true }),
     ...(run.cutoff && { cutoff: run.cutoff }),

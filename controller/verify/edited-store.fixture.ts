@@ -11,6 +11,7 @@ import type { Trials } from '../batch/try-plans.ts'
 import { planOf } from '../planner/planner.ts'
 import { simulatedExample } from '../shrink/example.ts'
 import { type Reproducer, reproducerOfRun } from './reproducer.ts'
+import type { Try } from './tries.ts'
 import { type Verification, verify } from './verify.ts'
 
 /** The settings at the head of `journal.mjs`. */
@@ -65,9 +66,8 @@ export class EditedStore {
   /** One call without earlier tries. The first failure decides the answer, and ends the call. */
   verify(reproducer: Reproducer, { name, seconds }: { name: string; seconds: number }): Promise<Verification> {
     const decided = new AbortController()
-    const onTry = ({ result }: Verification['tries'][number]): unknown => result === 'failed' && decided.abort()
     const trials = { ...this.#trials(), signal: decided.signal }
-    return verify(reproducer, { trials, forMs: seconds * 1000, nextSeed: seedsOf(name), onTry, onStored: onTry })
+    return verify(reproducer, { trials, forMs: seconds * 1000, nextSeed: seedsOf(name), onTry: untilFailure(decided) })
   }
 
   /** The clock advances by the simulated time, so that all machines get the same results. */
@@ -90,6 +90,11 @@ export class EditedStore {
         }),
     }
   }
+}
+
+/** The first failure of the current code decides the answer, so a benchmark needs no further tries. */
+export function untilFailure(decided: AbortController): (tried: Try) => void {
+  return ({ code, result }) => code === 'current' && result === 'failed' && decided.abort()
 }
 
 export function seedsOf(name: string): () => string {

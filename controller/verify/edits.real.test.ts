@@ -25,7 +25,7 @@ test('the rate of a branch proves a fix only if the run is unchanged before it',
   expect(await after({ lateLoadMs: 0 })).toMatchObject({ answer: 'fixed', rate: reproducer.branch?.rate })
   expect(await after({ asserts: true })).toMatchObject({
     answer: 'undecided',
-    newFailure: { run: { outcome: 'node-crash' } },
+    others: [{ isNew: true, failure: { outcome: 'node-crash' } }],
   })
   const shifted = await after({ requestDelayMs: 7 })
   expect([shifted.hasDiverged, shifted.used]).toEqual([true, reproducer])

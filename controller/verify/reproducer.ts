@@ -4,26 +4,30 @@ import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
+import { historyTimeUs, planTimeUs } from '../../nemesis/plan/examination.ts'
 import { effectiveKinds, type Plan } from '../../nemesis/plan/plan.ts'
-import { causeOf, causesOf, findingNamed } from '../../results/findings/causes.ts'
-import { failuresOf } from '../../results/findings/failures.ts'
+import { causeOf, causesOf, findingNamed, isAmong } from '../../results/findings/causes.ts'
+import { failuresOf, focusedOn, kindsOf } from '../../results/findings/failures.ts'
 import type { Example, Finding, Rate, Sighting } from '../../results/findings/finding.ts'
+import { isOwn } from '../../results/findings/grouping.ts'
 import { hasRecurred } from '../../results/findings/reproducers.ts'
-import { findingGiven, resolveRunOrFinding } from '../../results/findings/resolve.ts'
+import { findingGiven, otherRunGiven, resolveRunOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings } from '../../results/findings/store.ts'
-import { shows, type Wanted } from '../../results/findings/wanted.ts'
+import { type Sought, shows, type Wanted, wantedNamed } from '../../results/findings/wanted.ts'
 import { headlineOf } from '../../results/report/headline/headline.ts'
 import { StoreError } from '../../results/store/disk.ts'
-import type { BranchFacts } from '../../results/store/experiments.ts'
+import type { BranchFacts, FailedTry, ReproducerFacts } from '../../results/store/experiments.ts'
 import type { Fields } from '../../results/store/fields.ts'
 import { files, type RunWithoutHistory } from '../../results/store/run.ts'
 import { readWithoutHistory, writeAtomically } from '../../results/store/store.ts'
+import { usualOverheadMs } from '../batch/try-plans.ts'
+import type { FieldHashes } from '../plan/field-hashes.ts'
 import { requireObjects } from '../plan/parts.ts'
 import { relocated } from '../plan/relocate.ts'
 import { soughtIn } from '../shrink/example.ts'
-import { aimsAtRule } from '../shrink/focus.ts'
+import { aimsAtRule, shownMs } from '../shrink/focus.ts'
 
-export interface Reproducer {
+export interface Reproducer extends Needs {
   readonly finding: Wanted
   readonly title: string
   readonly mode: Mode
@@ -32,48 +36,53 @@ export interface Reproducer {
   readonly planFile?: string
   /** Whether its tries keep the seed of the plan. They must be drawn in the same way as those of its rate. */
   readonly keepsSeed: boolean
-  /** What the search has measured. */
+  /** What the search has measured, and those of its tries that had a failure. Default: its hits had only the named one. */
   readonly rate?: Rate
-  /** The seeds of the simulated tries that failed then. */
-  readonly failedSeeds?: readonly string[] | undefined
-  /** How often it failed from the last branch of its plan. */
-  readonly branch?: BranchFacts
+  readonly failedTries?: readonly FailedTry[]
+  /** The same for tries from the last branch of its plan. */
+  readonly branch?: BranchFacts & Pick<Reproducer, 'failedTries'>
   /** Present if its tries vary only what follows that branch: the fingerprint that they must have before it. */
   readonly keptFingerprint?: string
   /** Whether a try ends at the first broken rule, even if its plan does not say so. */
   readonly aimsAtRule?: boolean
-  /** The signatures of the failures in its rates. Absent if that is unknown. */
-  readonly counted?: readonly string[] | undefined
-  /** The other bugs that are known to have existed while this one still showed. */
-  readonly older?: readonly Wanted[]
-  /** The kinds of faults that must take effect in a pass. */
-  readonly faults: readonly string[]
-  /** How many operations succeeded in the failed run. Absent if that is unknown. */
-  readonly operations?: number
-  /** The rule that the messages of the failed run broke. A pass must have checked it. */
-  readonly rule?: string
-  /** The rules that the failed run checked only in part. Absent if that is unknown. */
-  readonly weakenedRules?: readonly string[]
-  /** A node of the failed run already ignored uncaught errors. */
-  readonly ignoresErrors?: boolean
+  /** The signatures of the other failures that are known from the time when this one still occurred. */
+  readonly older?: readonly string[]
+  /** The definition with which it occurred last. */
+  readonly definition?: FieldHashes | undefined
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
-  /** The run that was named, if this reproducer was made from it. */
-  readonly unshrunk?: Reproducer
-  /** Its tries ask only whether the cause in the finding's name is gone. */
-  readonly isByCauseAlone?: boolean
-  /** The simulated seconds in one second of processor time, if its run has measured them. */
-  readonly speed?: number | undefined
+  /** The plans of other simulated runs: the one from which it was made, and those of the other failures of its finding. */
+  readonly otherPlans?: readonly Plan[]
+  /** The processor time of a simulated pass, if its run has measured the speed. */
+  readonly passMs?: number
 }
 
-/** Throws a `UsageError` unless a finding with a plan or a failed run has this name. */
+/** What the failed run had. A try without it is no pass. */
+interface Needs {
+  /** The kinds of faults that took effect before the failure. */
+  readonly faults: readonly string[]
+  /** How many operations succeeded. */
+  readonly operations?: number
+  /** When the failure first showed, on the clock of the plan. */
+  readonly shownMs?: number
+  /** The rule that the messages broke, and the rules that were checked only in part. */
+  readonly rule?: string
+  readonly weakenedRules?: readonly string[]
+}
+
+/** A handler of uncaught errors ends the crashes, but not the error that caused them. So beside a crash, this is a failure. */
+export const ignoredError = 'an ignored uncaught error'
+
+/** Throws a `UsageError` unless a finding with a plan, a failure beside a finding, or a failed run has this name. */
 export function reproducerGiven(root: string, given: string): Reproducer {
-  const finding = findingGiven(root, given)
+  const other = otherRunGiven(root, given)
+  const finding = other === undefined ? findingGiven(root, given) : undefined
   const reproducer = finding && reproducerOfFinding(root, finding)
   if (reproducer) return reproducer
-  const own = reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir))
+  const run = readWithoutHistory(other ?? resolveRunOrFinding(root, given).dir)
+  const own = reproducerOfRun(root, run, other === undefined ? undefined : wantedNamed(given))
   const shrunk = shrunkFrom(own, root)
-  return shrunk ? { ...shrunk, unshrunk: own } : own
+  return shrunk ? { ...shrunk, otherPlans: own.mode === 'sim' ? [own.plan] : [] } : own
 }
 
 /** The file in a run that names the reproducers which were made from it, by their cause. */
@@ -118,7 +127,7 @@ function shrunkRuns(dir: string): Fields {
 /** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
 export function reproducerOfFinding(root: string, stored: Finding): Reproducer | undefined {
   const finding = { ...stored, signature: stored.originalSignature ?? stored.signature }
-  const { branch, mode, plan: kept, rate, run: name, title = finding.signature } = finding.example
+  const { mode, plan: kept, run: name, title = finding.signature } = finding.example
   if (kept === undefined) return undefined
   const { plan } = relocated({ plan: kept })
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
@@ -128,22 +137,28 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     title,
     mode,
     plan,
-    ...(run && { planFile: join(run.dir, files.plan), speed: run.environment.speed }),
-    ...measuredAs(mode, rate),
-    ...(branch && { branch }),
-    ...(run && sought && { aimsAtRule: aimsAtRule(run, sought) }),
-    counted: run?.outcome?.reproducer?.counted,
-    failedSeeds: run?.outcome?.reproducer?.failedSeeds,
+    ...(run && sought ? factsOf(run, sought) : { faults: [] }),
+    ...measuredAs({ ...finding.example, finding }, run?.outcome?.reproducer),
     older: olderThan(finding, run, root),
-    ...(run ? needsOf(run) : { faults: [] }),
+    definition: finding.definition ?? run?.environment.definition,
+    otherPlans: mode === 'sim' ? otherPlansOf(stored, root) : [],
   }
 }
 
+/** Each costs a whole run. */
+const mostOtherPlans = 2
+
+function otherPlansOf({ otherRuns = {} }: Finding, root: string): Plan[] {
+  const dirs = [...new Set(Object.values(otherRuns))].map((name) => join(root, name))
+  const runs = dirs.filter((dir) => existsSync(join(dir, files.plan))).map((dir) => relocated(readWithoutHistory(dir)))
+  return runs.flatMap(({ environment, plan }) => (environment.mode === 'sim' ? plan : [])).slice(0, mostOtherPlans)
+}
+
 /** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
-export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wanted): Reproducer {
-  const { plan, outcome, environment, dir, name } = relocated(run)
-  const planFile = join(dir, files.plan)
-  requireObjects(plan, {}, planFile)
+export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?: Wanted): Reproducer {
+  const run = relocated(stored)
+  const { plan, outcome, environment, dir, name } = run
+  requireObjects(plan, {}, join(dir, files.plan))
   const sought = outcome && soughtIn(plan, outcome, root, named)
   if (outcome === undefined || sought === undefined) {
     throw new UsageError({
@@ -152,44 +167,74 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wa
       type: 'npx faultline runs --outcome illegal,stuck',
     })
   }
-  const { mode, speed } = environment
-  const own = { finding: sought.finding, title: headlineOf(outcome).title, mode, plan, planFile, speed }
-  const finding = findingNamed(readFindings(root), sought.finding.signature)
-  const known = finding && reproducerOfFinding(root, finding)
+  const finding = askedAbout(sought, named)
+  const own = { finding, title: headlineOf(outcome).title, mode: environment.mode, plan }
+  const tracked = findingNamed(readFindings(root), finding.signature)
+  const known = tracked && reproducerOfFinding(root, tracked)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
-  const { branch, counted, failedSeeds, hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
   return {
     ...own,
-    ...measuredAs(mode, { hits, tries }),
-    ...(branch && { branch }),
+    ...factsOf(run, sought),
+    ...measuredAs({ ...own, rate: { hits, tries }, ...(branch && { branch }) }, outcome.reproducer),
+    older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root),
+    definition: tracked?.definition ?? environment.definition,
+  }
+}
+
+/** The answer is about the failure that was named, even if a campaign has listed it under another finding. */
+function askedAbout({ failure, finding }: Sought, named: Wanted | undefined): Wanted {
+  const { signature } = named ?? (isOwn(failure, finding) ? finding : failure)
+  if (isAmong(signature, [finding.signature])) return finding
+  const otherCauses = [...(finding.otherCauses ?? []), causeOf(finding.signature)]
+  const layer = isAmong(failure.signature, [signature]) ? failure.layer : undefined
+  return { ...(named ?? wantedNamed(signature)), otherCauses, ...(layer && { layer }) }
+}
+
+function factsOf(
+  run: RunWithoutHistory,
+  sought: Sought,
+): Needs & Pick<Reproducer, 'aimsAtRule' | 'planFile' | 'passMs'> {
+  const { plan, outcome, evidence } = run
+  const { speed } = run.environment
+  const lengthMs = historyTimeUs(plan.durationMs * 1000, outcome?.examinations) / 1000
+  const focused =
+    outcome && focusedOn(plan.system.name, outcome, ({ signature }) => signature === sought.failure.signature)
+  return {
+    planFile: join(run.dir, files.plan),
+    ...(speed && { passMs: (lengthMs + usualOverheadMs) / speed }),
     aimsAtRule: aimsAtRule(run, sought),
-    counted,
-    failedSeeds,
-    older: olderThan(sought.finding, run, root),
-    ...needsOf(run),
+    shownMs: planTimeUs(shownMs(run, sought) * 1000, outcome?.examinations) / 1000,
+    ...needsOf({ evidence, ...(focused && { outcome: focused }) }),
   }
 }
 
 /**
  * Nothing records when a bug was fixed, and a finding that is stored by now may be an effect of the fix. So this lists only
- * the failures of the run and its search, the findings with an earlier run, and those of a campaign that saw this bug.
+ * the failures of the run and its search, the findings with an earlier run, and those of a campaign or a `verify`
+ * that saw this bug.
  */
-function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string): Wanted[] {
-  const unfixed = sightings.flatMap(({ campaign, hits, isFromCommand }) => (hits > 0 && !isFromCommand ? campaign : []))
+function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string): string[] {
+  const isOfVerify = ({ campaign }: Sighting): boolean => /^verify \d{4}-/.test(campaign)
+  // The names of other commands do not tell their calls apart.
+  const unfixed = sightings.flatMap((each) =>
+    each.hits > 0 && (!each.isFromCommand || isOfVerify(each)) ? each.campaign : [],
+  )
   const isOpen = ({ status }: Sighting): boolean => status !== 'gone'
   const findings = readFindings(root)
-  const stored = findings.filter((other) => {
+  const stored = findings.flatMap((other) => {
     const sinceGone = other.sightings.slice(other.sightings.findLastIndex((each) => !isOpen(each)) + 1)
+    const beside = sinceGone.filter(({ campaign }) => unfixed.includes(campaign))
     // The name of a run begins with its time.
     const hasEarlierRun = run !== undefined && (other.example.run ?? run.name) < run.name
-    return (
-      sinceGone.some(({ campaign }) => unfixed.includes(campaign)) || (hasEarlierRun && other.sightings.every(isOpen))
-    )
+    const isOlder =
+      beside.length > 0 || (hasEarlierRun && other.sightings.every((each) => isOpen(each) && !isOfVerify(each)))
+    return isOlder ? [other.signature, ...beside.flatMap(({ others = {} }) => Object.keys(others))] : []
   })
-  const ofRun = run?.outcome ? failuresOf(run.plan.system.name, run.outcome).map(({ signature }) => signature) : []
-  const seen = [...ofRun, ...(run?.outcome?.reproducer?.others ?? [])]
-  const wasFixed = (signature: string): boolean => findingNamed(findings, signature)?.sightings.every(isOpen) === false
-  return [...stored, ...seen.filter((signature) => !wasFixed(signature)).map(wantedNamed)]
+  const { counted = [], others = [] } = run?.outcome?.reproducer ?? {}
+  const kinds = run?.outcome ? kindsOf(failuresOf(run.plan.system.name, run.outcome)) : []
+  const seen = [...kinds.map(({ signature }) => signature), ...counted, ...others]
+  return [...new Set([...stored, ...seen, ...(run?.outcome?.ignoredError ? [ignoredError] : [])])]
 }
 
 /** Returns `undefined` if the reproducer has only a plan. */
@@ -197,38 +242,45 @@ export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
   return planFile === undefined ? undefined : relocated(readWithoutHistory(dirname(planFile)))
 }
 
-export function wantedNamed(signature: string): Wanted {
-  return { signature, sightings: [], isByCause: true }
+/** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
+function measuredAs(
+  {
+    branch,
+    finding: { signature },
+    mode,
+    rate,
+  }: Pick<Example, 'branch' | 'mode' | 'rate'> & Pick<Reproducer, 'finding'>,
+  { counted, failedSeeds, failedTries }: Partial<ReproducerFacts> = {},
+): Pick<Reproducer, 'branch' | 'failedTries' | 'keepsSeed' | 'rate'> {
+  // Releases up to 0.4.0 did not store which hit had which name.
+  const name = counted?.every((each) => isAmong(each, [signature])) ? signature : undefined
+  const branched = branch && { branch: { ...branch, failedTries: triesOfRate(branch.rate, name) } }
+  if (!rate?.tries) return { keepsSeed: mode === 'real', ...branched }
+  return { keepsSeed: false, rate, failedTries: failedTries ?? triesOfRate(rate, name, failedSeeds), ...branched }
 }
 
-/** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
-function measuredAs(mode: Mode, rate: Rate | undefined): Pick<Reproducer, 'keepsSeed' | 'rate'> {
-  return rate?.tries ? { keepsSeed: false, rate } : { keepsSeed: mode === 'real' }
+/** The hits of a rate of which only the figures are stored. Without a signature, they may have had any form of the bug. */
+export function triesOfRate({ hits }: Rate, signature?: string, seeds: readonly string[] = []): FailedTry[] {
+  const hit = { failures: signature === undefined ? [] : [{ signature }], isHit: true, isCutShort: true } as const
+  return Array.from({ length: hits }, (_none, at) => ({ ...hit, seed: seeds[at] ?? '' }))
 }
 
 /** Faults that began after the failure had shown cannot have caused it. */
-export function needsOf({
-  evidence,
-  outcome,
-}: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<
-  Reproducer,
-  'faults' | 'operations' | 'rule' | 'weakenedRules' | 'ignoresErrors'
-> {
+export function needsOf({ evidence, outcome }: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Needs {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
   return {
     faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
     ...(outcome && { operations: outcome.counts.ok }),
     ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
-    ...(outcome?.ignoredError && { ignoresErrors: true }),
     ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
   }
 }
 
 /** The name under which the tries are stored. It stays the same if the definition of the system is moved. */
 export function idOf(
-  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint' | 'isByCauseAlone'>,
+  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint'>,
 ): string {
-  const { finding, mode, plan, keepsSeed, keptFingerprint, isByCauseAlone } = reproducer
+  const { finding, mode, plan, keepsSeed, keptFingerprint } = reproducer
   const {
     seed,
     endsAtViolation: _ends,
@@ -239,7 +291,6 @@ export function idOf(
   const same = {
     ...settings,
     keptFingerprint,
-    isByCauseAlone,
     ...(rotation !== undefined && { rotates: true }),
     world,
     system: { ...plan.system, name: '' },

@@ -5,7 +5,7 @@ import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import type { Problem } from '../../results/store/problems.ts'
 import { planOf } from '../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
-import { type Reproducer, wantedNamed } from './reproducer.ts'
+import type { Reproducer } from './reproducer.ts'
 import { verificationText } from './text.ts'
 import { verify } from './verify.ts'
 
@@ -31,7 +31,7 @@ const missingWrite = 'raft-kv/illegal/missing-write'
 const reproducer: Reproducer = {
   finding: { signature, sightings: [], layer: 'rule', isByCause: true },
   ...{ title: 'Two leaders', mode: 'real', plan: planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000 }) },
-  ...{ keepsSeed: false, faults: ['kill'], operations: 1_000, rate: { hits: 4, tries: 5 }, counted: [signature] },
+  ...{ keepsSeed: false, faults: ['kill'], operations: 1_000, rate: { hits: 4, tries: 5 } },
 }
 
 async function verified(tries: readonly FakeOutcome[], changed: Partial<Reproducer> = {}, forMs = 400_000) {
@@ -42,35 +42,56 @@ async function verified(tries: readonly FakeOutcome[], changed: Partial<Reproduc
   return verificationText(given, await verify(given, { trials, forMs, search: { onExample: () => undefined } }))
 }
 
-const isGone = /This rule no longer breaks, and here is another failure: /
+const logMatching = 'raft-kv/invariant/log-matching'
+/** The rule broke, and then a write was lost. */
+const both: FakeOutcome = {
+  ...lostWrite,
+  problems: [lostWrite, rule('election-safety')].flatMap((each) => each.problems ?? []),
+}
 
-test.each<[string, string, FakeOutcome[], Partial<Reproducer>?]>([
-  ['another broken rule', 'fixed', [rule('log-matching'), {}]],
-  ['a lost write that is known as another bug', 'fixed', [lostWrite, {}], { older: [wantedNamed(missingWrite)] }],
-  ['a lost write that may be its symptom', 'undecided', [lostWrite, {}]],
-])('beside %s, the rule is gone and the answer is %s', async (_title, answer, tries, changed) => {
-  const text = await verified(tries, changed)
-  expect(text).toMatch(new RegExp(`^${answer}: `))
-  expect(text).toMatch(isGone)
+test.each<[string, FakeOutcome, string]>([
+  ['another broken rule', rule('log-matching'), logMatching],
+  ['a lost write, which might be its symptom', lostWrite, missingWrite],
+])('beside %s, the answer depends on whether the old code had it', async (_title, other, name) => {
+  expect(await verified([other, {}])).toMatch(
+    new RegExp(`^undecided: .* new: ${name}\n.*same bug in another form`, 's'),
+  )
+  expect(await verified([other, {}], { older: [name] })).toMatch(new RegExp(`^fixed: .* remains: ${name}\n`, 's'))
 })
 
-test.each<[string, string, FakeOutcome[], Partial<Reproducer>?]>([
+test('the table has each failure before and after the fix', async () => {
+  expect(await verified([both], { rate: { hits: 0, tries: 0 } })).toMatch(/^still failing: /)
+  expect(await verified([lostWrite], { rate: { hits: 0, tries: 0 } })).toMatchInlineSnapshot(`
+    "fixed: raft-kv/invariant/election-safety
+                             before     now
+      election safety        4 of 4     0 of 5
+      lost write             4 of 4     5 of 5     remains: raft-kv/illegal/missing-write
+
+      passes       5 in a row; 5 are needed
+    The old code had this failure too: Anomaly. Every answer fits into one order of all ops that respects real time."
+  `)
+})
+
+test.each<[string, string, FakeOutcome[]]>([
   ['the rule breaks again later', 'still failing', [rule('log-matching'), {}, {}, rule('election-safety')]],
-  ['the rate has counted the lost writes', 'still failing', [lostWrite, {}], { counted: [signature, missingWrite] }],
   ['the store now crashes', 'undecided', [rule('log-matching'), {}, { outcome: 'node-crash', counts }]],
   ['the store now hangs', 'undecided', [{ outcome: 'stuck', counts }, {}]],
   ['the other failure ends each try early', 'undecided', [{ ...rule('log-matching'), mainMs: 100 }]],
-])('nothing is said to be gone if %s', async (_title, answer, tries, changed) => {
-  const text = await verified(tries, changed)
-  expect(text).toMatch(new RegExp(`^${answer}: `))
-  expect(text).not.toMatch(isGone)
+])('beside an older rule, nothing is fixed if %s', async (_title, answer, tries) => {
+  expect(await verified(tries, { older: [logMatching] })).toMatch(new RegExp(`^${answer}: `))
 })
 
-test('a proof of the cause that lacks only time is undecided, and the next call completes it', async () => {
-  const withSymptom = { finding: { ...reproducer.finding, symptomSignatures: [missingWrite] } }
-  const tries = [lostWrite, {}, {}, {}, {}, {}, {}, {}, {}]
-  expect(await verified(tries, withSymptom, 45_000)).toMatch(
-    /^undecided: .* in a row; 5 are needed\n.*This cause has not shown again, .*\nRepeat the command/s,
+test('the named failure also counts as a symptom, and the answer points to the failure before it', async () => {
+  const finding = { signature: missingWrite, sightings: [], layer: 'write', isByCause: true } as const
+  expect(await verified([both], { finding })).toMatch(
+    /^still failing: .*only after another failure, which may cause it/s,
   )
-  expect(await verified(tries, withSymptom)).toMatch(isGone)
+})
+
+test('a proof beside another failure that lacks only time is completed by the next call', async () => {
+  const [tries, changed] = [[lostWrite, {}], { older: [missingWrite] }] as const
+  expect(await verified(tries, changed, 35_000)).toMatch(
+    /^undecided: .*3 in a row; 5 are needed\n.*Repeat the command/s,
+  )
+  expect(await verified(tries, changed)).toMatch(/^fixed: .*3 of them in earlier calls/s)
 })

@@ -1,34 +1,33 @@
-/** Words the tries and the answer of a verification, for the terminal and the library. */
+/** Words the experiments and the answer of a verification, for the terminal and the library. */
 import { dirname } from 'node:path'
 import type { Options } from '../../cluster/base/settings.ts'
-import { rateText } from '../../results/findings/findings.ts'
-import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
-import { shows } from '../../results/findings/wanted.ts'
+import { failuresOf, focusedOn } from '../../results/findings/failures.ts'
+import { relationTo } from '../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline/headline.ts'
 import { count, plural } from '../../results/report/wording/figures.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { mostPassesWithoutBranch, simulatedPassesNeeded } from '../shrink/chance.ts'
-import { hasOldCode, type OldCodeOptions } from '../simulate/old-code.ts'
-import { canUseOldCode, oldCodeSearch, proofMs } from './duration.ts'
-import { isRule } from './judged.ts'
-import { type Reproducer, runOf } from './reproducer.ts'
-import type { Series, Standing, Try } from './series.ts'
-import type { Verification } from './verify.ts'
+import { changedFields, hidingFields } from './changes.ts'
+import { compare, drawnFrom, isFailed, isRarer, rateOf, type Standing, standingOf } from './comparison.ts'
+import type { Made } from './experiments.ts'
+import { isOfSystem } from './judged.ts'
+import { type Evidence, type Experiment, searchOfOldCode, stateOf } from './next.ts'
+import { ignoredError, type Reproducer } from './reproducer.ts'
+import { tableOf } from './table.ts'
+import type { OtherFailure, Verification } from './verify.ts'
+
+/** A search of the old code and the proof after it usually take as long as so many runs of the failed plan. */
+const usualRuns = 25
 
 /** The first line of a call: the finding, and how long its proof may take. */
-export function openingText(series: Series, options: { readonly forMs: number } & OldCodeOptions): string {
-  const { finding, title, branch } = series.reproducer
-  const { passes, needed: unbranched } = series.standing()
-  const needed = Math.min(
-    unbranched,
-    branch && unbranched > mostPassesWithoutBranch ? simulatedPassesNeeded(branch.rate) : unbranched,
-  )
+export function openingText({ finding, title }: Reproducer, evidence: Evidence, forMs: number): string {
+  const state = stateOf(evidence, forMs)
+  const { passes, needed, plan } = state
   const left = Math.max(1, needed - passes)
-  const estimate =
-    needed === unbranched && canUseOldCode(series, options)
-      ? `A proof takes about ${roughly(proofMs(series.reproducer, oldCodeSearch.usualRuns))}, because the failure is first measured with the old code`
-      : `A proof needs ${plural(left, passes > 0 ? 'more pass' : 'pass', passes > 0 ? 'more passes' : 'passes')}, about ${roughly(proofMs(series.reproducer, left))}`
+  const more = passes > 0 ? 'more ' : ''
+  const estimate = searchOfOldCode(state)
+    ? `A proof takes about ${roughly(usualRuns * plan.passMs)}, because the failure is first measured with the old code`
+    : `A proof needs ${plural(left, `${more}pass`, `${more}passes`)}, about ${roughly(left * plan.passMs)}`
   return `${finding.signature}: ${title}. ${estimate}.`
 }
 
@@ -38,20 +37,24 @@ function roughly(ms: number): string {
   return seconds < 6000 ? `${Math.round(seconds / 60)} min` : `${count(Math.round(seconds / 3600))} h`
 }
 
-/** `passed   12.3 s  3 of 5 passes`. */
-export function tryText({ finished, purpose, result, reason }: Try, { passes, needed }: Standing): string {
-  const { outcome, run } = finished
-  const progress = purpose === 'test' && passes > 0 ? passesText({ passes, needed }) : ''
-  const detail = result === 'passed' ? progress : (reason ?? headlineOf(outcome).title)
-  const where = purpose === 'measure' ? 'with the old options' : ''
-  return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${[where, detail].filter(Boolean).join(': ')}`.trimEnd()
+export function experimentText(experiment: Experiment): string {
+  const code = `the ${experiment.code} code`
+  const texts = {
+    'stored run': `Repeating the stored run with ${code}.`,
+    'failed seed': `Repeating other runs that have failed, with ${code}.`,
+    rate: `Measuring how often ${code} fails.`,
+    test: `Testing ${code}.`,
+    'other failure': `Testing whether ${code} had ${'other' in experiment ? experiment.other?.signature : ''} too.`,
+    search: `Searching for a plan with which ${code} fails more often.`,
+  }
+  return texts[experiment.reason]
 }
 
-/** Says how the exact repetition of a simulated run has ended. */
-export function storedText({ result, reason }: Try): string {
-  if (result === 'failed') return 'The stored run still fails.'
-  if (result === 'neither') return `The stored run no longer shows the bug, but is no pass (${reason}).`
-  return 'The stored run passes now. Any edit can cause that, so new tries follow.'
+/** `passed   12.3 s  3 of 5 passes`. */
+export function tryText({ code, finished: { outcome, run }, reason, result }: Made, standing: Standing): string {
+  const progress = code === 'current' && standing.passes > 0 ? passesText(standing) : ''
+  const detail = result === 'passed' ? progress : (reason ?? headlineOf(outcome).title)
+  return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${detail}`.trimEnd()
 }
 
 export function passesText({ passes, needed }: Pick<Standing, 'passes' | 'needed'>): string {
@@ -65,56 +68,43 @@ export function setFlags(options: Options): string {
     .join(' ')
 }
 
+/** A row without a text is left out. */
+type Row = readonly [label: string, text: string]
+
 /** The first line begins with the answer. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
-  const { answer, changes, failure, newFailure, tries, used } = verification
-  const exact = tries.find(({ isExact, result }) => isExact && result === 'failed')
-  const isStored =
-    reproducer.mode === 'sim' && [reproducer, used].some(({ plan }) => plan.seed === exact?.finished.plan.seed)
-  const timed = tries.filter(({ isExact }) => !isExact)
-  const [failed, passed] = [countOf(timed, 'failed'), countOf(timed, 'passed')]
-  const now = [
-    ...(exact ? [isStored ? 'with its stored timing' : 'with another plan'] : []),
-    ...(failed + passed > 0 ? [`in ${count(failed)} of ${plural(failed + passed, 'try', 'tries')}`] : []),
-  ]
-  const useless = [...Map.groupBy(tries, ({ reason }) => reason)]
-  const beside = tries.flatMap(({ others, result }) => (result === 'passed' ? others : []))
+  const { answer, changes, differences, failure, now, used } = verification
+  const fields = changedFields(reproducer)
+  const useless = Map.groupBy(drawnFrom(now, verification.plan.id), ({ reason }) => reason)
   const rows: readonly Row[] = [
+    ['passes', failure && reproducer.isFromFile ? '' : standingText(verification)],
+    ...[...useless].map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
     ['options', setFlags(changes)],
     [
       'reproducer',
       used.planFile === reproducer.planFile ? '' : `${dirname(used.planFile ?? '')}, which needs fewer passes`,
     ],
     ['branch', branchText(verification)],
-    ['now', now.length === 0 ? '' : `failed ${now.join(', and ')}`],
-    ...useless.map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
-    ...[...Map.groupBy(beside, String)].map(
-      ([name, same]): Row => [
-        used.isByCauseAlone ? 'other bug' : 'older bug',
-        `${name}, in ${count(same.length)} of the passes`,
-      ],
-    ),
-    ...(failure && reproducer.isFromFile ? [] : standingRows(verification)),
-    ['failure', failure ? explanationOf(failure.outcome) : ''],
-    ['shown as', otherFormText(reproducer, verification)],
-    ['run', (failure ?? (reproducer.mode === 'sim' ? newFailure : undefined))?.run.dir ?? ''],
+    ['changed', fields.length === 0 ? '' : `the definition, in ${fields.join(', ')}`],
+    ...differences.map((text): Row => ['changed', text]),
+    ['failure', failureText(reproducer, verification)],
+    ['run', failure?.run.dir ?? ''],
   ]
   return [
     `${answer}: ${reproducer.finding.signature}`,
+    ...tableOf(verification),
+    '',
     ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
     ...adviceFor(reproducer, verification),
   ].join('\n')
 }
 
-/** A row without a text is left out. */
-type Row = readonly [label: string, text: string]
-
-/** A failure counts under any related name. After an edit, another name often belongs to the next bug. */
-function otherFormText({ finding, isFromFile }: Reproducer, { failure }: Verification): string {
-  const failures = failure && !isFromFile ? failuresIn(failure.run) : []
-  if (failures.some((each) => isOwn(each, finding))) return ''
-  const other = failures.find((each) => shows(each, finding))
-  return other ? `${other.signature}, which is this bug in another form, or a second bug` : ''
+function standingText(verification: Verification): string {
+  const { failure, needed, newer, now, passes, plan } = verification
+  if (failure || newer.length > 0)
+    return `a fix needs ${count(standingOf(compare({ ...verification, call: '' }), plan.id).needed)} in a row`
+  const before = passes - drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
+  return `${count(passes)} in a row${before > 0 ? `, ${count(before)} of them in earlier calls` : ''}; ${count(needed)} are needed`
 }
 
 function branchText({ hasDiverged, used }: Verification): string {
@@ -123,80 +113,93 @@ function branchText({ hasDiverged, used }: Verification): string {
   return used.keptFingerprint === undefined ? '' : `the run is unchanged until ${at}, and the tries vary what follows`
 }
 
-function standingRows({ failure, newFailure, rate, tries, passes, needed, used }: Verification): Row[] {
-  const later = rate.tries === 0 ? 'its rate was never measured' : `then in 0 of ${plural(rate.tries, 'try', 'tries')}`
-  const failed = rate.hits > 0 ? `failed in ${rateText(rate)}` : `failed once; ${later}`
-  const before = passes - countOf(tries, 'passed')
-  const earlier = before > 0 ? `, ${count(before)} of them in earlier calls` : ''
-  const counted = `${count(passes)} in a row${earlier}; ${count(needed)} are needed`
+/** Describes the named failure of the cited run, which need not be its headline. */
+function failureText({ finding }: Reproducer, { failure }: Verification): string {
+  if (failure === undefined) return ''
+  const { outcome, plan } = failure
+  if (failuresOf(plan.system.name, outcome).length === 0) return `${outcome.expectedCrashes?.join(', ')}`
+  return explanationOf(focusedOn(plan.system.name, outcome, (each) => relationTo(finding, each) === 'same'))
+}
+
+function otherText({ failure, made }: OtherFailure): string {
+  return failure.headline?.cause ?? explanationOf(made.finished.outcome)
+}
+
+function adviceFor(reproducer: Reproducer, verification: Verification): string[] {
+  const { answer, differences, others } = verification
+  if (answer === 'still failing') return failingAdvice(reproducer, verification)
+  if (answer === 'undecided') return undecidedAdvice(reproducer, verification)
   return [
-    [failure ? 'so far' : 'before', failed],
-    ['passes', failure || (newFailure && !used.isByCauseAlone) ? `a fix needs ${count(needed)} in a row` : counted],
+    ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
+    ...others.slice(0, 1).map((other) => `The old code had this failure too: ${otherText(other)}`),
   ]
 }
 
-function countOf(tries: readonly Try[], result: Try['result']): number {
-  return tries.filter((each) => each.result === result).length
+function failingAdvice({ plan: { system } }: Reproducer, verification: Verification): string[] {
+  const { changes, failure, named, now, plan, rate } = verification
+  const { bug, name, options } = system
+  const own = Object.entries(systemNamed(name).options).flatMap(([option, { default: usual }]) =>
+    option in changes || (options[option] ?? usual) === usual ? [] : `${option}=${options[option]}`,
+  )
+  const all = [...(bug === undefined || 'bug' in changes ? [] : [`bug=${bug}`]), ...own]
+  const occurrences = now.flatMap(({ failures }) => failures.filter(({ signature }) => signature === named))
+  const isSymptom = occurrences.length > 0 && occurrences.every((each) => each.isSymptom)
+  const isPartial = isRarer(
+    rateOf(drawnFrom(now, plan.id), isFailed, ({ result }) => result !== 'neither'),
+    rate,
+  )
+  return [
+    failure?.outcome.expectedCrashes &&
+      'The definition lists a crash in expectedCrashes, which excuses it but is no fix.',
+    isPartial && 'The failure has become rarer, so the edit may be a partial fix.',
+    isSymptom && 'It occurred only after another failure, which may cause it. Fix that one first.',
+    all.length > 0 && `The reproducer has its own options, unless you set them: ${all.join(', ')}.`,
+  ].flatMap((text) => text || [])
 }
 
-const again = 'Repeat the command, or give it more time with --for. The passes add up.'
-
-function adviceFor(reproducer: Reproducer, verification: Verification): string[] {
-  const { finding, plan, mode, isFromFile } = reproducer
-  const { answer, changes, hasSearched, isCauseGone, newFailure, rate, tries, used } = verification
-  if (isCauseGone && newFailure) {
-    const gone = isRule(finding) ? 'This rule no longer breaks' : 'This failure no longer occurs'
+function undecidedAdvice(reproducer: Reproducer, verification: Verification): string[] {
+  const { plan, mode, isFromFile } = reproducer
+  const { newer, now, old, others, rate, searches = [] } = verification
+  const hiding = hidingFields(reproducer)
+  if (hiding.length > 0)
     return [
-      `${gone}, and here is another failure: ${explanationOf(newFailure.outcome)}`,
-      ...(answer === 'fixed'
-        ? []
-        : ['That may be a second bug, or a symptom of this one. Fix it, and then try again.']),
+      `The edit of ${hiding.join(', ')} can hide this failure, so it proves no fix. Undo that edit to test your code.`,
+    ]
+  const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
+  if (ignored) return [`${ignored.finished.outcome.ignoredError}.`, 'Catch that error where it occurs, or prevent it.']
+  const added = others.find(({ isNew, failure }) => isNew && (isOfSystem(failure) || !isUntested(verification)))
+  if (added) {
+    const state = verification.isGone ? 'no longer occurs' : 'has not occurred again'
+    const since = old ? 'the old code did not show' : 'is not known from before the edit'
+    return [
+      `The named failure ${state}. The tries have a failure that ${since}, which may be the same bug in another form.`,
+      otherText(added),
     ]
   }
-  if (answer === 'fixed') return []
-  if (answer === 'still failing') {
-    const { bug, name, options } = plan.system
-    const kind = systemNamed(name)
-    const own = Object.entries(kind.options).flatMap(([option, { default: usual }]) =>
-      option in changes || (options[option] ?? usual) === usual ? [] : `${option}=${options[option]}`,
-    )
-    const all = [...(bug === undefined || 'bug' in changes ? [] : [`bug=${bug}`]), ...own]
-    return all.length === 0 ? [] : [`The reproducer has its own options, unless you set them: ${all.join(', ')}.`]
-  }
-  const ignored = newFailure?.outcome.outcome === 'valid' && newFailure.outcome.ignoredError
-  if (ignored) return [`${ignored}.`, 'Catch that error where it occurs, or prevent it, and then try again.']
-  const last = tries.at(-1)
+  const last = now.at(-1)
   if (last === undefined) {
     const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`
     return [`No try ended in time.${mode === 'real' ? need : ''}`]
   }
   // The files of these tries are removed, so only this text says what went wrong.
-  if (tries.every(({ reason }) => reason !== undefined)) {
+  if (isUntested(verification)) {
     const { outcome } = last.finished
     return [
       'No try tested the bug.',
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
-  if (newFailure && used.isByCauseAlone)
-    return [`This cause has not shown again, but here is another failure: ${explanationOf(newFailure.outcome)}`, again]
-  if (newFailure) {
-    return [
-      `The other failure: ${explanationOf(newFailure.outcome)}`,
-      'It may be the same bug in another form. Fix it, and then try again.',
-    ]
-  }
+  const onUnfixed = 'run shrink or verify on the code that has the bug'
+  const way = old === 'kept code' ? `allow more time to measure the old code, or ${onUnfixed}` : onUnfixed
   return [
-    isFromFile ? 'It needs more time.' : again,
-    ...(hasSearched && used.plan === plan ? ['A search found no plan that fails with this code.'] : []),
-    ...(rate.hits < 2 ? [`The reproducer has hardly ever failed. To need fewer passes, ${wayToRate(used)}.`] : []),
+    isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
+    ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
+    ...(rate.hits < 2 ? [`The reproducer has hardly ever failed. To need fewer passes, ${way}.`] : []),
   ]
 }
 
-function wayToRate(reproducer: Reproducer): string {
-  const onUnfixed = 'run shrink or verify on the code that has the bug'
-  const run = runOf(reproducer)
-  return run && hasOldCode(run, {})
-    ? `allow more time to measure the old code, as with --for 15m, or ${onUnfixed}`
-    : onUnfixed
+/** Whether there were tries, and none of them could have shown the failure. */
+export function isUntested({ now, plan }: Verification): boolean {
+  const drawn = drawnFrom(now, plan.id)
+  return drawn.length > 0 && drawn.every(({ result }) => result === 'neither')
 }

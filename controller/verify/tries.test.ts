@@ -1,20 +1,34 @@
 import { appendFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { planOf } from '../planner/planner.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
-import { readTries, type StoredTry, storeTry, sumOf, tallyOf, triesFile } from './tries.ts'
+import { compare, standingOf } from './comparison.ts'
+import { idOf, type Reproducer } from './reproducer.ts'
+import { readTries, storeTry, type Try, triesFile } from './tries.ts'
+
+const named = 'raft-kv/stuck'
 
 /** One letter for each try: `F` failed, `p` passed, `P` passed and completed a count, `-` neither. Spaces separate calls. */
-function triesOf(calls: string, more: Partial<StoredTry> = {}): StoredTry[] {
+function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
   return calls.split(' ').flatMap((call, at) =>
     [...call].map((letter) => ({
-      ...{ reproducer: 'abc', finding: 'store/stuck', endedAt: '', seed: '', seconds: 1, outcome: 'valid' as const },
-      ...{ call: String(at), purpose: 'test' as const, ...(letter === 'P' && { isProof: true }), ...more },
+      ...({ code: 'current', reproducer: 'abc', seed: '', call: String(at), purpose: 'test' } as const),
+      ...(letter === 'P' && { isProof: true }),
+      ...more,
       result: letter === 'F' ? 'failed' : letter === '-' ? 'neither' : 'passed',
+      failures: letter === 'F' ? [{ signature: named }] : [],
     })),
   )
+}
+
+/** What the next call starts with. */
+function tallyOf(tries: readonly Try[], reproducer = 'abc') {
+  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, tries, call: 'next' })
+  const { passes, rate } = standingOf(comparison, reproducer)
+  return { rate, passes, attempt: comparison.attempt }
 }
 
 test.each([
@@ -82,11 +96,15 @@ test.each([0.1, 0.3, 0.6])('in 60 nights of two tries, a bug with the rate %d is
   let wrong = 0
   for (let each = 0; each < cases; each++) {
     const measured = { hits: Array.from({ length: 6 }).filter(() => random.chance(rate)).length, tries: 6 }
-    const tries: StoredTry[] = []
+    const tries: Try[] = []
     for (let night = 0; night < 60 && measured.hits > 0; night++) {
       tries.push(...triesOf([1, 2].map(() => (random.chance(rate) ? 'F' : 'p')).join(''), { call: String(night) }))
       const tally = tallyOf(tries)
-      if (tally.passes < passesNeeded(sumOf(measured, tally.rate), tally.attempt)) continue
+      if (
+        tally.passes <
+        passesNeeded({ hits: measured.hits + tally.rate.hits, tries: measured.tries + tally.rate.tries }, tally.attempt)
+      )
+        continue
       wrong++
       break
     }
@@ -106,7 +124,7 @@ test.each([
 })
 
 test('the exact repetition of a simulated run is no pass, and its failure is no part of the rate', () => {
-  const exact = (calls: string): StoredTry[] => triesOf(calls, { isExact: true, call: 'exact' })
+  const exact = (calls: string): Try[] => triesOf(calls, { isExact: true, call: 'exact' })
   expect(tallyOf([...triesOf('pp'), ...exact('p')])).toMatchObject({ passes: 2 })
   expect(tallyOf([...triesOf('pp'), ...exact('F')])).toEqual({ rate: { hits: 0, tries: 2 }, passes: 0, attempt: 2 })
 })
@@ -115,21 +133,61 @@ test('measuring a rate uses up no count', () => {
   expect(tallyOf(triesOf('FpF', { purpose: 'measure' }))).toMatchObject({ rate: { hits: 2, tries: 3 }, attempt: 1 })
 })
 
+const plan = planOf({ seed: 'v2-plain-1' })
+
+function reproducerSeenIn(...campaigns: string[]): Reproducer {
+  const sightings = campaigns.map(
+    (campaign) => ({ campaign, status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} }) as const,
+  )
+  return { finding: { signature: named, sightings }, title: '', mode: 'real', plan, keepsSeed: false, faults: [] }
+}
+
+function tallyIn(root: string, given: Reproducer) {
+  return tallyOf(readTries(root, { given, reproducers: [given], changes: {} }), idOf(given))
+}
+
+function withRoot(): string {
+  const root = freshRoot()
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  return root
+}
+
 test('the count starts again if a campaign sees the finding', () => {
-  const tries = triesOf('pp', { lastSeenIn: 'monday' })
-  expect([tallyOf(tries, 'monday'), tallyOf(tries, 'tuesday')]).toMatchObject([
-    { passes: 2 },
+  const root = withRoot()
+  for (const tried of triesOf('pp')) storeTry(root, tried, reproducerSeenIn('monday'), {})
+  expect([
+    tallyIn(root, reproducerSeenIn('monday')),
+    tallyIn(root, reproducerSeenIn('monday', 'tuesday')),
+  ]).toMatchObject([
+    { passes: 2, attempt: 1 },
     { passes: 0, attempt: 2 },
   ])
 })
 
 test('the half line of a killed process loses no other try', () => {
-  const root = freshRoot()
-  const tries = triesOf('pF')
-  for (const tried of [...tries, ...triesOf('p', { reproducer: 'other' })]) {
-    storeTry(root, tried)
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  for (const tried of triesOf('pF p')) {
+    storeTry(root, tried, given, {})
     appendFileSync(join(root, triesFile), '{"reproducer":"abc","call')
   }
-  expect(readTries(root, { reproducer: 'abc', finding: 'kv/stuck' })).toEqual(tries)
-  rmSync(root, { recursive: true })
+  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
+})
+
+test('the tries of 0.4.0 keep their rate, their open count and their other failures', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  const line = (call: string, result: string, more = {}) =>
+    JSON.stringify({ reproducer: idOf(given), finding: named, call, purpose: 'test', seed: '', result, ...more })
+  const crash = { others: ['raft-kv/node-crash'] }
+  const lines = [line('a', 'failed', { hasOwnCause: true }), line('a', 'passed', crash), line('b', 'passed', crash)]
+  appendFileSync(join(root, triesFile), lines.join('\n'))
+  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
+})
+
+test('the failure ends the count even if it occurs in a try of another finding', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  for (const tried of triesOf('pp')) storeTry(root, tried, given, {})
+  const [beside] = triesOf('p', { call: 'other' })
+  const other = { ...given, finding: { signature: 'raft-kv/node-crash', sightings: [] } }
+  storeTry(root, { ...beside!, failures: [{ signature: named }] }, other, {})
+  expect(tallyIn(root, given)).toMatchObject({ passes: 0, attempt: 2 })
 })

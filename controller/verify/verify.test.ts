@@ -1,12 +1,13 @@
-import { readdirSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { wantedNamed } from '../../results/findings/wanted.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { planOf } from '../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import { campaignOptions, changesOf } from './options.ts'
-import { type Reproducer, wantedNamed } from './reproducer.ts'
+import { type Reproducer, triesOfRate } from './reproducer.ts'
 import { verificationText } from './text.ts'
 import { verify } from './verify.ts'
 
@@ -37,8 +38,9 @@ test('a bug is fixed after enough passes, each with a new seed', async () => {
   const { text, plans } = await verified(() => ({}))
   expect(text).toMatchInlineSnapshot(`
     "fixed: raft-kv/stuck
-      now          failed in 0 of 5 tries
-      before       failed in 4 of 5 tries (95 % confidence interval 38 % to 96 %)
+                             before     now
+      stuck                  4 of 5     0 of 5
+
       passes       5 in a row; 5 are needed"
   `)
   expect(new Set(plans.map(({ seed }) => seed)).size).toBe(5)
@@ -47,8 +49,9 @@ test('a bug is fixed after enough passes, each with a new seed', async () => {
 test('a bug that fails is still failing', async () => {
   expect((await verified(() => stuck)).text).toMatchInlineSnapshot(`
     "still failing: raft-kv/stuck
-      now          failed in 1 of 1 try
-      so far       failed in 5 of 6 tries (95 % confidence interval 44 % to 97 %)
+                             before     now
+      stuck                  4 of 5     1 of 1
+
       passes       a fix needs 6 in a row
       failure      No recovery. Every answer fits into one order of all ops that respects real time.
     The reproducer has its own options, unless you set them: bug=leader-local-read, checkQuorum=false."
@@ -65,7 +68,7 @@ test.each<[string, FakeOutcome, string]>([
     mode: 'sim',
     plan: { ...plan, world: { branches: [{ atMs: 1_000, seed: 'branch' }] } },
     rate: { hits: 2, tries: 60 },
-    failedSeeds: ['try-4', 'try-9'],
+    failedTries: triesOfRate({ hits: 2, tries: 60 }, 'raft-kv/stuck', ['try-9', 'try-4']),
     branch: { rate: { hits: 6, tries: 6 }, fingerprint: 'same' },
   }
   const outcomeOf = ({ seed }: Plan) => ({ ...(seed === 'try-9' && outcome), branchFingerprint: 'same' })
@@ -78,7 +81,7 @@ test('a rare simulated failure is also tried with delayed examinations, which co
   const examined: Plan = { ...plan, examination: [{ task: 'catch-up' }] }
   const reproducer: Reproducer = { ...unmeasured, mode: 'sim', plan: examined, rate: { hits: 6, tries: 40 } }
   const fixed = await verified(() => ({}), { reproducer, tries: 200 })
-  expect([fixed.answer, fixed.passes, fixed.tries.length]).toEqual(['fixed', 91, 136])
+  expect([fixed.answer, fixed.passes, fixed.now.length]).toEqual(['fixed', 91, 137])
   const hidden = await verified(({ examinationDelayMs }) => (examinationDelayMs ? stuck : {}), {
     reproducer,
     tries: 200,
@@ -100,7 +103,6 @@ test('a limit that is too short for one try says what a try takes', async () => 
 const few = { counts: { ok: 20, fail: 0, info: 0, keys: 1 }, outcome: 'vacuous' } as const
 
 test.each<[string, FakeOutcome]>([
-  ['fails in another way', { outcome: 'node-crash' }],
   ['is not decided', { outcome: 'unknown' }],
   ['cannot start', { outcome: 'harness' }],
   ['is vacuous', { outcome: 'vacuous' }],
@@ -109,12 +111,12 @@ test.each<[string, FakeOutcome]>([
 ])('a try that %s is no pass', async (_title, outcome) => {
   const { answer, passes, plans, text } = await verified(() => outcome)
   expect([answer, passes, plans.length]).toEqual(['undecided', 0, 5])
-  expect(text).toMatch(/not counted +.+ \(5\)\n.*\n.*\nNo try tested the bug\.(\nThe last one: .+)?$/)
+  expect(text).toMatch(/not counted +.+ \(5\)\nNo try tested the bug\.(\nThe last one: .+)?$/)
   expect(text.includes('The last one: ')).toBe(outcome.outcome !== undefined)
 })
 
 const crash: FakeOutcome = { outcome: 'node-crash', counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
-const besideCrash: Reproducer = { ...measured, older: [wantedNamed('raft-kv/node-crash')] }
+const besideCrash: Reproducer = { ...measured, older: ['raft-kv/node-crash'] }
 
 /** Gives these outcomes in turn, and then starts over. */
 function inTurn(...outcomes: readonly FakeOutcome[]): () => FakeOutcome {
@@ -126,47 +128,64 @@ test('a bug that has become a crash is not fixed, however many calls try it', as
   for (let call = 0; call < 3; call++) {
     const { answer, passes, text } = await verified(inTurn({}, {}, crash))
     expect([answer, passes]).toEqual(['undecided', 0])
-    expect(text).toMatch(
-      /not counted {2}raft-kv\/node-crash, which is new \(\d\)\n {2}before.*The other failure: Node crash/s,
-    )
+    expect(text).toMatch(/new: raft-kv\/node-crash\n.*may be the same bug in another form\.\nNode crash/s)
   }
-  expect((await verified(() => ({}))).answer).toBe('fixed')
+  const { answer, now, passes } = await verified(() => ({}))
+  expect([answer, passes]).toEqual(['fixed', now.length])
 })
 
-test('a new simulated failure is stored, and the answer names its run', { tags: ['slow'] }, async () => {
-  const simulated = planOf({ seed: 'v2-plain-1', faults: [], durationMs: 500, isSimulated: true })
-  const { newFailure, text } = await verified(() => crash, {
-    reproducer: { ...measured, mode: 'sim', plan: simulated },
-  })
-  expect(readdirSync(newFailure?.run.dir ?? '')).toContain('report.html')
-  expect(text).toContain(newFailure?.run.dir)
-})
-
-test('a failure that counts under another name is shown with that name', async () => {
-  const finding = { ...measured.finding, symptomSignatures: ['raft-kv/node-crash'] }
-  const { text } = await verified(() => crash, { reproducer: { ...measured, finding } })
-  expect(text).toMatch(/^still failing: raft-kv\/stuck.*shown as +raft-kv\/node-crash, /s)
-})
-
-test('a try with only an older bug passes, once it runs to its end', async () => {
+test('a try goes on after another failure, and passes if the old code had that one too', async () => {
   const reproducer = { ...besideCrash, plan: { ...plan, endsAtViolation: true } }
   const { text } = await verified((tried) => (tried.endsAtViolation ? { ...crash, mainMs: 500 } : crash), {
     reproducer,
   })
-  expect(text).toMatch(/^fixed: .*node-crash, which may hide this bug \(1\)\n.*node-crash, in 5 of the passes/s)
+  expect(text).toMatch(/^fixed: .*node crash +seen +5 of 5 +remains: raft-kv\/node-crash/s)
 })
 
-test('an older finding whose failures are a part of the rate gives no proof', async () => {
-  const reproducer = { ...besideCrash, counted: ['raft-kv/stuck', 'raft-kv/node-crash'] }
-  expect((await verified(inTurn({}, crash), { reproducer })).answer).toBe('undecided')
+test('an older failure that ends each try before the moment of the named one gives no pass', async () => {
+  const answerAfter = async (mainMs: number) =>
+    (await verified(() => ({ ...crash, mainMs }), { reproducer: { ...besideCrash, shownMs: 1_000 } })).answer
+  expect([await answerAfter(500), await answerAfter(1_500)]).toEqual(['undecided', 'fixed'])
+})
+
+test('it does give passes if the named failure has occurred beside it', async () => {
+  const failures = [{ signature: 'raft-kv/stuck' }, { signature: 'raft-kv/node-crash' }]
+  const failedTries = ['a', 'b', 'c', 'd'].map((seed) => ({ seed, failures, isHit: true }) as const)
+  const reproducer = { ...measured, shownMs: 1_000, failedTries }
+  expect((await verified(() => ({ ...crash, mainMs: 500 }), { reproducer })).answer).toBe('fixed')
+  expect((await verified(() => ({ ...crash, counts: few.counts }), { reproducer })).answer).toBe('undecided')
+})
+
+test('a rate whose hits had several names proves nothing while one of them remains', async () => {
+  const finding = { ...measured.finding, symptomSignatures: ['raft-kv/node-crash'] }
+  const reproducer = { ...besideCrash, finding, failedTries: triesOfRate({ hits: 4, tries: 5 }) }
+  expect(await verified(inTurn({}, crash), { reproducer })).toMatchObject({ answer: 'undecided', rate: { hits: 0 } })
+})
+
+test('a crash that the definition now expects is still failing', async () => {
+  const finding = wantedNamed('raft-kv/node-crash/error-no-run')
+  const { text } = await verified(() => ({ expectedCrashes: ['Error: no run'] }), {
+    reproducer: { ...measured, finding },
+  })
+  expect(text).toMatch(/^still failing: .*expectedCrashes, which excuses it but is no fix/s)
+})
+
+test('a partial fix is reported as one, and its own rate decides the next proof', async () => {
+  const reproducer = { ...measured, rate: { hits: 8, tries: 8 } }
+  const { text } = await verified(inTurn({}, stuck, {}, {}), { reproducer })
+  expect(text).toMatch(/^still failing: .*stuck +8 of 8 +4 of 14\n.*may be a partial fix/s)
+  expect(await verified(() => ({}), { reproducer, tries: 5 })).toMatchObject({
+    answer: 'undecided',
+    rate: { tries: 14 },
+  })
 })
 
 test('another kind of stall gives no pass, even if it is an older finding', async () => {
-  const [finding, older] = [wantedNamed('raft-kv/stuck/no-leader'), wantedNamed('raft-kv/stuck/hung-node')]
+  const [finding, older] = [wantedNamed('raft-kv/stuck/no-leader'), 'raft-kv/stuck/hung-node']
   const problem = { type: 'recovery', outcome: 'stuck', name: 'hung node', cause: '', count: 1, timesUs: [] } as const
   const reproducer = { ...measured, finding, older: [older] }
   const { answer, text } = await verified(() => ({ ...stuck, problems: [problem] }), { reproducer })
-  expect([answer, text]).toEqual(['undecided', expect.stringContaining('hung-node, which may hide this bug')])
+  expect([answer, text]).toEqual(['undecided', expect.stringContaining('hung-node may have hidden this failure')])
 })
 
 test('an older bug that stops most operations gives no pass', async () => {
@@ -223,17 +242,17 @@ test('the run that found a bug is no measure of its rate', async () => {
 })
 
 test('a call on the unfixed code measures the rate for the next one', async () => {
-  expect(await verified(() => stuck, { reproducer: unmeasured })).toMatchObject({ rate: { hits: 4, tries: 4 } })
+  expect(await verified(() => stuck, { reproducer: unmeasured })).toMatchObject({ now: { length: 4 } })
   expect(await verified(() => ({}), { reproducer: unmeasured })).toMatchObject({ answer: 'fixed', passes: 5 })
 })
 
 test('with a fix by option, the old options measure an unknown rate', async () => {
   const { answer, rate, plans } = await verified(withBug, { reproducer: unmeasured, set: { bug: '' } })
-  expect([answer, rate, plans.length]).toEqual(['fixed', { hits: 4, tries: 4 }, 8])
+  expect([answer, rate, plans.length]).toEqual(['fixed', { hits: 3, tries: 3 }, 8])
 })
 
 test('old options that no longer fail are not measured for ever', async () => {
-  const reproducer = { ...measured, rate: { hits: 3, tries: 3 } }
+  const reproducer = { ...measured, rate: { hits: 2, tries: 2 } }
   const { answer, plans } = await verified(() => ({}), { reproducer, set: { bug: '' }, tries: 100 })
   expect([answer, plans.filter(({ system }) => system.bug).length]).toEqual(['fixed', 3])
 })
@@ -272,9 +291,9 @@ test.each([
 })
 
 test.for([
-  ['fixed', {}],
-  ['still failing', stuck],
-] as const)('side by side, the answer waits for the slowest try: %s', async ([answer, first]) => {
+  ['fixed', {}, 5],
+  ['still failing', stuck, 20],
+] as const)('side by side, the answer waits for the slowest try: %s', async ([answer, first, tries]) => {
   const { doRuns: oneByOne, nowMs, plans } = fakeSystem(() => (plans.length === 1 ? first : {}))
   // The first try ends last, as a cluster that is stuck does.
   const doRuns: typeof oneByOne = async (options) => {
@@ -287,5 +306,5 @@ test.for([
   const trials = { root, signal: new AbortController().signal, doRuns, nowMs }
   const verification = await verify(measured, { trials, forMs: 300_000 })
   expect(verification.answer).toBe(answer)
-  expect(plans).toHaveLength(5)
+  expect(plans).toHaveLength(tries)
 })

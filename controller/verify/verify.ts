@@ -1,102 +1,130 @@
+/** `verify`: one loop that asks `next` for an experiment, announces it, and runs it, until there is an answer. */
+import type { Options } from '../../cluster/base/settings.ts'
+import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
+import { deepestFirst } from '../../results/findings/relation.ts'
+import { failureNamed } from '../../results/findings/signatures.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
 import { nowOf } from '../batch/try-plans.ts'
-import { runsBesideSearch } from '../shrink/example.ts'
-import { byCauseAlone, shrunkWithOldCode } from './before-fix.ts'
-import { type Better, type BetterSearch, betterThan } from './better.ts'
-import { canUseOldCode, oldCodeSearch } from './duration.ts'
-import { isAnotherBug } from './judged.ts'
-import {
-  isFailed,
-  isNew,
-  Proof,
-  searching,
-  type Verification,
-  type VerifyOptions,
-  withDirectory,
-  withoutOldOptions,
-} from './proof.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
+import { differences, observedBefore } from './changes.ts'
+import { hasKind, isFailed, kindsIn } from './comparison.ts'
+import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
+import { type Answer, type Evidence, type Experiment, isGone, next, type State, stateOf } from './next.ts'
 import type { Reproducer } from './reproducer.ts'
 
-export type { Answer, Verification, VerifyOptions } from './proof.ts'
+export type { Answer }
 
 export const usualVerifyMs = 300_000
 
+export interface VerifyOptions extends ExperimentOptions {
+  readonly forMs: number
+  readonly onBegin?: (evidence: Evidence) => void
+  /** Called before each experiment, unless it only continues the last one. */
+  readonly onExperiment?: (experiment: Experiment) => void
+}
+
+export interface Verification extends State {
+  readonly answer: Answer
+  /** The count is complete. A new failure may still prevent the answer `fixed`, and then no try is a pass. */
+  readonly isGone: boolean
+  /** The options that differ from those of the reproducer. */
+  readonly changes: Options
+  /** The tries of this call with the current code. */
+  readonly now: readonly Made[]
+  /** The first try that failed. Its run is stored. */
+  readonly failure?: FinishedRun
+  /** The other failures of those tries, without their symptoms. The new ones come first, then the deepest. */
+  readonly others: readonly OtherFailure[]
+  /** The reproducer of the last tries: the given one, its branch, or a better one. */
+  readonly used: Reproducer
+  readonly hasDiverged: boolean
+  /** What else has changed in the tries. */
+  readonly differences: readonly string[]
+}
+
+export interface OtherFailure {
+  readonly failure: RunFailure
+  /** A try with it, if possible of the last reproducer. The files of a real one are kept. */
+  readonly made: Made
+  readonly isNew: boolean
+}
+
 /** Throws a `UsageError` if the reproducer cannot run with these options, and a `StoreError` if a try cannot be stored. */
 export async function verify(reproducer: Reproducer, options: VerifyOptions): Promise<Verification> {
-  const { search, trials } = options
-  const endMs = nowOf(trials) + options.forMs
-  const first = new Proof(reproducer, options, endMs)
-  await first.begin()
-  await first.repeatUnshrunk()
-  if (search === undefined) return first.test().then(() => first.result({ hasSearched: false }))
-
-  const limits = (share = searching.share): Omit<BetterSearch, 'hit'> => ({
-    ...search,
-    trials: { ...trials, mode: reproducer.mode },
-    forMs: share * (endMs - nowOf(trials)),
-  })
-  const measured = await withOldCode(first, limits(1))
-  let proof = measured ?? first
-  // Today's code cannot show a better plan than the old code has.
-  const wantsBetter = (): boolean => measured === undefined && proof.wantsBetter()
-  await proof.test(() => wantsBetter() || proof.otherFailure()?.isNewFailure === true)
-  const hasSearched = wantsBetter()
-  if (hasSearched) {
-    proof = await withBetter(proof, limits())
-    await proof.test(() => proof.otherFailure()?.isNewFailure === true)
+  const { forMs, onBegin, onExperiment, trials } = options
+  const endMs = nowOf(trials) + forMs
+  const experiments = new Experiments(reproducer, options)
+  let hasTime = true
+  const leftMs = (): number => (hasTime && !trials.signal.aborted ? endMs - nowOf(trials) : 0)
+  const decide = (): Experiment | Answer => next(experiments.evidence, leftMs())
+  onBegin?.(experiments.evidence)
+  for (let last = ''; ; ) {
+    const step = decide()
+    if (typeof step === 'string') return resultOf(experiments, step, trials.root)
+    const isOver = (): boolean => nameOf(decide()) !== nameOf(step)
+    if (nameOf(step) !== last) onExperiment?.(step)
+    last = nameOf(step)
+    hasTime = await experiments.run(step, { forMs: leftMs(), isOver })
   }
-  const ofCause = await proofOfCause(proof, limits())
-  if (ofCause === undefined) await proof.test()
-  return ofCause ?? proof.result({ hasSearched })
 }
 
-/** Returns `undefined` unless the old code gives a reproducer that needs fewer passes. */
-async function withOldCode(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof | undefined> {
-  const { reproducer } = proof.series
-  const { passes, needed } = proof.series.standing()
-  if (proof.hasOwnFailure() || !canUseOldCode(proof.series, search)) return undefined
-  const forMs = oldCodeSearch.share * search.forMs - runsBesideSearch * proof.storedRunMs
-  if (forMs <= 0 || search.trials.signal.aborted) return undefined
-  // With the seeds of an earlier call, the search would end as that one did.
-  const seeds = passes > 0 && { seedPrefix: `try-${passes}` }
-  const measured = await shrunkWithOldCode(reproducer, { ...search, ...seeds, forMs })
-  const next = measured && proof.of(measured)
-  await next?.begin()
-  return next && (next.tries.length > 0 || next.series.standing().needed < needed - passes) ? next : undefined
+function nameOf(step: Experiment | Answer): string {
+  return typeof step === 'string' ? step : `${step.reason} ${step.code} ${'other' in step ? step.other?.signature : ''}`
 }
 
-async function withBetter(proof: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Proof> {
-  const hasOwnOptions = proof.series.original === undefined
-  const failed = proof.tries.find(isFailed)?.finished
-  const known = { ...search, hit: hasOwnOptions ? failed : undefined }
-  const better: Better = await betterThan(proof.given, known).catch(withoutOldOptions)
-  const hit = failed ?? (hasOwnOptions ? better.hit : undefined)
-  if (hit && !failed) proof.addChosen(hit)
-  if (better.reproducer === undefined) return proof
-  const next = proof.of(better.reproducer)
-  if (hit) next.addChosen(hit)
-  else await next.begin()
-  return next
+async function resultOf(experiments: Experiments, answer: Answer, root: string): Promise<Verification> {
+  const { changes, evidence, given, hasDiverged, made } = experiments
+  if (answer === 'fixed') experiments.storeProof()
+  const state = stateOf(evidence)
+  const used = experiments.reproducer(state.plan.id)
+  const now = made.filter(({ code }) => code === 'current')
+  const isOfUsed = ({ isExact, reproducer }: Made): boolean => reproducer === state.plan.id && !isExact
+  const failure = await withDirectory(now.find(isFailed)?.finished, root)
+  // Only the first real try with a failure has kept its files.
+  const preferred = state.mode === 'sim' ? [...now.filter(isOfUsed), ...now] : now
+  const others = kindsIn(now, ({ isSymptom, signature }) => !isSymptom && signature !== state.named).flatMap((kind) =>
+    preferred
+      .flatMap((each) => failuresIn(each.finished.run).map((found) => ({ failure: found, made: each })))
+      .filter((other) => other.failure.signature === kind.signature)
+      .slice(0, 1)
+      .map((other) => ({ ...other, isNew: state.newer.includes(kind.signature) })),
+  )
+  const timesOf = ({ failure: { signature } }: OtherFailure): number =>
+    now.filter((each) => hasKind(each, signature)).length
+  const depthOf = (a: OtherFailure, b: OtherFailure): number =>
+    deepestFirst(failureNamed(a.failure), failureNamed(b.failure))
+  const failedBefore = made.filter((each) => each.code === 'old' && isFailed(each) && isOfUsed(each))
+  const stored = used.planFile === given.planFile ? [used] : [used, given]
+  const before = failure ? [] : [...stored.flatMap(observedBefore), ...failedBefore.map(observedOf)]
+  return {
+    ...state,
+    answer,
+    isGone: isGone(state),
+    passes: state.newer.length > 0 ? 0 : state.passes,
+    changes,
+    now,
+    ...(failure && { failure }),
+    others: others.sort((a, b) => Number(b.isNew) - Number(a.isNew) || depthOf(a, b) || timesOf(b) - timesOf(a)),
+    used,
+    hasDiverged,
+    differences: differences({
+      failed: before,
+      old: experiments.observedOld,
+      now: now.filter(isOfUsed).map(observedOf),
+    }),
+  }
 }
 
-/**
- * If only other failures have stopped the proof, tests the cause alone. Returns `undefined` unless that cause is gone, shows
- * again, or only needs more passes.
- */
-async function proofOfCause(whole: Proof, search: Omit<BetterSearch, 'hit'>): Promise<Verification | undefined> {
-  const other = whole.otherFailure()?.finished
-  if (other === undefined) return undefined
-  const proof = whole.of(await byCauseAlone(whole.series, other, search))
-  const { reproducer } = proof.series
-  await proof.repeatFailedSeeds()
-  await proof.test(() => proof.tries.some(isNew))
-  const result = await proof.result({ hasSearched: false })
-  const isOnItsWay = result.passes > 0 && !proof.tries.some(isNew)
-  if (result.failure || (result.answer !== 'fixed' && !isOnItsWay)) return result.failure && result
-  const newFailure = await withDirectory(other, search.trials.root)
-  const beside = { ...result, ...(newFailure && { newFailure }) }
-  if (result.answer !== 'fixed') return beside
-  const failures = [other, ...proof.tries.map(({ finished }) => finished)].flatMap(({ run }) => failuresIn(run))
-  const answer = failures.every((failure) => isAnotherBug(failure, reproducer)) ? 'fixed' : 'undecided'
-  return { ...beside, answer, isCauseGone: true }
+function observedOf({ observed }: Made): Made['observed'] {
+  return observed
+}
+
+/** A simulated try has no files until it is repeated. */
+async function withDirectory(finished: FinishedRun | undefined, root: string): Promise<FinishedRun | undefined> {
+  if (finished?.run.mode !== 'sim') return finished
+  const { plan, run } = finished
+  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+  return { ...finished, run: { ...run, dir } }
 }

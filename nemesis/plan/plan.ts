@@ -110,7 +110,10 @@ export interface Plan {
    * recovery and the final reads still follow, because only they tell a lost write from a stale read.
    */
   readonly endsAtViolation?: boolean
-  /** The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it only later. */
+  /**
+   * The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it
+   * only later. Default: only a plan with an open pace ends, after a few failovers.
+   */
   readonly endsAtBrokenRule?: boolean
   /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer

@@ -37,6 +37,31 @@ export function failuresOf(system: string, judged: Outcome): RunFailure[] {
   return groupsOf(system, judged).map(({ failure }) => failure)
 }
 
+/** A kind of failure in one run. */
+export interface Kind extends Pick<RunFailure, 'signature' | 'layer'> {
+  /** It began after another failure that can explain it. */
+  readonly isSymptom?: true
+}
+
+export function kindNamed(signature: string): Kind {
+  return { signature }
+}
+
+/** These failures, and then their symptoms, which may also come from a second bug. A failed recovery after a crash does not. */
+export function kindsOf(failures: readonly RunFailure[]): Kind[] {
+  const symptoms = [...new Set(failures.flatMap(({ explains, layer }) => (layer === 'crash' ? [] : explains)))]
+  return [
+    ...failures.map(({ signature, layer }) => ({ signature, ...(layer && { layer }) })),
+    ...symptoms.map((signature): Kind => ({ signature, isSymptom: true })),
+  ]
+}
+
+/** The signature of a crash with this name. */
+export function crashSignature(system: string, name: string): string {
+  const problem = { type: 'crash', outcome: 'node-crash', name, cause: '', count: 1, timesUs: [] } as const
+  return signatureOf(caused(system, problem).failure)
+}
+
 /** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
 export function focusedOn(system: string, judged: Outcome, isWanted: (failure: RunFailure) => boolean): Outcome {
   return groupsOf(system, judged).find(({ failure }) => isWanted(failure))?.focused ?? judged
@@ -99,7 +124,7 @@ function keyOf({ cause, problem }: Caused): string {
 function rootOf(own: Caused, all: readonly Caused[]): Caused {
   // Problems with one cause stay together, so the first of them decides.
   const same = all.filter((each) => keyOf(each) === keyOf(own))
-  if (same.some(({ cause }) => cause.isTransient)) return own
+  if (same.some(({ cause, problem }) => cause.isTransient || isOwnMistake(problem))) return own
   const firstUs = Math.min(...same.map(({ problem }) => shownUs(problem)))
   const mayBeRoot = ({ failure, problem }: Caused): boolean => {
     const relation = relate(failure, own.failure)
@@ -110,6 +135,19 @@ function rootOf(own: Caused, all: readonly Caused[]): Caused {
     .filter(mayBeRoot)
     .sort((a, b) => deepestFirst(a.failure, b.failure) || beganUs(a.problem) - beganUs(b.problem))
   return root === undefined ? own : rootOf(root, all)
+}
+
+/** A node breaks these rules by itself. No mistake of another node, and no other broken rule, can make it do so. */
+const ownMistakes = [
+  'term-went-back',
+  'leader-without-majority',
+  'commit-without-majority',
+  'commit-of-old-term',
+  'acknowledged-too-much',
+]
+
+function isOwnMistake({ name, rule = name, type }: Problem): boolean {
+  return type === 'rule' && ownMistakes.includes(rule)
 }
 
 /** A failed recovery has no time, and comes last. */

@@ -1,8 +1,9 @@
 /** Counts what the runs of a finding have in common. */
 import { count } from '../report/wording/figures.ts'
 import { traits } from '../store/traits.ts'
-import { causeOf } from './causes.ts'
-import { type CampaignRun, type Finding, idOf, type Sighting } from './finding.ts'
+import { causeOf, isAmong } from './causes.ts'
+import { kindsOf } from './failures.ts'
+import { type CampaignRun, type Finding, idOf, type OtherKind, type Sighting } from './finding.ts'
 import { isOwn, joinedIn, type Member } from './grouping.ts'
 
 import { workloadInGroup } from './older-releases.ts'
@@ -20,6 +21,7 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
       const cause = causeOf(failure.signature)
       joined[cause] = (joined[cause] ?? 0) + Number(joinedIn(failures, finding).includes(failure))
     }
+  const others = othersIn(members, finding)
   return {
     ...(first && { first: idOf(first) }),
     ...(first?.isFromShrinking && { isFirstFromShrinking: true }),
@@ -29,9 +31,27 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
     outcomes: countBy(runs.map(({ outcome }) => outcome)),
     ...(symptoms.length > 0 && { symptoms: countBy(symptoms) }),
     ...(Object.keys(joined).length > 0 && { joined }),
+    ...(Object.keys(others).length > 0 && { others }),
     ...(common === '' ? {} : { common }),
     traits: [...new Set(runs.flatMap(traitsOf))].sort(),
   }
+}
+
+/** The most frequent kind comes first. */
+function othersIn(members: readonly Member[], finding: Finding): Record<string, OtherKind> {
+  const all = members.flatMap(({ failures }) => {
+    const own = failures.filter((each) => isOwn(each, finding)).map(({ signature }) => signature)
+    const kinds = kindsOf(failures).filter(({ signature }) => !isAmong(signature, [finding.signature, ...own]))
+    return kinds.map(({ signature }) => ({ signature, isAlone: own.length === 0, failures }))
+  })
+  const entries = [...Map.groupBy(all, ({ signature }) => causeOf(signature)).values()].map((same) => {
+    const runsOf = (kinds: typeof same): number => new Set(kinds.map(({ failures }) => failures)).size
+    return [
+      same[0]?.signature ?? '',
+      { runs: runsOf(same), alone: runsOf(same.filter(({ isAlone }) => isAlone)) },
+    ] as const
+  })
+  return Object.fromEntries(entries.sort(([a, one], [b, other]) => other.runs - one.runs || (a < b ? -1 : 1)))
 }
 
 /** The known bug and the cause of a run. Findings store these texts, so changed ones need a look at known issues again. */

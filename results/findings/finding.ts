@@ -4,7 +4,7 @@ import type { RunSituations } from '../situations/of-run.ts'
 import type { Tally } from '../situations/tally.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
-import type { Revision } from '../store/run.ts'
+import type { Environment, Revision } from '../store/run.ts'
 import type { Trait } from '../store/traits.ts'
 import type { RunFailure } from './failures.ts'
 
@@ -25,6 +25,10 @@ export interface Finding {
   /** The campaigns that looked for it, oldest first. */
   readonly sightings: readonly Sighting[]
   readonly example: Example
+  /** The name of a stored run for each other kind of failure in its runs. */
+  readonly otherRuns?: Readonly<Record<string, string>>
+  /** The hashes of the fields of the definition with which it occurred last. */
+  readonly definition?: Environment['definition']
   /** The issue that tracks this finding, from `issue --known`. Removed if the finding returns after it was gone. */
   readonly issue?: KnownIssue
   /** Present if its reproducer was simulated, and a campaign has looked for it on real processes. Removed like `issue`. */
@@ -89,6 +93,8 @@ export interface Sighting {
   readonly symptoms?: Readonly<Record<string, number>>
   /** The other causes that were joined to the finding, each with the number of runs in which it was more than a symptom. */
   readonly joined?: Readonly<Record<string, number>>
+  /** All other kinds of failure in these runs, joined or not. Absent if an older version has stored the sighting. */
+  readonly others?: Readonly<Record<string, OtherKind>>
   /** After a retest without a failure: the tries in a row that its reproducer has passed, and how many it must. */
   readonly retest?: { readonly passes: number; readonly needed: number }
   /** What most of these runs have in common. */
@@ -103,6 +109,13 @@ export interface Sighting {
   readonly listedIssue?: KnownIssue
   /** The issue in that file, if it is from before the finding was gone. It excuses nothing. */
   readonly outdatedIssue?: string
+}
+
+/** A failure that may be a symptom of a finding, or a further bug. */
+export interface OtherKind {
+  readonly runs: number
+  /** Those of them without the cause of the finding. */
+  readonly alone: number
 }
 
 /** A campaign that passed. */

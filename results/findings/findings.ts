@@ -18,6 +18,7 @@ export interface CampaignRuns extends Pick<Sighting, 'isFromCommand' | 'startedA
   /** The earlier campaigns that passed. */
   readonly passes?: readonly PassedCampaign[]
   readonly issues?: ListedIssues | undefined
+  readonly definition?: Finding['definition']
 }
 
 export interface EndedCampaign extends CampaignRuns {
@@ -72,7 +73,7 @@ export function isProvisional({ isByCause, issue, sightings }: Finding, campaign
 }
 
 function seenFinding(group: Group, stored: Finding | undefined, campaign: CampaignRuns): Finding | undefined {
-  const { name, finished, isFromCommand, startedAt, revision, passes = [], issues } = campaign
+  const { name, finished, isFromCommand, startedAt, revision, passes = [], issues, definition } = campaign
   const hits = group.members.length
   const found = continued(stored, namedAfterWorst(group, stored), { campaign: name, hits })
   if (found === undefined) return undefined
@@ -90,7 +91,10 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
   // A fix during this campaign does not outdate the line for its earlier failures.
   const listing = issues && listingOf(upToCampaign(found, name), seen, issues)
-  return withSighting(found, { ...seen, ...(lastPassed && { lastPassed }), ...listing })
+  return withSighting(
+    { ...found, ...(definition && { definition }) },
+    { ...seen, ...(lastPassed && { lastPassed }), ...listing },
+  )
 }
 
 type Named = Pick<Finding, 'signature' | 'outcome' | 'example'>
@@ -108,7 +112,7 @@ function continued(
   // A campaign that only counts its failures from before the fix again does not bring the finding back.
   const isBack = statusOf(stored) === 'gone' && statusOf(others) === 'gone' && hits > counted
   if (!isBack) return isWorse(now, stored) ? { ...stored, ...now } : stored
-  const { issue: _issue, confirmation: _confirmation, ...history } = others
+  const { issue: _issue, confirmation: _confirmation, otherRuns: _runs, ...history } = others
   return { ...history, ...now }
 }
 

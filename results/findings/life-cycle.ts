@@ -17,7 +17,7 @@
 import { causeOf, findingNamed } from './causes.ts'
 import type { Confirmation, Example, Finding, Sighting } from './finding.ts'
 import { type CampaignRuns, isProvisional, seenFindings, withoutHits, withSighting } from './findings.ts'
-import { joinedCauses } from './grouping.ts'
+import { failuresIn, isOwn, joinedCauses } from './grouping.ts'
 import { knownIssue } from './known-issues.ts'
 import { isBetter } from './reproducers.ts'
 import { fixedSignature } from './signatures.ts'
@@ -25,6 +25,8 @@ import { fixedSignature } from './signatures.ts'
 export type FindingEvent =
   /** All failures of a campaign so far. */
   | { readonly type: 'failed'; readonly campaign: CampaignRuns }
+  /** These failures occur without the findings to which they were joined. */
+  | { readonly type: 'remained'; readonly campaign: CampaignRuns }
   | { readonly type: 'deleted'; readonly signature: string }
   /** The failures under the name of this fixed finding come from another bug. */
   | { readonly type: 'superseded'; readonly fixed: Finding }
@@ -35,8 +37,10 @@ type Change =
   | { readonly type: 'missed'; readonly by: Observer }
   /** The reproducer has passed often enough. The hits of the campaign `disowns` were those of another bug. */
   | { readonly type: 'fixed'; readonly by: Observer; readonly disowns?: string }
-  /** The reproducer fails again after a command had called it fixed. */
-  | { readonly type: 'unfixed' }
+  /** The reproducer fails again with this definition, perhaps after a command had called it fixed. */
+  | { readonly type: 'unfixed'; readonly definition?: Finding['definition'] }
+  /** A stored run shows another kind of failure of its runs. */
+  | { readonly type: 'illustrated'; readonly kind: string; readonly run: string }
   | { readonly type: 'reproduced'; readonly example: Example }
   | { readonly type: 'confirmed'; readonly confirmation: Confirmation }
   /** Without an issue, the next campaign that sees the finding fails again. */
@@ -47,6 +51,7 @@ export type Observer = Pick<Sighting, 'campaign' | 'isFromCommand' | 'runs' | 'r
 
 export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {
   if (event.type === 'failed') return withFailures(findings, event.campaign)
+  if (event.type === 'remained') return withRemaining(findings, event.campaign)
   if (event.type === 'superseded') return withSuperseded(findings, event.fixed)
   const named = findingNamed(findings, event.signature)
   if (event.type === 'deleted') return findings.filter((finding) => finding !== named)
@@ -59,6 +64,12 @@ function withFailures(findings: readonly Finding[], campaign: CampaignRuns): Fin
   const isJoined = (finding: Finding): boolean =>
     isProvisional(finding, campaign.name) && joined.includes(causeOf(finding.signature))
   return [...seen, ...findings.filter((finding) => !findingNamed(seen, finding.signature) && !isJoined(finding))]
+}
+
+function withRemaining(findings: readonly Finding[], campaign: CampaignRuns): Finding[] {
+  const failures = campaign.runs.flatMap(failuresIn)
+  const own = findings.filter((finding) => failures.some((failure) => isOwn(failure, finding)))
+  return [...withFailures(own, campaign), ...findings.filter((finding) => !own.includes(finding))]
 }
 
 function withSuperseded(findings: readonly Finding[], fixed: Finding): readonly Finding[] {
@@ -85,8 +96,13 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       if (own.at(-1)?.status === 'gone') return { ...finding, sightings: own }
       return { ...finding, sightings: [...own, withoutHits(event.by, 'gone')] }
     }
-    case 'unfixed':
-      return last?.status === 'gone' && last.isFromCommand ? { ...finding, sightings: sightings.slice(0, -1) } : finding
+    case 'unfixed': {
+      const { definition } = event
+      const isRevoked = last?.status === 'gone' && last.isFromCommand
+      return { ...finding, ...(definition && { definition }), ...(isRevoked && { sightings: sightings.slice(0, -1) }) }
+    }
+    case 'illustrated':
+      return { ...finding, otherRuns: { ...finding.otherRuns, [event.kind]: event.run } }
     case 'reproduced': {
       const isRenamed = event.signature !== finding.signature
       return !isRenamed && isBetter(event.example, finding.example) ? { ...finding, example: event.example } : finding

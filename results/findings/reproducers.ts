@@ -67,7 +67,9 @@ function costOf({ experiments, rate, secondsPerFailure }: Example): number | und
   return secondsPerFailure * margin * penalty
 }
 
-/** The names of the stored runs that findings need: their reproducers, and the real runs that confirm them. */
+/** The names of the stored runs that findings need: reproducers, confirmations, and the runs of their other failures. */
 export function runsOf(findings: readonly Finding[]): string[] {
-  return findings.flatMap(({ example, confirmation }) => [example.run ?? [], confirmation?.run ?? []].flat())
+  return findings.flatMap(({ example, confirmation, otherRuns = {} }) =>
+    [example.run ?? [], confirmation?.run ?? [], Object.values(otherRuns)].flat(),
+  )
 }

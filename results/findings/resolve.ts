@@ -6,6 +6,7 @@ import { commandOn } from '../report/wording/shell.ts'
 import { isRunName, resolveRun } from '../store/load.ts'
 import { type Problem, problemsOf } from '../store/problems.ts'
 import { files, type LoadedRun } from '../store/run.ts'
+import { causeOf, findingNamed } from './causes.ts'
 import { focusedOn } from './failures.ts'
 import type { Finding } from './finding.ts'
 import { findingCalled } from './findings.ts'
@@ -60,6 +61,15 @@ export function isRunOrFinding(root: string, given: string): boolean {
 
 export function findingGiven(root: string, given: string): Finding | undefined {
   return mayBeFinding(root, given) ? findingCalled(readFindings(root), given) : undefined
+}
+
+/** The stored run of a failure that is no finding, because a campaign has listed it under another one. */
+export function otherRunGiven(root: string, given: string): string | undefined {
+  const findings = mayBeFinding(root, given) ? readFindings(root) : []
+  const named = findingNamed(findings, given)
+  const runs = findings.flatMap(({ otherRuns = {} }) => Object.entries(otherRuns))
+  const dirs = runs.flatMap(([kind, run]) => (causeOf(kind) === causeOf(given) ? resolve(root, run) : []))
+  return named ? undefined : dirs.find(isRun)
 }
 
 /** The name of a finding has a slash. A run opens even if the file of the findings is damaged. */

@@ -6,6 +6,7 @@ import { outcomeTitles } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import { causeOf } from './causes.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
@@ -33,6 +34,9 @@ export interface FindingRow extends Sighting, RevisionRange {
   /** Its run has the source files of the store. */
   readonly keepsCode?: boolean
   readonly confirmation?: Confirmation
+  /** The runs of its other failures, and the commands that repeat them. */
+  readonly otherRuns?: Finding['otherRuns']
+  readonly otherRepeats?: readonly string[]
   /** The issue that explains it, and the workloads, bugs and causes of this campaign that it does not. */
   readonly issue?: string
   readonly unexplained?: readonly string[]
@@ -44,12 +48,13 @@ export function isOpen({ hits, issue, unexplained = [] }: FindingRow): boolean {
 }
 
 export function rowOf(finding: Finding, root: string): FindingRow {
-  const { signature, outcome, sightings, example, confirmation } = finding
+  const { signature, outcome, sightings, example, confirmation, otherRuns } = finding
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
   const { title, cause, repeat, run, rate, isShrunk } = example
   const size = example.size ?? (run === undefined ? undefined : storedSize(join(root, run)))
+  const repeatOf = (name: string): string[] => [storedRun(join(root, name))?.environment.repeat ?? []].flat()
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
   return {
     signature,
@@ -67,6 +72,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(isShrunk !== undefined && { isShrunk }),
     ...(run !== undefined && !isShrunk && storedRun(join(root, run))?.environment.keepsCode && { keepsCode: true }),
     ...(confirmation && { confirmation }),
+    ...(otherRuns && { otherRuns, otherRepeats: Object.values(otherRuns).flatMap(repeatOf) }),
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
   }
@@ -144,6 +150,26 @@ export function symptomsText({ symptoms = {} }: Pick<Sighting, 'symptoms'>): str
     .sort(([, a], [, b]) => b - a)
     .map(([name, times]) => `${name} (${count(times)})`)
     .join(', ')
+}
+
+/** `my-store/illegal/missing-write in 5 runs, 2 of them without this failure; run NAME`, for each other kind of failure. */
+export function otherTexts({ others = {}, otherRuns = {} }: Pick<FindingRow, 'others' | 'otherRuns'>): string[] {
+  return Object.entries(others).map(([signature, { runs, alone }]) => {
+    const without = alone === 0 ? '' : `, ${alone === runs ? '' : `${count(alone)} of them `}without this failure`
+    const [, run] = Object.entries(otherRuns).find(([kind]) => causeOf(kind) === causeOf(signature)) ?? []
+    return `${signature} in ${plural(runs, 'run')}${without}${run === undefined ? '' : `; run ${run}`}`
+  })
+}
+
+/** Counts all kinds of failure that a campaign has seen. Empty if there was only one. */
+export function kindsText(rows: readonly FindingRow[]): string {
+  const seen = rows.filter(({ hits }) => hits > 0)
+  const names = seen.flatMap(({ signature, others = {} }) => [signature, ...Object.keys(others)])
+  const kinds = new Set(names.map(causeOf)).size
+  const further = kinds - seen.length
+  const [all, found] = [plural(kinds, 'kind of failure', 'kinds of failure'), plural(seen.length, 'finding')]
+  if (further === 0) return kinds > 1 ? `${all}, which seem to be independent` : ''
+  return `${all}: ${found}, and ${count(further)} that may be ${further === 1 ? 'a symptom or a further bug' : 'symptoms or further bugs'}`
 }
 
 /** `2 faults, 310 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */

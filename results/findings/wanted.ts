@@ -1,7 +1,7 @@
-/** Decides whether a run shows a finding, for the searches that repeat or shrink a plan. */
+/** Decides whether a run shows a finding, for the commands that repeat or shrink a plan. `relationTo` has the rules. */
 
 import { causeOf, causesOf, isAmong, isWorse } from './causes.ts'
-import type { RunFailure } from './failures.ts'
+import { kindsOf, type RunFailure } from './failures.ts'
 import type { Finding } from './finding.ts'
 import { findingOf, isOwn, joinedCauses } from './grouping.ts'
 import { isVague, type Layer, type Relation, relate } from './relation.ts'
@@ -15,6 +15,8 @@ export interface Wanted extends Pick<Finding, 'signature' | 'sightings' | 'isByC
   readonly layer?: Layer
   /** The causes of the other stored findings, which never count for this one. */
   readonly otherCauses?: readonly string[]
+  /** It also counts where another failure explains it. A proof needs that, but a reproducer should show it by itself. */
+  readonly countsAsSymptom?: boolean
 }
 
 /** A failure of a run, and its finding. */
@@ -37,15 +39,33 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
   return { failure, finding: { ...finding, symptomSignatures, otherCauses, ...kin } }
 }
 
-/** Whether a failure shows this finding, under any symptom. */
-export function shows(failure: RunFailure, wanted: Wanted): boolean {
+/** A finding of which only the name is known. */
+export function wantedNamed(signature: string): Wanted {
+  return { signature, sightings: [], isByCause: true }
+}
+
+/**
+ * Says whether a failure is the `same` as a finding. With any other result than `unrelated`, it may be the same bug in
+ * another form. A failure of another stored finding never is.
+ */
+export function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   const { otherCauses = [], symptomSignatures = [] } = wanted
-  const { isTransient, signature } = failure
-  if (relationTo(wanted, failure) !== 'unrelated' || isAmong(signature, joinedCauses(wanted))) return true
+  const { isTransient, signature } = tried
+  if (isOwn(tried, wanted)) return 'same'
+  if (wanted.countsAsSymptom && kindsOf([tried]).some((each) => isAmong(each.signature, [wanted.signature])))
+    return 'deeper'
+  if (isAmong(signature, otherCauses)) return 'unrelated'
+  const relation = relationOfLayers(wanted, tried)
+  if (relation !== 'unrelated') return relation
   // As within a run, a read from a node that was only behind is no symptom, although it may have the name of one.
-  if (isTransient || isAmong(signature, otherCauses)) return false
   // One bug can stall a cluster in several ways.
-  return isAmong(signature, symptomSignatures.flatMap(causesOf))
+  const symptoms = isTransient ? [] : symptomSignatures.flatMap(causesOf)
+  return isAmong(signature, [...joinedCauses(wanted), ...symptoms]) ? 'shallower' : 'unrelated'
+}
+
+/** Whether a failure shows this finding, in any form. */
+export function shows(failure: RunFailure, wanted: Wanted): boolean {
+  return relationTo(wanted, failure) !== 'unrelated'
 }
 
 /**
@@ -63,13 +83,9 @@ export function reproduces(failure: RunFailure, sought: Sought, ofRun: readonly 
   return keepsEvidence && ofRun.some(isAsBad)
 }
 
-/**
- * The relation of a failure to a finding, as far as a single try supports it. Another name counts only if the failure
- * needs faults, belongs to no other finding, and the shallower of the two is vague.
- */
-function relationTo(wanted: Wanted, tried: RunFailure): Relation {
-  if (isOwn(tried, wanted)) return 'same'
-  if (tried.isBeforeFaults || isAmong(tried.signature, wanted.otherCauses ?? [])) return 'unrelated'
+/** A single try supports a relation between two names only if the failure needs faults, and the shallower one is vague. */
+function relationOfLayers(wanted: Wanted, tried: RunFailure): Relation {
+  if (tried.isBeforeFaults) return 'unrelated'
   const finding = failureNamed(wanted)
   // The definition may have been renamed since the finding was stored.
   const failure = { ...failureNamed(tried), system: finding.system }

@@ -3,7 +3,16 @@ import { findingTitle, type NextStep, nextSteps } from '../findings/advice.ts'
 import type { CampaignRun } from '../findings/finding.ts'
 import { issuesFile, linesExcusing } from '../findings/issues-file.ts'
 import { changesCommand, revisionsText } from '../findings/revisions.ts'
-import { detailsOf, type FindingRow, isOpen, issueText, statusWord, symptomsText, titleOf } from '../findings/rows.ts'
+import {
+  detailsOf,
+  type FindingRow,
+  isOpen,
+  issueText,
+  otherTexts,
+  statusWord,
+  symptomsText,
+  titleOf,
+} from '../findings/rows.ts'
 import { experimentsHeading } from '../report/wording/experiments.ts'
 import { count, plural, shortened } from '../report/wording/figures.ts'
 import { type Html, html } from '../report/wording/html.ts'
@@ -64,6 +73,7 @@ function facts(finding: ShownFinding, links: Links): Html {
         ? `${count(retest.passes)} of the ${count(retest.needed)} passes that are needed`
         : '',
     symptoms: symptomsText(last),
+    'other failures': otherTexts({ ...row, ...last }).join('\n'),
     'in common': common,
     workloads: (last.workloads ?? Object.keys(last.groups)).join(', '),
     'planted bugs': Object.keys(last.bugs).join(', '),

@@ -26,6 +26,17 @@ export interface ReproducerFacts {
   /** The signatures of the failures in these rates, and of the search's other failures. Absent in older runs. */
   readonly counted?: readonly string[]
   readonly others?: readonly string[]
+  /** Those of the tries that had any failure. Absent in older runs. */
+  readonly failedTries?: readonly FailedTry[]
+}
+
+export interface FailedTry {
+  readonly seed: string
+  readonly failures: readonly { readonly signature: string; readonly isSymptom?: true }[]
+  /** It counts among the hits. */
+  readonly isHit?: true
+  /** Its main phase ended early, so it may lack later failures. */
+  readonly isCutShort?: true
 }
 
 /** How often a simulated plan fails if only its last branch gets new seeds. */

@@ -195,6 +195,8 @@ export interface Outcome extends AuditResult {
   readonly usualLogErrors?: readonly string[]
   /** A sentence about a simulated node that did not crash only because it has a handler for uncaught errors. */
   readonly ignoredError?: string
+  /** The names of the crashes that the definition has tolerated. */
+  readonly expectedCrashes?: readonly string[]
   /** Those notes of a simulation that a campaign lists among its hints. */
   readonly simulationHints?: readonly { readonly name: 'shared-file' | 'retry-loop'; readonly text: string }[]
   /** The run ended early, so its history may lack the final reads. */

@@ -15,9 +15,10 @@ interface Listed {
 /** `summary.md` has the commands of this many runs that are not stored. */
 const maxCommands = 20
 
-/** The failed simulations without files. A finding stores only its reproducer, which may be one of its runs. */
+/** The failed simulations without files. A finding stores its reproducer, and one run for each of its other failures. */
 export function unstoredFailures({ findings = [], runs }: Listed): CampaignRun[] {
   const stored = new Set(findings.flatMap(({ dir, repeat }) => (dir === undefined ? [] : (repeat ?? []))))
+  for (const repeat of findings.flatMap(({ otherRepeats = [] }) => otherRepeats)) stored.add(repeat)
   return plannedFailures(runs).filter(({ dir, repeat = '' }) => dir === undefined && !stored.has(repeat))
 }
 
@@ -55,7 +56,7 @@ function unstoredMarkdown(summary: Listed): string[] {
     .slice(0, maxCommands)
     .flatMap(({ findings = [], outcome, repeat }) => [`# ${findings.join(', ') || outcome}`, repeat ?? ''])
   const more = unstored.length > maxCommands ? ' `summary.json` has those of further runs, as `repeat`.' : ''
-  const text = `${unstoredText(summary)}, because a finding keeps only its reproducer. Each command simulates a run again, and stores it.${more}`
+  const text = `${unstoredText(summary)}, because a campaign keeps only one for each kind of failure. Each command simulates a run again, and stores it.${more}`
   return ['', text, ...commandBlock(commands)]
 }
 

@@ -13,6 +13,8 @@ import {
   exampleText,
   type FindingRow,
   isOpen,
+  kindsText,
+  otherTexts,
   seenText,
   statusText,
   symptomsText,
@@ -214,6 +216,7 @@ export function campaignJunit(summary: CampaignSummary): string {
       ...detailsOf(row).split('\n'),
       `${statusText(row)}: ${seenText(row)}`,
       ...(row.symptoms === undefined ? [] : [`symptoms: ${symptomsText(row)}`]),
+      ...otherTexts(row).map((text) => `also: ${text}`),
       ...(row.confirmation === undefined ? [] : [confirmationText(row.confirmation)]),
       ...(row.repeat === undefined ? [] : [`repeat: ${row.repeat}`]),
       ...(row.dir === undefined ? [] : [`run: ${row.dir}`]),
@@ -297,6 +300,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
             ['status', 'finding', 'seen in', 'reproducer'],
             findings.map((row) => findingCells(row, artifacts)),
           ),
+          ...(kindsText(findings) === '' ? [] : ['', `${kindsText(findings)}.`]),
         ]),
     ...findings
       .filter(isOpen)
@@ -304,6 +308,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
         '',
         `**${escapeMarkdown(findingTitle(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
+        ...otherTexts(row).flatMap((text) => ['', `Also ${escapeMarkdown(text)}.`]),
         ...(row.firstRevision ? ['', escapeMarkdown(asSentence(revisionsText(row)))] : []),
       ]),
     ...nextCommands(findings, root, artifacts),

@@ -39,7 +39,7 @@ export async function editsTable(root: string, searches: number): Promise<string
       for (const [name, edit] of Object.entries(edits)) {
         store.edit({ ...bug, ...edit })
         const verified = await store.verify(reproducer, { name: `case ${cases.length}`, seconds: seconds.verify })
-        console.error(`  ${name}: ${verified.answer} after ${verified.tries.length}, needs ${verified.needed}`)
+        console.error(`  ${name}: ${verified.answer} after ${verified.now.length}, needs ${verified.needed}`)
         cases.push({ ...verified, kind: `${name} | ${hasSecond}` })
       }
     }

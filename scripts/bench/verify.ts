@@ -5,13 +5,22 @@ import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { asIfReal } from '../../controller/batch/trials.fixture.ts'
-import { endingAtViolation, showing, type Tried, tryPlans, usualOverheadMs } from '../../controller/batch/try-plans.ts'
+import {
+  endingAtViolation,
+  failedTryOf,
+  showing,
+  type Tried,
+  tryPlans,
+  usualOverheadMs,
+} from '../../controller/batch/try-plans.ts'
 import { focusedPlans } from '../../controller/shrink/focus.ts'
 import { runSimulated, type SimulatedRun } from '../../controller/simulate/simulate.ts'
-import { seedsOf } from '../../controller/verify/edited-store.fixture.ts'
+import { seedsOf, untilFailure } from '../../controller/verify/edited-store.fixture.ts'
+import { Experiments } from '../../controller/verify/experiments.ts'
+import { stateOf } from '../../controller/verify/next.ts'
 import { withChanges } from '../../controller/verify/options.ts'
+import { planOfTry } from '../../controller/verify/plans.ts'
 import { needsOf, type Reproducer } from '../../controller/verify/reproducer.ts'
-import { Series } from '../../controller/verify/series.ts'
 import { usualVerifyMs, type Verification, verify } from '../../controller/verify/verify.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
@@ -20,6 +29,7 @@ import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
 import { editsTable } from './verify-edits.ts'
 import { lateTable } from './verify-late.ts'
+import { manyTable } from './verify-many.ts'
 
 const system = 'raft-kv-blind'
 const bugs = [
@@ -68,13 +78,15 @@ const program = new Command('npm run bench:verify --')
   .description('Verifies simulated reproducers of ten bugs, with the bug and after it was removed from the code.')
   .option('--cases <n>', 'cases for each bug and kind of reproducer', wholeNumber, 5)
   .addOption(
-    new Option('--only <part>', 'the ten bugs, the edits of a Node.js store, or fixes before any shrinking').choices([
-      'bugs',
-      'edits',
-      'late',
-    ]),
+    new Option(
+      '--only <part>',
+      'the ten bugs, the edits of a Node.js store, fixes before any shrinking, or stores with many bugs',
+    ).choices(['bugs', 'edits', 'late', 'many']),
   )
-  .argument('[bugs...]', 'the bugs of the part `late`, or its sets `tuned` and `others` (default: all)')
+  .argument(
+    '[bugs...]',
+    'the bugs of the part `late`, or its sets `tuned` and `others`, or the numbers of the stores of `many` (default: all)',
+  )
   .parse()
 const { cases: casesEach, only } = program.opts<{ cases: number; only?: string }>()
 
@@ -83,7 +95,8 @@ try {
   const isChosen = (part: string): boolean => only === undefined || only === part
   if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
   if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
-  if (isChosen('late')) console.log(await lateTable(root, program.args))
+  if (isChosen('late')) console.log(`${await lateTable(root, program.args)}\n`)
+  if (isChosen('many')) console.log(await manyTable(root, program.args))
 } finally {
   rmSync(root, { recursive: true })
 }
@@ -133,19 +146,21 @@ async function reproducerOf(plans: readonly Plan[], { sought, whole, run }: Foun
 
 async function withRate(reproducer: Reproducer, name: string): Promise<Reproducer> {
   const { hits, tries } = await tried(reproducer, `rate ${name}`, { tries: rateTries, hits: rateTries })
-  return { ...reproducer, rate: { hits: hits.length, tries } }
+  return { ...reproducer, rate: { hits: hits.length, tries }, failedTries: hits.map((hit) => failedTryOf(hit, true)) }
 }
 
 function tried(reproducer: Reproducer, name: string, most: Rate): Promise<Tried> {
-  return tryPlans(new Series(reproducer, root).plans(seedsOf(name)), asIfReal(), {
+  const nextSeed = seedsOf(name)
+  const plans = Array.from({ length: most.tries }, () => planOfTry(reproducer, {}, nextSeed()))
+  return tryPlans(plans, asIfReal(), {
     isHit: showing(reproducer.finding),
-    isOver: ({ hits, tries }) => hits.length >= most.hits || tries >= most.tries,
+    isOver: ({ hits }) => hits.length >= most.hits,
   })
 }
 
 /** The unfixed code has no time limit, so that each case can end in a wrong answer. */
 async function verifiedTwice(reproducer: Reproducer, name: string): Promise<Omit<Case, 'kind'>> {
-  const { needed } = new Series(reproducer, root).standing()
+  const { needed } = stateOf(new Experiments(reproducer, { trials: { ...asIfReal(), root } }).evidence)
   const withoutBug = { ...reproducer, plan: withChanges(reproducer.plan, { bug: '' }) }
   const mayFit = needed * (reproducer.plan.durationMs + usualOverheadMs) <= usualVerifyMs
   return {
@@ -162,11 +177,11 @@ async function verified(reproducer: Reproducer, name: string, forMs: number): Pr
     trials: { ...asIfReal(), root: mkdtempSync(join(root, 'case-')), signal: decided.signal },
     forMs,
     nextSeed: seedsOf(name),
-    onTry: ({ result }) => result === 'failed' && decided.abort(),
+    onTry: untilFailure(decided),
   })
 }
 
-function shown({ answer, tries }: Verification): string {
+function shown({ answer, now: tries }: Verification): string {
   return `${answer} after ${tries.length} (${tries.filter(({ reason }) => reason).length} not counted)`
 }
 

@@ -6,6 +6,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { apply, type FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { runsOf } from '../../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 
 export class CampaignFindings {
@@ -39,14 +40,14 @@ export class CampaignFindings {
     }
   }
 
-  /** Removes this run after a later event, once no finding has it as its reproducer. */
+  /** Removes this run after a later event, once no finding needs it. */
   keepWhileUsed(run: string): void {
     this.#offered.add(run)
   }
 
   #removeUnused(findings: readonly Finding[]): void {
     for (const run of this.#offered) {
-      if (findings.some(({ example }) => example.run === run)) continue
+      if (runsOf(findings).includes(run)) continue
       rmSync(join(this.#root, run), { recursive: true, force: true })
       this.#offered.delete(run)
     }

@@ -1,7 +1,9 @@
 /** The failed runs of a campaign from which its findings get their reproducers. */
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import type { RunFailure } from '../../../results/findings/failures.ts'
+import { causeOf } from '../../../results/findings/causes.ts'
+import { kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
 import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
@@ -17,6 +19,10 @@ export class FailedRuns {
   /** For each kind of failure, its first run, and its shortest simulated one. */
   readonly #first = new Map<string, FailedRun>()
   readonly #shortest = new Map<string, FailedRun>()
+  /** The first run with each failure, also if that was a symptom. */
+  readonly #firstWithKind = new Map<string, FinishedRun>()
+  /** The directories that simulated runs have got. */
+  readonly #stored = new Map<string, string>()
   /** Its stored real run with the fewest faults. */
   readonly #simplest = new Map<string, FinishedRun>()
 
@@ -25,6 +31,8 @@ export class FailedRuns {
     const { mode, seconds } = finished.run
     const failures = failuresIn(finished.run)
     const seen = [...this.#first.values()].map(({ failure }) => failure.signature)
+    const added = kindsOf(failures).filter(({ signature }) => !this.#firstWithKind.has(causeOf(signature)))
+    for (const { signature } of added) this.#firstWithKind.set(causeOf(signature), finished)
     for (const failure of failures) {
       const kind = `${failure.signature} ${failure.formerSignature}`
       const shortestSeconds = this.#shortest.get(kind)?.run.seconds ?? Number.POSITIVE_INFINITY
@@ -33,12 +41,14 @@ export class FailedRuns {
       const simplest = this.#simplest.get(kind)
       if (mode === 'real' && (!simplest || isSimpler(finished, simplest))) this.#simplest.set(kind, finished)
     }
-    return failures.some(({ signature }) => !seen.includes(signature))
+    return added.length > 0 || failures.some(({ signature }) => !seen.includes(signature))
   }
 
   /** The directories of the runs that may still become a reproducer, start a search or confirm a finding. */
   dirs(): string[] {
-    return [...this.#first.values(), ...this.#simplest.values()].flatMap(({ run }) => run.dir ?? [])
+    return [...this.#first.values(), ...this.#firstWithKind.values(), ...this.#simplest.values()].flatMap(
+      ({ run }) => run.dir ?? [],
+    )
   }
 
   firstOf(finding: Finding): FailedRun | undefined {
@@ -51,20 +61,35 @@ export class FailedRuns {
       .filter(({ failure }) => isNamedAfter(failure, finding))
       .sort((a, b) => a.run.seconds - b.run.seconds)[0]
   }
+
+  /** Makes the first run of a finding its reproducer. Throws a `StoreError`. */
+  async storedAsItIs(finding: Finding, root: string): Promise<Example | undefined> {
+    const first = this.firstOf(finding)
+    const run = first && (await this.#store(first, root))
+    return first && { ...exampleIn(first.run, first.failure), ...(run && { run }), plan: first.plan, isShrunk: false }
+  }
+
+  /** The name of a stored run with this failure. Throws a `StoreError`. */
+  async storedWith(signature: string, root: string): Promise<string | undefined> {
+    const first = this.#firstWithKind.get(causeOf(signature))
+    return first && this.#store(first, root)
+  }
+
+  /** A simulated run may have to be repeated for its files. */
+  async #store({ run, plan, recorded }: FinishedRun, root: string): Promise<string | undefined> {
+    const { id, mode, repeat, dir = this.#stored.get(id) } = run
+    if (mode !== 'sim' || (dir !== undefined && existsSync(dir))) return dir && basename(dir)
+    const stored = await storeSimulated(plan, recorded ?? (await runSimulated(plan)), {
+      root,
+      ...(repeat && { repeat }),
+    })
+    this.#stored.set(id, stored.dir)
+    return basename(stored.dir)
+  }
 }
 
 /** The order in which `shrink` chooses its start: by faults, and then by seed. */
 function isSimpler(one: FinishedRun, other: FinishedRun): boolean {
   const placeOf = ({ run }: FinishedRun): number => run.seedNumber ?? Number.MAX_VALUE
   return (faultsOf(one.plan).length - faultsOf(other.plan).length || placeOf(one) - placeOf(other)) < 0
-}
-
-/** Makes a run a reproducer as it is. A simulated run may have to be repeated for its files. Throws a `StoreError`. */
-export async function storedAsItIs({ run, plan, failure, recorded }: FailedRun, root: string): Promise<Example> {
-  const { repeat } = run
-  const needsFiles = run.mode === 'sim' && run.dir === undefined
-  const { dir } = needsFiles
-    ? await storeSimulated(plan, recorded ?? (await runSimulated(plan)), { root, ...(repeat && { repeat }) })
-    : run
-  return { ...exampleIn(run, failure), ...(dir !== undefined && { run: basename(dir) }), plan, isShrunk: false }
 }

@@ -3,6 +3,7 @@
  * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
  */
 import type { Mode } from '../../../cluster/system/runtime.ts'
+import { findingNamed, isAmong } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
@@ -16,7 +17,7 @@ import type { CampaignSettings } from '../../verify/options.ts'
 import type { Budget } from './budget.ts'
 import type { CampaignFindings } from './campaign-findings.ts'
 import { confirm, confirmByRun } from './confirm.ts'
-import { FailedRuns, storedAsItIs } from './failed-runs.ts'
+import { FailedRuns } from './failed-runs.ts'
 import { recheck, retest } from './retest.ts'
 import { measure, shrink } from './shrink.ts'
 import type { Part, Results, Task, TaskName } from './task.ts'
@@ -65,7 +66,7 @@ export class WorkQueue {
     this.#options = options
   }
 
-  /** Stores the failures so far, and a run for each finding that has none. They are then known even if the campaign is killed. */
+  /** Stores the failures so far, and a run for each kind that has none. They are then known even if the campaign is killed. */
   save(): Promise<void> {
     // Runs end side by side, and two of them must not both store a first run.
     const save = (): Promise<void> => this.#save()
@@ -151,10 +152,19 @@ export class WorkQueue {
     const seen = results.findings().filter(isSeen)
     if (seen.length === 0) return
     const events: FindingEvent[] = [{ type: 'failed', campaign: results.soFar() }]
-    for (const finding of seen.filter(({ example }) => example.run === undefined)) {
-      const first = this.failedRuns.firstOf(finding)
-      const example = first && (await storedAsItIs(first, this.#options.root).catch((error) => this.#tolerate(error)))
-      if (example) events.push({ type: 'reproduced', signature: finding.signature, example })
+    const { root } = this.#options
+    const tolerate = (error: unknown): undefined => this.#tolerate(error)
+    for (const finding of seen) {
+      const { signature, sightings, otherRuns = {} } = finding
+      const example = finding.example.run
+        ? undefined
+        : await this.failedRuns.storedAsItIs(finding, root).catch(tolerate)
+      if (example) events.push({ type: 'reproduced', signature, example })
+      for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
+        if (isAmong(kind, Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
+        const run = await this.failedRuns.storedWith(kind, root).catch(tolerate)
+        if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
+      }
     }
     this.#record(events)
   }

@@ -10,10 +10,13 @@ import { apply, type FindingEvent } from '../../../results/findings/life-cycle.t
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { visible } from '../../../results/report/wording/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
-import { outcomes } from '../../../results/store/outcome.ts'
+import { isFailure, outcomes } from '../../../results/store/outcome.ts'
+import type { FinishedRun } from '../../batch/finished-run.ts'
 import { asWord } from '../../batch/planned-runs.ts'
 import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans } from '../../batch/try-plans.ts'
+import { stateOf } from '../../verify/next.ts'
 import { type Assignments, campaignOptions, runnablePlan } from '../../verify/options.ts'
+import { lastSeedOf } from '../../verify/plans.ts'
 import { type Reproducer, reproducerOfFinding } from '../../verify/reproducer.ts'
 import { passesText } from '../../verify/text.ts'
 import { type Verification, verify } from '../../verify/verify.ts'
@@ -34,10 +37,13 @@ export const retest: Task = {
   },
   run: (finding, turn) =>
     withReproducer(finding, turn, async (current) => {
-      const { answer, failure, passes, needed } = await verified(current, turn)
+      const { results } = turn
+      const { signature } = finding
+      const { answer, failure, others, passes, needed } = await verified(current, turn)
       if (failure !== undefined) return []
-      const by = { campaign: turn.results.name, runs: turn.results.finished, retest: { passes, needed } }
-      return [{ type: answer === 'fixed' ? 'fixed' : 'missed', signature: finding.signature, by }]
+      if (answer === 'fixed' && others.length > 0) return [fixedBeside(signature, results)]
+      const by = { campaign: results.name, runs: results.finished, retest: { passes, needed } }
+      return [{ type: answer === 'fixed' ? 'fixed' : 'missed', signature, by }]
     }),
 }
 
@@ -64,13 +70,22 @@ export const recheck: Task = {
       if (!(await isFixed(current, { ...turn, forMs: turn.forMs / (wasGone ? 2 : 1) }))) return []
       turn.print(visible(`the reproducer of ${signature} no longer fails, so this campaign has found another bug`))
       if (wasGone) return [{ type: 'superseded', fixed: earlier }]
-      const by = { campaign: `retest in ${results.name}`, isFromCommand: true, runs: 0 }
-      const event: FindingEvent = { type: 'fixed', signature, by, disowns: results.name }
+      const event = fixedBeside(signature, results)
       const [fixed] = apply([earlier], event)
       const needsName = results.runs().some((run) => hasOwnCause(run, finding))
       return fixed && needsName ? [event, { type: 'superseded', fixed }] : [event]
     })
   },
+}
+
+/** The failures of this campaign no longer count for the fixed finding. */
+function fixedBeside(signature: string, { name }: Results): FindingEvent {
+  return {
+    type: 'fixed',
+    signature,
+    by: { campaign: `retest in ${name}`, isFromCommand: true, runs: 0 },
+    disowns: name,
+  }
 }
 
 /** A finding as it was before this campaign, which may have replaced its reproducer since. */
@@ -84,23 +99,14 @@ function hasOwnCause(run: CampaignRun, finding: Finding): boolean {
   return failuresIn(run).some((failure) => isOwn(failure, finding))
 }
 
-/**
- * The other findings of this campaign do not block the proof, and that includes one that the first tries discover. A new
- * crash does, because it may be an assertion that catches this bug.
- */
+/** The other failures become findings of this campaign. Only a new crash prevents the answer: it may be an assertion that catches this bug. */
 async function isFixed(current: Current, turn: Turn): Promise<boolean> {
-  const { reproducer } = current
   const endMs = nowOf(turn.trials) + turn.forMs
   if (await failsAtOnce(current, turn)) return false
-  const proof = (): Promise<Verification> => {
-    const beside = turn.results.findings().filter((other) => isSeen(other) && other.outcome !== 'node-crash')
-    const older = [...(reproducer.older ?? []), ...beside]
-    const forMs = endMs - nowOf(turn.trials)
-    return verified({ ...current, reproducer: { ...reproducer, older } }, { ...turn, forMs })
-  }
-  const first = await proof()
-  const hasFoundOther = first.newFailure !== undefined && first.newFailure.run.outcome !== 'node-crash'
-  return (hasFoundOther ? await proof() : first).answer === 'fixed'
+  const { isGone, newer, others } = await verified(current, { ...turn, forMs: endMs - nowOf(turn.trials) })
+  const isHarmless = (signature: string): boolean =>
+    others.some(({ failure }) => failure.signature === signature && ![undefined, 'crash'].includes(failure.layer))
+  return isGone && newer.every(isHarmless)
 }
 
 /** A reproducer with the definition and the options of this campaign. */
@@ -132,23 +138,30 @@ async function withReproducer(
   }
 }
 
-/** A try that shows the finding becomes a run of the campaign. */
-async function verified(
-  { reproducer, set }: Current,
-  { trials, forMs, showProgress, addRun }: Turn,
-): Promise<Verification> {
+/** The first try with each failure of the system becomes a run of the campaign. */
+async function verified({ reproducer, set }: Current, turn: Turn): Promise<Verification> {
+  const { trials, forMs, print, showProgress, addRun } = turn
   const verification = await verify(reproducer, {
     trials,
     forMs,
     set,
-    onTry: (_tried, standing) => showProgress(passesText(standing)),
+    keptCode: { onOldCode: (source) => print(visible(`running the old code ${source}`)) },
+    onTry: (_made, evidence) => showProgress(passesText(stateOf(evidence))),
   })
-  const { failure } = verification
-  if (failure !== undefined) {
-    const id = `retest ${basename(failure.run.dir ?? '')}`
-    addRun({ ...failure, run: { ...failure.run, id, group: asWord(failure.plan.workload.name) } })
+  const { failure, others } = verification
+  const remaining = others.flatMap((other) =>
+    outcomes[other.failure.outcome].exitCode === 1 ? other.made.finished : [],
+  )
+  const failed = [...(failure && isFailure(failure.run.outcome) ? [failure] : []), ...remaining]
+  for (const { run, ...finished } of failed.filter((each) => failed.find((first) => isSameTry(first, each)) === each)) {
+    const id = `retest ${run.dir === undefined ? lastSeedOf(finished.plan) : basename(run.dir)}`
+    addRun({ ...finished, run: { ...run, id, group: asWord(finished.plan.workload.name) } })
   }
   return verification
+}
+
+function isSameTry(a: FinishedRun, b: FinishedRun): boolean {
+  return a.outcome === b.outcome
 }
 
 /** Unlike `verify`, this stores no try. A failure each night would raise the number of passes that a fix needs. */

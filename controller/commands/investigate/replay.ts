@@ -44,9 +44,10 @@ import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../sim
 import { storeSimulated, writeLogs } from '../../simulate/store-simulated.ts'
 import { coloured, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
+import { Experiments } from '../../verify/experiments.ts'
 import { type Assignments, changesOf, runnablePlan, withChanges } from '../../verify/options.ts'
-import { reproducerOfRun } from '../../verify/reproducer.ts'
-import { Series } from '../../verify/series.ts'
+import { planOfTry, randomSeed } from '../../verify/plans.ts'
+import { idOf, reproducerOfRun } from '../../verify/reproducer.ts'
 import { setFlags } from '../../verify/text.ts'
 import { finite, jobCount, setOption, whole } from '../options.ts'
 import { OtherFindings } from '../store-findings.ts'
@@ -224,7 +225,8 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   const { signature: wanted, isSame, sought } = wantedIn(replayed, outcomeOf(run), root)
   const change = Object.keys(changes).length === 0 ? versionChange(run) : undefined
   if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
-  const series = sought && new Series(reproducerOfRun(root, run, named), root, changes)
+  const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
+  const experiments = sought && new Experiments(reproducerOfRun(root, run, named), { trials, set: changes })
   const others = sought && new OtherFindings(root, sought.finding, console.log)
   const seen: OutcomeName[] = []
   const onTry: TryOptions['onTry'] = (finished, isHit) => {
@@ -236,13 +238,12 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     )
     others?.isKept(finished)
   }
-  const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
   const plan = runnablePlan(run.plan, 'real', changes, join(run.dir, files.plan))
-  const { hits, tries } = await tryPlans(series?.plans() ?? Array<Plan>(times).fill(plan), trials, {
+  const planOfNext = (): Plan => (experiments ? planOfTry(experiments.given, experiments.changes, randomSeed()) : plan)
+  const { hits, tries } = await tryPlans(Array.from({ length: times }, planOfNext), trials, {
     isHit: isSame,
-    isOver: ({ tries }) => tries >= times,
     onTry(finished, isHit) {
-      series?.add(finished, 'test')
+      experiments?.add(finished, { code: 'current', reproducer: idOf(experiments.given) })
       onTry(finished, isHit)
     },
   })
@@ -252,7 +253,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   )
   if (sought && hits.length === 0 && !isCutShort) {
     // A reproducer that the search has seen fail is focused already.
-    const plans = series?.reproducer.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
+    const plans = experiments?.given.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
     await tryFocused(plans.slice(0, times), trials, { isHit: isSame, onTry })
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
   }

@@ -11,10 +11,11 @@ import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
 import { savedPassesNeeded } from '../../shrink/chance.ts'
+import { compare, standingOf } from '../../verify/comparison.ts'
+import { Experiments } from '../../verify/experiments.ts'
 import { type Assignments, runnablePlan } from '../../verify/options.ts'
 import { reproducerGiven } from '../../verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../../verify/reproducer-file.ts'
-import { Series } from '../../verify/series.ts'
 import { setOption } from '../options.ts'
 
 interface SaveOptions {
@@ -47,17 +48,20 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     })
   }
   const reproducer = reproducerGiven(root, given)
-  const series = new Series(reproducer, root, storedOptions(set))
-  const { rate } = series.standing()
+  const { changes, evidence } = new Experiments(reproducer, {
+    trials: { root, signal: AbortSignal.abort() },
+    set: storedOptions(set),
+  })
+  const { rate } = standingOf(compare(evidence), evidence.candidates[0].id)
   if (rate.hits === 0) {
     throw new UsageError({
       given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
       expected: 'a reproducer with a measured rate, because that decides how many tries must pass',
-      type: `${commandOn('verify', given, root)}, with the code that has the bug`,
+      type: `${commandOn(reproducer.mode === 'sim' ? 'shrink' : 'verify', given, root)}, with the code that has the bug`,
     })
   }
   // Saving runs nothing, so this machine does not need to support the faults.
-  const plan = onMachine({}, () => runnablePlan(reproducer.plan, reproducer.mode, series.changes))
+  const plan = onMachine({}, () => runnablePlan(reproducer.plan, reproducer.mode, changes))
   const text = reproducerText({ ...reproducer, plan, rate }, file)
   wrapStoreError(file, () => {
     mkdirSync(dirname(file), { recursive: true })

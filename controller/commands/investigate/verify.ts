@@ -12,14 +12,15 @@ import { progressText } from '../../shrink/shrink.ts'
 import { hasUntrustedCode } from '../../simulate/old-code.ts'
 import { showProgress, wrapped } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
+import { stateOf } from '../../verify/next.ts'
 import type { Assignments } from '../../verify/options.ts'
 import { runOf } from '../../verify/reproducer.ts'
 import { reproducerNamed } from '../../verify/reproducer-file.ts'
-import { Series } from '../../verify/series.ts'
-import { openingText, passesText, storedText, tryText, verificationText } from '../../verify/text.ts'
+import { experimentText, openingText, passesText, tryText, verificationText } from '../../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../../verify/verify.ts'
 import { addYes, duration, jobsOption, setOption, timeLeft } from '../options.ts'
-import { OtherFindings, storeAnswer, storeExample } from '../store-findings.ts'
+import { OtherFindings, storeAnswer, storeExample, storeRemaining } from '../store-findings.ts'
+import { stepAfter } from './verify-advice.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
@@ -41,7 +42,7 @@ const answers = {
 export function verifyCommand(): Command {
   const command = new Command('verify')
     .description(
-      'Repeat a reproducer with the current code, until its bug is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count. It may also simulate the code from before your fix, and then says so.',
+      'Repeat a reproducer with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
     )
     .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
     .addOption(setOption())
@@ -62,16 +63,7 @@ export function verifyCommand(): Command {
 async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
   const { root, yes, jobs = 'auto' as const } = options
   const reproducer = reproducerNamed(root, given)
-  const { finding, mode } = reproducer
-  const set = storedOptions(options.set)
-  console.log(visible(openingText(new Series(reproducer, root, set), { forMs: options.for, trustsRuns: yes })))
-  const run = yes ? undefined : runOf(reproducer)
-  if (run && hasUntrustedCode(run))
-    console.log(
-      visible(
-        `The old code in ${join(run.dir, olderCodeFile)} is not executed. It can shorten the proof. If you trust this run, add --yes.`,
-      ),
-    )
+  const { finding, isFromFile, mode } = reproducer
   let state = 'the first try is running'
   let tries = 0
   // A real try prints a line, so a log needs no others.
@@ -79,42 +71,49 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const progress = isShown
     ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`, progressMs)
     : undefined
-  const print = progress?.print ?? console.log
-  const others = reproducer.isFromFile ? undefined : new OtherFindings(root, finding, print)
+  const print = (text: string): void => (progress?.print ?? console.log)(visible(text))
+  const searched = isFromFile ? undefined : new OtherFindings(root, finding, print)
   const trials = {
     root,
     jobs,
     signal: interruptSignal().signal,
-    ...(others && { isKept: others.isKept }),
+    ...(searched && { isKept: searched.isKept }),
     doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
   }
   const campaign = `verify ${basename(given)}`
   const verification = await verify(reproducer, {
     trials,
-    set,
+    set: storedOptions(options.set),
     forMs: timeLeft(options.for),
-    onStored(tried) {
-      state = 'the next try is running'
-      print(visible(storedText(tried)))
-    },
-    search: others && {
-      trustsRuns: yes,
-      onOldCode: (source) => print(visible(`Running the old code ${source}.`)),
+    keptCode: { trustsRuns: yes, onOldCode: (source) => print(`Running the old code ${source}.`) },
+    search: searched && {
       onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
       onProgress(now) {
-        state = `searching for a better reproducer, ${progressText(now)}`
+        state = progressText(now)
       },
     },
-    onTry(tried, standing) {
-      const goal = tried.purpose === 'test' ? passesText(standing) : 'measuring the rate with the old options'
-      state = `${plural(++tries, 'try', 'tries')}, ${goal}`
-      if (mode === 'real') print(visible(tryText(tried, standing)))
+    onBegin(evidence) {
+      print(openingText(reproducer, evidence, options.for))
+      const run = yes ? undefined : runOf(reproducer)
+      if (run && hasUntrustedCode(run))
+        print(
+          `The old code in ${join(run.dir, olderCodeFile)} is not executed. It can shorten the proof. If you trust this run, add --yes.`,
+        )
+    },
+    onExperiment: (experiment) => print(experimentText(experiment)),
+    onTry(made, evidence) {
+      const standing = stateOf(evidence)
+      state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}`
+      if (mode === 'real') print(tryText(made, standing))
     },
   }).finally(progress?.stop)
-  storeAnswer(root, verification.used, verification)
-  await others?.store(campaign)
+  storeAnswer(root, [reproducer, verification.used], verification)
+  const remaining = isFromFile ? [] : await storeRemaining(root, verification)
+  await searched?.store(campaign)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
-  console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
+  const { command, purpose } = stepAfter(verification, { reproducer, given, root, remaining })
+  console.log(['', colour(first), ...[...lines, visible(`${purpose}:`)].map((line) => wrapped(line))].join('\n'))
+  console.log(`  ${visible(command)}`)
   return exitCode
 }

@@ -65,7 +65,7 @@ test.each([
       nextSeed: seedsOf('unlucky'),
       search: { onExample: (_failed, example) => examples.push(example) },
     })
-    expect(verification).toMatchObject({ answer, hasSearched: true })
+    expect(verification).toMatchObject({ answer, searches: [{ code: 'current' }] })
     expect([examples.length, verification.needed < 100]).toEqual([found, found > 0])
   },
 )
@@ -119,5 +119,5 @@ test('a finding is older than the fix only if it was open while the bug still sh
     findingOf('returned', { monday: 'new', tuesday: 'gone', wednesday: 'back' }),
   ])
   const { older } = reproducerOfFinding(root, findingOf('own', { monday: 'new', tuesday: 'not seen' }))!
-  expect(older).toMatchObject([{ signature: 'raft-kv/illegal/beside' }])
+  expect(older).toEqual(['raft-kv/illegal/beside'])
 })

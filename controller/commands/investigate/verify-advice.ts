@@ -1,0 +1,64 @@
+/** The command to run after an answer of `verify`. These commands lead from one bug to the next, and then to a campaign. */
+import { join } from 'node:path'
+import type { NextStep } from '../../../results/findings/advice.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { isSeen } from '../../../results/findings/findings.ts'
+import { issueOf } from '../../../results/findings/known-issues.ts'
+import { failureNamed, systemWord } from '../../../results/findings/signatures.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
+import { defaultRoot, files } from '../../../results/store/run.ts'
+import { hidingFields } from '../../verify/changes.ts'
+import type { Reproducer } from '../../verify/reproducer.ts'
+import { isUntested, setFlags } from '../../verify/text.ts'
+import type { Verification } from '../../verify/verify.ts'
+
+interface Call {
+  readonly reproducer: Reproducer
+  /** The argument of the command. */
+  readonly given: string
+  readonly root: string
+  /** The findings of the other failures in its tries. */
+  readonly remaining: readonly Finding[]
+}
+
+export function stepAfter(verification: Verification, { reproducer, given, root, remaining }: Call): NextStep {
+  const { answer, changes, named, newer, now } = verification
+  const { isFromFile, mode, plan, planFile } = reproducer
+  const withOptions = (command: string): string => `${command} ${setFlags(changes)}`.trimEnd()
+  // `latest` has moved on by now.
+  const name = given === 'latest' && planFile ? join(planFile, '..') : given
+  const again = withOptions(commandOn('verify', name, root))
+  const fix = ({ example: { run }, signature }: Finding): NextStep => ({
+    purpose: `Fix ${signature}${run === undefined ? '' : ` (report: ${join(root, run, files.page)})`}, and then run`,
+    command: withOptions(commandOn('verify', signature, root)),
+  })
+  const [other] = remaining
+  if (answer === 'still failing') {
+    const isSymptom = now.every(({ failures }) => failures.every((each) => each.signature !== named || each.isSymptom))
+    return other && isSymptom ? fix(other) : { purpose: 'After your next edit, run', command: again }
+  }
+  if (answer === 'undecided') {
+    const isTracked = readFindings(root).some(({ signature }) => signature === named)
+    if (hidingFields(reproducer).length > 0 && isTracked)
+      return {
+        purpose: 'If the old definition was wrong, and the store was right, forget the finding',
+        command: `${commandOn('issue', named, root)} --delete`,
+      }
+    return other && (newer.length > 0 || isUntested(verification))
+      ? fix(other)
+      : { purpose: 'Then run', command: again }
+  }
+  const isOpen = (finding: Finding): boolean =>
+    isSeen(finding) &&
+    finding.signature !== named &&
+    issueOf(finding) === undefined &&
+    failureNamed(finding).system === systemWord(plan.system.name)
+  const open = other ?? (isFromFile ? undefined : readFindings(root).find(isOpen))
+  if (open) return open === other ? fix(open) : { ...fix(open), purpose: `Test the next open finding, or fix it first` }
+  const search = `npx faultline ${mode === 'sim' ? 'simulate' : 'campaign'} --system ${quoted(plan.system.name)}`
+  return {
+    purpose: 'Look for further bugs',
+    command: withOptions(`${search}${root === defaultRoot ? '' : ` --root ${quoted(root)}`}`),
+  }
+}
