@@ -14,7 +14,7 @@ const withoutNodes = [
   '{checker,results,scripts/bench}/**/*.real.test.ts',
   'controller/simulate/*.real.test.ts',
   'controller/commands/**/{cli,platforms,runs,verify}.real.test.ts',
-  'controller/verify/edits.real.test.ts',
+  'controller/verify/{edits,many-bugs}.real.test.ts',
   'calibration/simulated.real.test.ts',
   'calibration/progress/*.real.test.ts',
 ]

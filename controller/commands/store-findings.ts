@@ -112,7 +112,14 @@ export async function storeRemaining(root: string, verification: Verification): 
     return failures.length === 0 ? [] : { ...run, id: seed, group: asWord(plan.workload.name), failures }
   })
   const [name, definition] = [verifyName(), systemNamed(used.plan.system.name).fieldHashes]
-  const campaign = { name, isFromCommand: true, runs, finished: now.length, definition }
+  const campaign = {
+    name,
+    startedAt: new Date().toISOString(),
+    isFromCommand: true,
+    runs,
+    finished: now.length,
+    definition,
+  }
   const seen = record(root, { type: 'remained', campaign }).filter(
     ({ sightings }) => sightings.at(-1)?.campaign === name,
   )

@@ -76,6 +76,14 @@ export interface AttemptOptions {
   readonly keepsSeed?: boolean
 }
 
+interface AttemptsOptions {
+  readonly forMs: number
+  readonly seedPrefix?: string | undefined
+  /** Other failures are known to occur, so no try ends at a violation. */
+  readonly runsToEnd?: boolean | undefined
+  readonly onTry: () => void
+}
+
 export class Attempts {
   readonly mode: Trials['mode']
   readonly endMs: number
@@ -98,17 +106,14 @@ export class Attempts {
   #masked = 0
   #isSettled = false
 
-  constructor(
-    sought: Sought,
-    trials: Trials,
-    { forMs, seedPrefix = 'try', onTry }: { forMs: number; seedPrefix?: string | undefined; onTry: () => void },
-  ) {
+  constructor(sought: Sought, trials: Trials, { forMs, onTry, runsToEnd, seedPrefix = 'try' }: AttemptsOptions) {
     this.#sought = sought
     this.mode = trials.mode
     this.endMs = nowOf(trials) + forMs
     this.#trials = trials
     this.#seedPrefix = seedPrefix
     this.#onTry = onTry
+    if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
   }
 
   /** A cause that one try has shown to be another bug stays one, even if a later try makes it look like a symptom. */
@@ -142,8 +147,7 @@ export class Attempts {
   }
 
   /** From now on, all tries of one loop have the same plan, as a rate needs. */
-  settle({ runsToEnd = false }: { readonly runsToEnd?: boolean | undefined } = {}): void {
-    if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
+  settle(): void {
     this.#isSettled = true
   }
 

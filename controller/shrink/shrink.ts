@@ -34,7 +34,7 @@ export interface Search {
   readonly isForProof?: boolean
   /** The start of the seeds of the tries. Default: `try`. */
   readonly seedPrefix?: string
-  /** The tries of the rate go on after a failure, and so show the other failures of the store too. Default: false. */
+  /** The tries go on after a failure, because other failures of the store would hide this one. Default: false. */
   readonly runsToEnd?: boolean
 }
 
@@ -89,7 +89,7 @@ const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
 const isKnownForProof: IsKnown = ({ hits, tries }) => hits >= proofHits || tries >= rare.tries
 
 export async function shrink(failed: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
-  const { trials, forMs, onProgress, isForProof = false, seedPrefix } = search
+  const { trials, forMs, onProgress, isForProof = false, runsToEnd, seedPrefix } = search
   const { mode } = trials
   // A plan that always hits the same node would pass after a fix for only that node. Real tries are too few to vary it.
   const run = mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed
@@ -100,7 +100,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     phase = next
     report()
   }
-  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, seedPrefix, onTry: report })
+  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, runsToEnd, seedPrefix, onTry: report })
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
   try {
@@ -122,7 +122,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     }
 
     enter('rate')
-    attempts.settle(search)
+    attempts.settle()
     smallest = withinTime(smallest, attempts)
     const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
     const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })

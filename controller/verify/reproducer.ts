@@ -47,6 +47,8 @@ export interface Reproducer extends Needs {
   readonly aimsAtRule?: boolean
   /** The signatures of the other failures that are known from the time when this one still occurred. */
   readonly older?: readonly string[]
+  /** When it is last known to have occurred with the code of that time, in ISO 8601. All earlier tries predate its fix. */
+  readonly seenAt?: string | undefined
   /** The definition with which it occurred last. */
   readonly definition?: FieldHashes | undefined
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
@@ -82,7 +84,7 @@ export function reproducerGiven(root: string, given: string): Reproducer {
   const run = readWithoutHistory(other ?? resolveRunOrFinding(root, given).dir)
   const own = reproducerOfRun(root, run, other === undefined ? undefined : wantedNamed(given))
   const shrunk = shrunkFrom(own, root)
-  return shrunk ? { ...shrunk, otherPlans: own.mode === 'sim' ? [own.plan] : [] } : own
+  return shrunk ? { ...shrunk, seenAt: own.seenAt, otherPlans: own.mode === 'sim' ? [own.plan] : [] } : own
 }
 
 /** The file in a run that names the reproducers which were made from it, by their cause. */
@@ -140,6 +142,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
     ...measuredAs({ ...finding.example, finding }, run?.outcome?.reproducer),
     older: olderThan(finding, run, root),
+    seenAt: finding.sightings.findLast(({ startedAt }) => startedAt)?.startedAt,
     definition: finding.definition ?? run?.environment.definition,
     otherPlans: mode === 'sim' ? otherPlansOf(stored, root) : [],
   }
@@ -178,6 +181,8 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
     ...factsOf(run, sought),
     ...measuredAs({ ...own, rate: { hits, tries }, ...(branch && { branch }) }, outcome.reproducer),
     older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root),
+    // The run of a search may have had the old code.
+    seenAt: outcome.reproducer ? undefined : environment.startedAt,
     definition: tracked?.definition ?? environment.definition,
   }
 }

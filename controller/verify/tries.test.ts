@@ -191,3 +191,22 @@ test('the failure ends the count even if it occurs in a try of another finding',
   storeTry(root, { ...beside!, failures: [{ signature: named }] }, other, {})
   expect(tallyIn(root, given)).toMatchObject({ passes: 0, attempt: 2 })
 })
+
+test('the failures of all tries from before the bug was last seen are older than its fix', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  const failures = [{ signature: 'raft-kv/node-crash' }]
+  const [passed] = triesOf('p', { call: 'now' })
+  const other = { ...given, finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] } }
+  storeTry(root, { ...passed!, call: 'other', failures }, other, {})
+  const newerIf = (seenAt: string) => {
+    const earlier = readTries(root, { given: { ...given, seenAt }, reproducers: [given], changes: {} })
+    return compare({
+      named,
+      mode: 'real',
+      runsPerFailure: 1,
+      tries: [...earlier, { ...passed!, failures }],
+      call: 'now',
+    }).newer
+  }
+  expect([newerIf('2000-01-01'), newerIf('2999-01-01')]).toEqual([['raft-kv/node-crash'], []])
+})

@@ -7,6 +7,8 @@ import type { Options } from '../../cluster/base/settings.ts'
 import { isAmong } from '../../results/findings/causes.ts'
 import { type Kind, kindNamed } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
+import { statusOf } from '../../results/findings/findings.ts'
+import { readFindings } from '../../results/findings/store.ts'
 import { endsWithinLine, wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import { withChanges } from './options.ts'
@@ -51,6 +53,7 @@ interface StoredTry extends Omit<Try, 'code' | 'failures'>, Partial<Pick<Try, 'c
   readonly set?: Options
   /** The last campaign that had seen the finding. */
   readonly lastSeenIn?: string
+  readonly endedAt: string
   readonly others?: readonly string[]
 }
 
@@ -70,7 +73,7 @@ export function storeTry(
   changes: Options,
 ): void {
   const [file, lastSeenIn] = [join(root, triesFile), lastCampaignOf(reproducer)]
-  const stored: StoredTry & { endedAt: string } = {
+  const stored: StoredTry = {
     ...tried,
     reproducer: idWith(reproducer, changes),
     finding: reproducer.finding.signature,
@@ -89,7 +92,9 @@ export function readTries(root: string, { given, reproducers, changes }: Subject
   if (given.isFromFile) return []
   const { signature } = given.finding
   const ids = new Map(reproducers.flatMap((each) => [idOf(each), idWith(each, changes)].map((id) => [id, idOf(each)])))
+  const { seenAt = '' } = given
   const tries: Try[] = []
+  const older = new Set<string>()
   let campaign: string | undefined
   // A campaign that sees the finding has run unfixed code.
   const noteCampaign = (name: string | undefined): void => {
@@ -97,9 +102,10 @@ export function readTries(root: string, { given, reproducers, changes }: Subject
     campaign = name
   }
   for (const line of linesIn(join(root, triesFile))) {
-    const { finding, set = {}, lastSeenIn, others = [], code = 'current', ...tried } = line
+    const { finding, set = {}, lastSeenIn, endedAt, others = [], code = 'current', ...tried } = line
     const kinds = line.failures ?? [...(line.result === 'failed' ? [finding] : []), ...others].map(kindNamed)
     const failures = withName(kinds, signature)
+    if (endedAt < seenAt) for (const kind of kinds) older.add(kind.signature)
     const hasSameOptions = isDeepStrictEqual(set, changes)
     const reproducer = ids.get(line.reproducer)
     const common = { ...tried, failures, code: hasSameOptions ? code : 'old' }
@@ -113,7 +119,8 @@ export function readTries(root: string, { given, reproducers, changes }: Subject
     }
   }
   noteCampaign(lastCampaignOf(given))
-  return tries
+  const gone = readFindings(root).flatMap((finding) => (statusOf(finding) === 'gone' ? finding.signature : []))
+  return [sighting([...older].filter((each) => !isAmong(each, gone)).map(kindNamed)), ...tries]
 }
 
 /** The stored run of a reproducer, the failures that were known beside it, and the tries of its stored rate. */

@@ -8,7 +8,7 @@ import type { CampaignRun, Finding } from './finding.ts'
 import { findingCalled, findingsOf, withSighting } from './findings.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
-import { isOpen, rowOf, symptomsText } from './rows.ts'
+import { isOpen, kindsText, otherTexts, rowOf, symptomsText } from './rows.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
 const example = illegalRun().outcome!
@@ -82,6 +82,11 @@ const filed = (finding: Finding): Finding => ({ ...finding, issue: knownIssue('1
 test.each<[string, Problem[], string[]]>([
   ['problems after a broken rule are its symptoms', [lost, stale, twoLeaders, stuck], ['illegal/election-safety']],
   ['a later rule is a symptom of the first', [twoLeaders, rule('member-vanished', 3)], ['invariant/election-safety']],
+  [
+    'but not if a node breaks it by itself',
+    [twoLeaders, rule('term-went-back', 3)],
+    ['invariant/election-safety', 'invariant/term-went-back'],
+  ],
   [
     'an anomaly before a broken rule is not',
     [early, twoLeaders],
@@ -307,4 +312,23 @@ test('a failure that only a search has shown does not absorb the finding of that
     return findingsOf({ name: 'a', modes: ['sim'], system: 'x', runs, finished: 2 }, []).length
   }
   expect([false, true].map(countWith)).toEqual([1, 2])
+})
+
+test('a campaign counts all kinds of failure, and says which occurred without their finding', () => {
+  const findings = campaign('monday', [...times(3, lost, twoLeaders), ...times(1, lost), ...times(1, panic, stuck)])
+  const rows = findings.map((finding) => rowOf(finding, ''))
+  expect([kindsText(rows), ...rows.flatMap(otherTexts)]).toEqual([
+    '3 kinds of failure: 2 findings, and 1 that may be a symptom or a further bug',
+    'x/illegal/missing-write in 4 runs, 1 of them without this failure',
+  ])
+})
+
+test('a joined failure that remains after a fix becomes a finding', () => {
+  const known = campaign('monday', [...times(3, lost, twoLeaders), ...times(1, lost)])
+  const later = { name: 'verify', isFromCommand: true, runs: times(2, lost).map(runOf), finished: 2 }
+  expect(hitsOf(apply(known, { type: 'failed', campaign: later }))).toEqual({ 'illegal/election-safety': 2 })
+  expect(hitsOf(apply(known, { type: 'remained', campaign: later }))).toEqual({
+    'illegal/election-safety': 4,
+    'illegal/missing-write': 2,
+  })
 })

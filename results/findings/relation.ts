@@ -3,7 +3,7 @@
  *
  * - `failures.ts`, within a run: the times at which the failures began.
  * - `grouping.ts`, within a campaign: the runs in which they occurred.
- * - `wanted.ts`, for `shrink` and `verify`: the other stored findings.
+ * - `relationTo` in `wanted.ts`, for `shrink` and `verify`: the other stored findings.
  */
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
 

@@ -70,7 +70,15 @@ export const tables = {
       figure: [/^[\d,]+ runs: ([^;]*);/m, '$1'],
     },
   ],
-  fixes: [proofs('20 bugs that `verify` was tuned on', 'tuned'), proofs('20 other bugs', 'others')],
+  fixes: [
+    proofs('20 bugs that `verify` was tuned on', 'tuned'),
+    proofs('20 other bugs', 'others'),
+    {
+      title: '8 stores with three to five bugs at once',
+      command: 'scripts/bench/verify.ts --only many',
+      figure: [/^fixes beside other bugs confirmed: (.*)/m, '$1 | –'],
+    },
+  ],
   speed: [
     simulationSpeed('`library`: simulated runs per CPU second', {
       release: '934e25d',

@@ -1,0 +1,96 @@
+/** `verify` on simulated stores that have a second bug, or whose edit hides a failure instead of fixing it. */
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { statusOf } from '../../results/findings/findings.ts'
+import { readFindings } from '../../results/findings/store.ts'
+import { launch } from '../fixtures/launch.ts'
+
+const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-many-bugs-')))
+afterAll(() => fs.rmSync(dir, { recursive: true }))
+
+const [slow, long] = ['slow', 'long'].map((tag) => ({ tags: [tag], timeout: 900_000 }))
+
+function project(store: string, from = '../fixtures/stores') {
+  const cwd = fs.mkdtempSync(join(dir, 'project-'))
+  for (const file of [`${store}.mjs`, `${store}.yaml`])
+    fs.cpSync(join(import.meta.dirname, from, file), join(cwd, file))
+  return {
+    async typed(words: string): Promise<unknown[]> {
+      const { exitCode, stdout, stderr } = await launch(words.split(' '), { cwd })
+      return [exitCode, `${stdout}${stderr}`.trimEnd()]
+    },
+    edit(extension: string, text: string, replacement: string): void {
+      const file = join(cwd, `${store}.${extension}`)
+      const source = fs.readFileSync(file, 'utf8')
+      expect(source).toContain(text)
+      fs.writeFileSync(file, source.replace(text, replacement))
+    },
+    statuses: () => readFindings(join(cwd, 'results/runs')).map((each) => `${each.signature} ${statusOf(each)}`),
+  }
+}
+
+const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
+const twoBugs = 'simulate --system two-bugs.yaml --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
+const [term, writes] = ['two-bugs/invariant/term-went-back', 'two-bugs/illegal/missing-write']
+
+test('a store with two bugs is fixed one bug at a time, by the last line of each answer', long, async () => {
+  const { typed, edit, statuses } = project('two-bugs')
+  expect(await typed(`${twoBugs} --workload register`)).toEqual(
+    said(1, /kinds of failure: 1 finding, and .*\n {2}also +two-bugs\/illegal\/missing-write in 1 run; run \S+/s),
+  )
+  // A failure that is only listed under the finding has its own answer.
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, new RegExp(`^still failing: ${writes}$`, 'm')))
+
+  edit('mjs', "keepsTerm === 'kept' && ", '')
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(
+    said(
+      0,
+      new RegExp(
+        `^fixed: ${term}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*verify ${writes}(?!\n)$`,
+        'ms',
+      ),
+    ),
+  )
+  expect(statuses()).toEqual(expect.arrayContaining([`${writes} new`, `${term} gone`]))
+
+  edit('mjs', 'new Map()', "new Map(existsSync('data') ? JSON.parse(readFileSync('data', 'utf8')) : [])")
+  edit('mjs', '  response.end(JSON.stringify({ value', "  writeFileSync('data', JSON.stringify([...data]))\n$&")
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(0, new RegExp(`^fixed: ${writes}$`, 'm')))
+})
+
+test('a definition that no longer checks the rule is no fix', slow, async () => {
+  const { typed, edit, statuses } = project('two-bugs')
+  await typed(twoBugs)
+  edit('yaml', 'protocol: raft', '')
+  expect(await typed(`verify ${term}`)).toEqual(
+    said(2, /^undecided: .*the definition, in protocol\n.*can hide this failure.*issue \S+ --delete$/ms),
+  )
+  expect(statuses()).toContain(`${term} new`)
+})
+
+test('a crash that the definition now expects is no fix', slow, async () => {
+  const { typed, edit } = project('crashing')
+  await typed('simulate --system crashing.yaml --plain --seed v4-1 --faults none --time 4 --clients 2 --recovery 1000')
+  edit('yaml', 'nodes: 1', `nodes: 1\nexpectedCrashes: ["reading 'run'"]`)
+  expect(await typed('verify latest')).toEqual(said(1, /^still failing: .*the definition, in expectedCrashes\n/ms))
+})
+
+test('an edit that turns snapshots off is named', long, async () => {
+  const { typed, edit } = project('snapshotting')
+  await typed('simulate --system snapshotting.yaml --plain --seed v4-1 --faults kill --time 5 --clients 3')
+  edit('mjs', 'snapshotEvery = 5', 'snapshotEvery = Infinity')
+  expect(await typed('verify latest --for 10m')).toEqual(said(0, /changed +the tries had no snapshots taken/))
+})
+
+test('an edit that refuses the reads which were stale is named', long, async () => {
+  const { typed, edit } = project('raft', '../../docs/example')
+  await typed('simulate --system raft.yaml --nodes 3 --scenario sleeper --time 6 --clients 4 --jobs 1')
+  edit('mjs', 'let commitIndex', 'let heardAt = 0\n$&')
+  edit('mjs', '  peer.isBusy = true', '$&\n  const sentAt = Date.now()')
+  edit('mjs', '  if (response.success) peer.matchIndex', '  heardAt = sentAt\n$&')
+  const refusal = "if (command.f === 'read' && Date.now() - heardAt > 300) return respond(503, { error: 'not now' })"
+  edit('mjs', "  if (command.f === 'read' && log", `  ${refusal}\n$&`)
+  expect((await typed('verify raft/illegal/stale-read --for 10m'))[1]).toMatch(/changed +read now fails .*not now/)
+})
