@@ -1,11 +1,13 @@
 /** Stores the findings that a command has seen outside of a campaign. Its name stands in for that of the campaign. */
+import { rmSync } from 'node:fs'
+import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { findingNamed, isAmong } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { failuresIn, findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
-import { failsOften } from '../../results/findings/reproducers.ts'
+import { failsOften, runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/report/wording/html.ts'
@@ -138,6 +140,13 @@ export async function storeRemaining(root: string, verification: Verification): 
   return found
 }
 
+/** Removes the real tries of other failures that no finding has taken as its reproducer. */
+export function removeUncited(root: string, { failure, others }: Verification): void {
+  const needed = [...runsOf(readFindings(root)), basename(failure?.run.dir ?? '')]
+  for (const { dir } of others.map(({ made }) => made.finished.run))
+    if (dir !== undefined && !needed.includes(basename(dir))) rmSync(dir, { recursive: true, force: true })
+}
+
 function verifyName(): string {
   return `verify ${new Date().toISOString()}`
 }
@@ -145,11 +154,16 @@ function verifyName(): string {
 /** The try itself was chosen because it failed, so it is no part of the rate. */
 function measuredIn({ now, plan, used }: Verification, { failure, made }: OtherFailure): Shrunk | undefined {
   const drawn = now.filter(({ isExact, reproducer }) => reproducer === plan.id && !isExact)
-  if (!drawn.includes(made) || drawn.length === 1 || plan.isBranch || used.keepsSeed) return undefined
+  if (!drawn.includes(made) || drawn.length === 1 || plan.isBranch) return undefined
   const tries = drawn.filter((each) => each !== made)
   const isHit = (each: Made): boolean => hasKind(each, failure.signature)
   const failedTries = tries.flatMap((each) => (each.failures.length > 0 ? failedTryOf(each.finished, isHit(each)) : []))
-  return { rate: { hits: tries.filter(isHit).length, tries: tries.length }, failedTries, experiments: [] }
+  return {
+    rate: { hits: tries.filter(isHit).length, tries: tries.length },
+    failedTries,
+    experiments: [],
+    keepsSeed: used.keepsSeed,
+  }
 }
 
 function exampleFrom(root: string, { finished, failure }: Failed, measured?: Shrunk): Promise<Example | undefined> {

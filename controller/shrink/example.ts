@@ -126,6 +126,7 @@ function withFacts(outcome: Outcome, shrunk: Shrunk, mode: Example['mode']): Out
     ...rate,
     ...(failedSeeds.length > 0 && { failedSeeds }),
     ...(failedTries && { failedTries }),
+    ...(shrunk.keepsSeed && { keepsSeed: true }),
     experiments,
     ...(branch && { branch }),
     ...signatures,

@@ -54,6 +54,7 @@ export interface Shrunk {
   readonly secondsPerFailure?: number
   readonly branch?: BranchFacts
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
+  readonly keepsSeed?: boolean
   readonly experiments: readonly Experiment[]
 }
 

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
 import { doRunsHere, type RunsOptions } from '../batch/do-runs.ts'
@@ -13,7 +14,7 @@ import { withoutExaminations } from '../shrink/loop.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../simulate/old-code.ts'
 import { hidingFields, type Observed, observedIn } from './changes.ts'
 import { isFailed, kindsIn } from './comparison.ts'
-import { judged } from './judged.ts'
+import { isOfSystem, judged } from './judged.ts'
 import type { Evidence, Experiment, Runs, Search } from './next.ts'
 import { type Assignments, changesOf } from './options.ts'
 import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
@@ -196,12 +197,10 @@ export class Experiments {
   /** The files of a real try stay if the answer may cite it. */
   #isFirstOfKind(finished: FinishedRun): boolean {
     const current = this.made.filter(({ code }) => code === 'current')
-    const firstWith = (signature: string): Made | undefined =>
-      current.find(({ failures }) => failures.some((each) => each.signature === signature && !each.isSymptom))
-    const { failures = [] } = current.find((each) => each.finished === finished) ?? {}
-    return [current.find(isFailed), ...failures.map(({ signature }) => firstWith(signature))].some(
-      (each) => each?.finished === finished,
-    )
+    const firstWith = ({ signature }: RunFailure): Made | undefined =>
+      current.find((each) => failuresIn(each.finished.run).some((other) => other.signature === signature))
+    const firsts = [current.find(isFailed), ...failuresIn(finished.run).filter(isOfSystem).map(firstWith)]
+    return firsts.some((each) => each?.finished === finished)
   }
 
   /** Kept code that does not repeat its run may have other bugs, so it is not used. */

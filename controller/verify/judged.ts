@@ -11,6 +11,7 @@ import { outcomes } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { isCutShort } from '../batch/try-plans.ts'
 import { fewOks } from '../judge/reasons.ts'
+import { changedFields } from './changes.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
 import type { Judgement } from './tries.ts'
 
@@ -21,7 +22,9 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const found = failuresIn(run)
   const own = found.filter((each) => relationTo(finding, each) === 'same').map(({ signature }) => signature)
   const isNamed = (signature: string): boolean => own.includes(signature) || isAmong(signature, [finding.signature])
-  const excused = (outcome.expectedCrashes ?? []).map((name) => crashSignature(plan.system.name, name)).filter(isNamed)
+  // An edit may have turned the failure into a crash that the definition now tolerates.
+  const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(plan.system.name, name))
+  const excused = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
   const isIgnored = outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !isFromFile
   const failures = [...kindsOf(found), ...[...excused, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(
     (kind) => (isNamed(kind.signature) ? { ...kind, signature: finding.signature } : kind),
@@ -57,12 +60,12 @@ function displaces(other: RunFailure, { finding }: Reproducer, { outcome }: Fini
 
 /**
  * Whether another failure has ended a run too early, or stopped most operations. If the named one has occurred beside it,
- * the earlier rate includes that effect, and only a run with hardly any operations is left out.
+ * the earlier rate includes that effect, and a run with about as many operations counts.
  */
 function cutsOff(reproducer: Reproducer, finished: FinishedRun, isPricedIn: boolean): boolean {
   const { finding, operations = fewOks, plan, shownMs = Number.POSITIVE_INFINITY } = reproducer
   const { counts, examinations, isInterrupted, problems = [] } = finished.outcome
-  if (isPricedIn) return counts.ok * 10 < operations
+  if (isPricedIn && counts.ok * 2 >= operations) return false
   const [runawayUs = 0] = problems.find(({ outcome }) => outcome === 'runaway')?.timesUs ?? []
   const lastedMs = isInterrupted ? planTimeUs(runawayUs, examinations) / 1000 : (finished.mainMs ?? plan.durationMs)
   // An interrupted run has no recovery and no final reads.

@@ -64,10 +64,11 @@ test('a definition that no longer checks the rule is no fix', slow, async () => 
   const { typed, edit, statuses } = project('two-bugs')
   await typed(twoBugs)
   edit('yaml', 'protocol: raft', '')
+  await typed(twoBugs)
   expect(await typed(`verify ${term}`)).toEqual(
     said(2, /^undecided: .*the definition, in protocol\n.*can hide this failure.*issue \S+ --delete$/ms),
   )
-  expect(statuses()).toContain(`${term} new`)
+  expect(statuses()).toContain(`${term} known`)
 })
 
 test('a crash that the definition now expects is no fix', slow, async () => {
@@ -76,6 +77,30 @@ test('a crash that the definition now expects is no fix', slow, async () => {
   edit('yaml', 'nodes: 1', `nodes: 1\nexpectedCrashes: ["reading 'run'"]`)
   expect(await typed('verify latest')).toEqual(said(1, /^still failing: .*the definition, in expectedCrashes\n/ms))
 })
+
+test(
+  'a crash that an edit has only renamed is not fixed by campaigns, a saved reproducer or the definition',
+  long,
+  async () => {
+    const { typed, edit, statuses } = project('crashing')
+    const flags =
+      '--runs 1 --jobs 1 --faults none --scenario none --workload register --time 4 --clients 2 --recovery 1000'
+    await typed(`simulate --system crashing.yaml ${flags}`)
+    const [name] = String(statuses()).split(' ')
+    const expectUndecided = async (text: RegExp) =>
+      expect(await typed(`verify ${name} --for 10m`)).toEqual(said(2, text))
+    edit('mjs', 'compactor.run()', "throw new Error('no compactor')")
+    await typed(`simulate --system crashing.yaml ${flags}`)
+    await expectUndecided(/ new: \S+no-compactor/)
+    expect(await typed(`save ${name} saved.yaml`)).toEqual(said(0, /^wrote/))
+    expect(await typed('verify saved.yaml')).toEqual(said(1, /The failure is another one/))
+    await typed(`simulate --system crashing.yaml ${flags} --keep-going`)
+    expect(statuses()).toContain(`${name} not seen`)
+    await expectUndecided(/ new: \S+no-compactor/)
+    edit('yaml', 'nodes: 1', "nodes: 1\nexpectedCrashes: ['no compactor']")
+    await expectUndecided(/now tolerates a crash that is new/)
+  },
+)
 
 test('an edit that turns snapshots off is named', long, async () => {
   const { typed, edit } = project('snapshotting')

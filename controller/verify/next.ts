@@ -278,7 +278,7 @@ function newFailures(state: State): Runs | 'answer' | undefined {
 function looksSince({ candidates: [given], tries }: State, first: Try | undefined): number {
   const later = first === undefined ? [] : tries.slice(tries.indexOf(first))
   const looks = later.filter(({ code }) => code === 'old')
-  return looks.length - Number(looks[0]?.seed === given.storedSeed)
+  return looks.length - Number(looks.length > 0 && looks[0]?.seed === given.storedSeed)
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Mode } from '../../cluster/system/runtime.ts'
 import { historyTimeUs, planTimeUs } from '../../nemesis/plan/examination.ts'
 import { effectiveKinds, type Plan } from '../../nemesis/plan/plan.ts'
 import { causeOf, causesOf, findingNamed, isAmong } from '../../results/findings/causes.ts'
-import { failuresOf, focusedOn, kindsOf } from '../../results/findings/failures.ts'
+import { crashSignature, failuresOf, focusedOn, kindsOf } from '../../results/findings/failures.ts'
 import type { Example, Finding, Rate, Sighting } from '../../results/findings/finding.ts'
 import { isOwn } from '../../results/findings/grouping.ts'
 import { hasRecurred } from '../../results/findings/reproducers.ts'
@@ -84,7 +84,14 @@ export function reproducerGiven(root: string, given: string): Reproducer {
   const run = readWithoutHistory(other ?? resolveRunOrFinding(root, given).dir)
   const own = reproducerOfRun(root, run, other === undefined ? undefined : wantedNamed(given))
   const shrunk = shrunkFrom(own, root)
-  return shrunk ? { ...shrunk, seenAt: own.seenAt, otherPlans: own.mode === 'sim' ? [own.plan] : [] } : own
+  return shrunk
+    ? {
+        ...shrunk,
+        seenAt: own.seenAt,
+        older: [shrunk.older ?? [], own.older ?? []].flat(),
+        otherPlans: own.mode === 'sim' ? [own.plan] : [],
+      }
+    : own
 }
 
 /** The file in a run that names the reproducers which were made from it, by their cause. */
@@ -134,6 +141,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
   const { plan } = relocated({ plan: kept })
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
+  const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
   return {
     finding: { ...sought?.finding, ...finding },
     title,
@@ -141,8 +149,8 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     plan,
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
     ...measuredAs({ ...finding.example, finding }, run?.outcome?.reproducer),
-    older: olderThan(finding, run, root),
-    seenAt: finding.sightings.findLast(({ startedAt }) => startedAt)?.startedAt,
+    older: olderThan(finding, run, root, seenAt),
+    seenAt,
     definition: finding.definition ?? run?.environment.definition,
     otherPlans: mode === 'sim' ? otherPlansOf(stored, root) : [],
   }
@@ -175,14 +183,15 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
   const tracked = findingNamed(readFindings(root), finding.signature)
   const known = tracked && reproducerOfFinding(root, tracked)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
+  // The run of a search may have had the old code.
+  const seenAt = outcome.reproducer ? undefined : environment.startedAt
   const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
   return {
     ...own,
     ...factsOf(run, sought),
     ...measuredAs({ ...own, rate: { hits, tries }, ...(branch && { branch }) }, outcome.reproducer),
-    older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root),
-    // The run of a search may have had the old code.
-    seenAt: outcome.reproducer ? undefined : environment.startedAt,
+    older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root, seenAt),
+    seenAt,
     definition: tracked?.definition ?? environment.definition,
   }
 }
@@ -216,30 +225,28 @@ function factsOf(
 
 /**
  * Nothing records when a bug was fixed, and a finding that is stored by now may be an effect of the fix. So this lists only
- * the failures of the run and its search, the findings with an earlier run, and those of a campaign or a `verify`
- * that saw this bug.
+ * the failures of the run and its search, and those that were seen beside this bug, or before it was last seen.
  */
-function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string): string[] {
-  const isOfVerify = ({ campaign }: Sighting): boolean => /^verify \d{4}-/.test(campaign)
-  // The names of other commands do not tell their calls apart.
-  const unfixed = sightings.flatMap((each) =>
-    each.hits > 0 && (!each.isFromCommand || isOfVerify(each)) ? each.campaign : [],
-  )
-  const isOpen = ({ status }: Sighting): boolean => status !== 'gone'
-  const findings = readFindings(root)
-  const stored = findings.flatMap((other) => {
-    const sinceGone = other.sightings.slice(other.sightings.findLastIndex((each) => !isOpen(each)) + 1)
-    const beside = sinceGone.filter(({ campaign }) => unfixed.includes(campaign))
-    // The name of a run begins with its time.
-    const hasEarlierRun = run !== undefined && (other.example.run ?? run.name) < run.name
-    const isOlder =
-      beside.length > 0 || (hasEarlierRun && other.sightings.every((each) => isOpen(each) && !isOfVerify(each)))
-    return isOlder ? [other.signature, ...beside.flatMap(({ others = {} }) => Object.keys(others))] : []
+function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string, seenAt = ''): string[] {
+  // Only the names of campaigns and of `verify` tell their calls apart.
+  const unfixed = sightings.filter((each) => showsCause(each) && (!each.isFromCommand || each.startedAt))
+  const isOlder = ({ campaign, startedAt = seenAt }: Sighting): boolean =>
+    startedAt < seenAt || unfixed.some((each) => each.campaign === campaign)
+  const stored = readFindings(root).flatMap(({ signature, sightings: all }) => {
+    const older = all.slice(all.findLastIndex(({ status }) => status === 'gone') + 1).filter(isOlder)
+    return older.flatMap(({ others = {} }) => [signature, ...Object.keys(others)])
   })
   const { counted = [], others = [] } = run?.outcome?.reproducer ?? {}
   const kinds = run?.outcome ? kindsOf(failuresOf(run.plan.system.name, run.outcome)) : []
-  const seen = [...kinds.map(({ signature }) => signature), ...counted, ...others]
+  const tolerated = (run?.outcome?.expectedCrashes ?? []).map((name) =>
+    crashSignature(run?.plan.system.name ?? '', name),
+  )
+  const seen = [...kinds.map(({ signature }) => signature), ...tolerated, ...counted, ...others]
   return [...new Set([...stored, ...seen, ...(run?.outcome?.ignoredError ? [ignoredError] : [])])]
+}
+
+function showsCause({ hasOnlyJoined, hits }: Sighting): boolean {
+  return hits > 0 && !hasOnlyJoined
 }
 
 /** Returns `undefined` if the reproducer has only a plan. */
@@ -255,13 +262,13 @@ function measuredAs(
     mode,
     rate,
   }: Pick<Example, 'branch' | 'mode' | 'rate'> & Pick<Reproducer, 'finding'>,
-  { counted, failedSeeds, failedTries }: Partial<ReproducerFacts> = {},
+  { counted, failedSeeds, failedTries, keepsSeed = false }: Partial<ReproducerFacts> = {},
 ): Pick<Reproducer, 'branch' | 'failedTries' | 'keepsSeed' | 'rate'> {
   // Releases up to 0.4.0 did not store which hit had which name.
   const name = counted?.every((each) => isAmong(each, [signature])) ? signature : undefined
   const branched = branch && { branch: { ...branch, failedTries: triesOfRate(branch.rate, name) } }
   if (!rate?.tries) return { keepsSeed: mode === 'real', ...branched }
-  return { keepsSeed: false, rate, failedTries: failedTries ?? triesOfRate(rate, name, failedSeeds), ...branched }
+  return { keepsSeed, rate, failedTries: failedTries ?? triesOfRate(rate, name, failedSeeds), ...branched }
 }
 
 /** The hits of a rate of which only the figures are stored. Without a signature, they may have had any form of the bug. */

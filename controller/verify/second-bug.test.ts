@@ -88,6 +88,10 @@ test('the named failure also counts as a symptom, and the answer points to the f
   )
 })
 
+test('the answer describes the named failure, although its run has a worse one', async () => {
+  expect(await verified([both])).toMatch(/failure +Broken Raft invariant/)
+})
+
 test('a proof beside another failure that lacks only time is completed by the next call', async () => {
   const [tries, changed] = [[lostWrite, {}], { older: [missingWrite] }] as const
   expect(await verified(tries, changed, 35_000)).toMatch(

@@ -38,7 +38,7 @@ export function tableOf(state: State): string[] {
   const rows = [
     ['', 'before', 'now'],
     [labelOf(named), cell(rateOf(earlier, isNamed), true), cell(orAll(rateOf(tested, isNamed), isNamed), false)],
-    ...others.map((row) => (isFromFile ? row.slice(0, 3) : row)),
+    ...others.map((row) => (isFromFile ? row.slice(0, 3).with(1, '-') : row)),
     ...(isRateOfForms ? [['any form of this bug', cell(forms[0], true), cell(forms[1], false)]] : []),
   ]
   const widths = [22, 10, 10].map((least, at) => Math.max(least, ...rows.map((row) => (row[at]?.length ?? 0) + 1)))

@@ -1,8 +1,7 @@
 /** Words the experiments and the answer of a verification, for the terminal and the library. */
 import { dirname } from 'node:path'
 import type { Options } from '../../cluster/base/settings.ts'
-import { failuresOf, focusedOn } from '../../results/findings/failures.ts'
-import { relationTo } from '../../results/findings/wanted.ts'
+import { failuresOf, withProblemNamed } from '../../results/findings/failures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline/headline.ts'
 import { count, plural } from '../../results/report/wording/figures.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
@@ -11,7 +10,7 @@ import { changedFields, hidingFields } from './changes.ts'
 import { compare, drawnFrom, isFailed, isRarer, rateOf, type Standing, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem } from './judged.ts'
-import { type Evidence, type Experiment, searchOfOldCode, stateOf } from './next.ts'
+import { type Evidence, type Experiment, type State, searchOfOldCode, stateOf } from './next.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
 import { tableOf } from './table.ts'
 import type { OtherFailure, Verification } from './verify.ts'
@@ -51,9 +50,13 @@ export function experimentText(experiment: Experiment): string {
 }
 
 /** `passed   12.3 s  3 of 5 passes`. */
-export function tryText({ code, finished: { outcome, run }, reason, result }: Made, standing: Standing): string {
+export function tryText({ code, finished, reason, result }: Made, standing: State): string {
+  const { outcome, plan, run } = finished
   const progress = code === 'current' && standing.passes > 0 ? passesText(standing) : ''
-  const detail = result === 'passed' ? progress : (reason ?? headlineOf(outcome).title)
+  const detail =
+    result === 'passed'
+      ? progress
+      : (reason ?? headlineOf(withProblemNamed(plan.system.name, outcome, standing.named)).title)
   return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${detail}`.trimEnd()
 }
 
@@ -118,7 +121,7 @@ function failureText({ finding }: Reproducer, { failure }: Verification): string
   if (failure === undefined) return ''
   const { outcome, plan } = failure
   if (failuresOf(plan.system.name, outcome).length === 0) return `${outcome.expectedCrashes?.join(', ')}`
-  return explanationOf(focusedOn(plan.system.name, outcome, (each) => relationTo(finding, each) === 'same'))
+  return explanationOf(withProblemNamed(plan.system.name, outcome, finding.signature))
 }
 
 function otherText({ failure, made }: OtherFailure): string {
@@ -151,6 +154,7 @@ function failingAdvice({ plan: { system } }: Reproducer, verification: Verificat
   return [
     failure?.outcome.expectedCrashes &&
       'The definition lists a crash in expectedCrashes, which excuses it but is no fix.',
+    occurrences.length === 0 && 'The failure is another one, but a saved reproducer must pass in every way.',
     isPartial && 'The failure has become rarer, so the edit may be a partial fix.',
     isSymptom && 'It occurred only after another failure, which may cause it. Fix that one first.',
     all.length > 0 && `The reproducer has its own options, unless you set them: ${all.join(', ')}.`,
@@ -176,6 +180,11 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       otherText(added),
     ]
   }
+  if (newer.length > 0 && others.every(({ isNew }) => !isNew))
+    return [
+      'The definition now tolerates a crash that is new since the edit, which may be the same bug in another form.',
+    ]
+  if (verification.isInterrupted) return ['The call was interrupted. The next one continues its count.']
   const last = now.at(-1)
   if (last === undefined) {
     const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`

@@ -108,11 +108,13 @@ export function readTries(root: string, { given, reproducers, changes }: Subject
     if (endedAt < seenAt) for (const kind of kinds) older.add(kind.signature)
     const hasSameOptions = isDeepStrictEqual(set, changes)
     const reproducer = ids.get(line.reproducer)
-    const common = { ...tried, failures, code: hasSameOptions ? code : 'old' }
+    const isNamed = failures.some((each) => each.signature === signature)
+    // For a saved reproducer, any failure has counted.
+    const result = tried.result === 'failed' && !isNamed ? 'neither' : tried.result
+    const common = { ...tried, failures, result, code: hasSameOptions ? code : 'old' }
     if (reproducer === undefined) {
       // The tries of other plans and findings matter only if they show this failure.
-      if (failures.some((each) => each.signature === signature))
-        tries.push({ ...common, result: 'failed', purpose: 'measure', isExact: true })
+      if (isNamed) tries.push({ ...common, result: 'failed', purpose: 'measure', isExact: true })
     } else {
       if (common.code === 'current') noteCampaign(lastSeenIn)
       tries.push({ ...common, reproducer })

@@ -153,7 +153,8 @@ test('it does give passes if the named failure has occurred beside it', async ()
   const failedTries = ['a', 'b', 'c', 'd'].map((seed) => ({ seed, failures, isHit: true }) as const)
   const reproducer = { ...measured, shownMs: 1_000, failedTries }
   expect((await verified(() => ({ ...crash, mainMs: 500 }), { reproducer })).answer).toBe('fixed')
-  expect((await verified(() => ({ ...crash, counts: few.counts }), { reproducer })).answer).toBe('undecided')
+  const earlier = { ...crash, mainMs: 500, counts: { ...few.counts, ok: 300 } }
+  expect((await verified(() => earlier, { reproducer })).answer).toBe('undecided')
 })
 
 test('a rate whose hits had several names proves nothing while one of them remains', async () => {

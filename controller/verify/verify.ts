@@ -40,6 +40,7 @@ export interface Verification extends State {
   /** The reproducer of the last tries: the given one, its branch, or a better one. */
   readonly used: Reproducer
   readonly hasDiverged: boolean
+  readonly isInterrupted: boolean
   /** What else has changed in the tries. */
   readonly differences: readonly string[]
 }
@@ -62,7 +63,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   onBegin?.(experiments.evidence)
   for (let last = ''; ; ) {
     const step = decide()
-    if (typeof step === 'string') return resultOf(experiments, step, trials.root)
+    if (typeof step === 'string') return resultOf(experiments, step, trials)
     const isOver = (): boolean => nameOf(decide()) !== nameOf(step)
     if (nameOf(step) !== last) onExperiment?.(step)
     last = nameOf(step)
@@ -74,7 +75,11 @@ function nameOf(step: Experiment | Answer): string {
   return typeof step === 'string' ? step : `${step.reason} ${step.code} ${'other' in step ? step.other?.signature : ''}`
 }
 
-async function resultOf(experiments: Experiments, answer: Answer, root: string): Promise<Verification> {
+async function resultOf(
+  experiments: Experiments,
+  answer: Answer,
+  { root, signal }: VerifyOptions['trials'],
+): Promise<Verification> {
   const { changes, evidence, given, hasDiverged, made } = experiments
   if (answer === 'fixed') experiments.storeProof()
   const state = stateOf(evidence)
@@ -109,6 +114,7 @@ async function resultOf(experiments: Experiments, answer: Answer, root: string):
     others: others.sort((a, b) => Number(b.isNew) - Number(a.isNew) || depthOf(a, b) || timesOf(b) - timesOf(a)),
     used,
     hasDiverged,
+    isInterrupted: signal.aborted,
     differences: differences({
       failed: before,
       old: experiments.observedOld,

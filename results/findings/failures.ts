@@ -8,6 +8,7 @@ import { explain } from '../report/headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem, problemsOf } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
+import { isAmong } from './causes.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
 import { deepestFirst, type Failure, type Layer, relate } from './relation.ts'
 import { formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
@@ -65,6 +66,12 @@ export function crashSignature(system: string, name: string): string {
 /** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
 export function focusedOn(system: string, judged: Outcome, isWanted: (failure: RunFailure) => boolean): Outcome {
   return groupsOf(system, judged).find(({ failure }) => isWanted(failure))?.focused ?? judged
+}
+
+/** The outcome with the problem of this signature as its headline, even if that is a symptom. Unchanged if there is none. */
+export function withProblemNamed(system: string, judged: Outcome, signature: string): Outcome {
+  const problem = problemsOf(judged).find((each) => isAmong(signatureOf(caused(system, each).failure), [signature]))
+  return problem === undefined || problem === problemsOf(judged)[0] ? judged : withHeadline(judged, problem, problem)
 }
 
 interface Caused {

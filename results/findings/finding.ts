@@ -93,6 +93,8 @@ export interface Sighting {
   readonly symptoms?: Readonly<Record<string, number>>
   /** The other causes that were joined to the finding, each with the number of runs in which it was more than a symptom. */
   readonly joined?: Readonly<Record<string, number>>
+  /** No run had the cause in the name of the finding. */
+  readonly hasOnlyJoined?: true
   /** All other kinds of failure in these runs, joined or not. Absent if an older version has stored the sighting. */
   readonly others?: Readonly<Record<string, OtherKind>>
   /** After a retest without a failure: the tries in a row that its reproducer has passed, and how many it must. */

@@ -75,7 +75,8 @@ export function isProvisional({ isByCause, issue, sightings }: Finding, campaign
 function seenFinding(group: Group, stored: Finding | undefined, campaign: CampaignRuns): Finding | undefined {
   const { name, finished, isFromCommand, startedAt, revision, passes = [], issues, definition } = campaign
   const hits = group.members.length
-  const found = continued(stored, namedAfterWorst(group, stored), { campaign: name, hits })
+  const named = namedAfterWorst(group, stored)
+  const found = continued(stored, named, { campaign: name, hits })
   if (found === undefined) return undefined
   const before = statusOf(withoutCampaign(upToCampaign(found, name), name))
   const seen: Sighting = {
@@ -86,13 +87,14 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
     hits,
     runs: finished,
     ...figuresOf(group.members, found),
+    ...(named === undefined && { hasOnlyJoined: true }),
     ...(revision && { revision }),
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
   // A fix during this campaign does not outdate the line for its earlier failures.
   const listing = issues && listingOf(upToCampaign(found, name), seen, issues)
   return withSighting(
-    { ...found, ...(definition && { definition }) },
+    { ...found, ...(named && definition && { definition }) },
     { ...seen, ...(lastPassed && { lastPassed }), ...listing },
   )
 }

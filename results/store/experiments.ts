@@ -26,6 +26,8 @@ export interface ReproducerFacts {
   /** The signatures of the failures in these rates, and of the search's other failures. Absent in older runs. */
   readonly counted?: readonly string[]
   readonly others?: readonly string[]
+  /** The tries were real, and all had the seed of the plan. */
+  readonly keepsSeed?: boolean
   /** Those of the tries that had any failure. Absent in older runs. */
   readonly failedTries?: readonly FailedTry[]
 }

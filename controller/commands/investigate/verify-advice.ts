@@ -1,5 +1,6 @@
 /** The command to run after an answer of `verify`. These commands lead from one bug to the next, and then to a campaign. */
 import { join } from 'node:path'
+import type { Options } from '../../../cluster/base/settings.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
@@ -9,6 +10,7 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { defaultRoot, files } from '../../../results/store/run.ts'
 import { hidingFields } from '../../verify/changes.ts'
+import { campaignOptions, withChanges } from '../../verify/options.ts'
 import type { Reproducer } from '../../verify/reproducer.ts'
 import { isUntested, setFlags } from '../../verify/text.ts'
 import type { Verification } from '../../verify/verify.ts'
@@ -24,7 +26,7 @@ interface Call {
 
 export function stepAfter(verification: Verification, { reproducer, given, root, remaining }: Call): NextStep {
   const { answer, changes, named, newer, now } = verification
-  const { isFromFile, mode, plan, planFile } = reproducer
+  const { isFromFile, plan, planFile } = reproducer
   const withOptions = (command: string): string => `${command} ${setFlags(changes)}`.trimEnd()
   // `latest` has moved on by now.
   const name = given === 'latest' && planFile ? join(planFile, '..') : given
@@ -56,9 +58,20 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
     failureNamed(finding).system === systemWord(plan.system.name)
   const open = other ?? (isFromFile ? undefined : readFindings(root).find(isOpen))
   if (open) return open === other ? fix(open) : { ...fix(open), purpose: `Test the next open finding, or fix it first` }
-  const search = `npx faultline ${mode === 'sim' ? 'simulate' : 'campaign'} --system ${quoted(plan.system.name)}`
-  return {
-    purpose: 'Look for further bugs',
-    command: withOptions(`${search}${root === defaultRoot ? '' : ` --root ${quoted(root)}`}`),
-  }
+  return { purpose: 'Look for further bugs', command: campaignCommand(reproducer, changes, root) }
+}
+
+/** With the options of the reproducer and of the fix, but without those that a campaign draws. */
+function campaignCommand({ mode, plan }: Reproducer, changes: Options, root: string): string {
+  const { bug, name, options } = withChanges(plan, changes).system
+  const usual = campaignOptions(plan, mode, { system: name, bug: plan.system.bug })
+  const isOwn = (option: string): boolean => option in changes || (option in usual && options[option] !== usual[option])
+  return [
+    `npx faultline ${mode === 'sim' ? 'simulate' : 'campaign'} --system ${quoted(name)}`,
+    bug && `--bug ${quoted(bug)}`,
+    setFlags(Object.fromEntries(Object.entries(options).filter(([option]) => isOwn(option)))),
+    root !== defaultRoot && `--root ${quoted(root)}`,
+  ]
+    .filter(Boolean)
+    .join(' ')
 }

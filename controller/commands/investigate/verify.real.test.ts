@@ -31,7 +31,9 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
     said(1, /^still failing: .+\n +before +now\n {2}stale read.* seen +4 of \d+$/m),
   )
   expect(await typed(`verify ${finding} --set bug= --for 0s`)).toEqual(said(2, /^undecided: /m))
-  expect(await typed(`verify ${finding} --set bug=`)).toEqual(said(0, /^fixed: /m))
+  expect(await typed(`verify ${finding} --set bug=`)).toEqual(
+    said(0, /^fixed: .*^ {2}npx faultline simulate --system raft-kv$/ms),
+  )
   expect(await typed(`replay ${finding} --set bug=`)).toEqual(said(0, /npx faultline verify \S+ --set bug=$/m))
   expect(await typed(`replay ${finding}`)).toEqual(said(1, /^identical: /))
   expect(await typed(`check ${finding}`)).toEqual(said(1, /stale read/i))

@@ -19,7 +19,7 @@ import { reproducerNamed } from '../../verify/reproducer-file.ts'
 import { experimentText, openingText, passesText, tryText, verificationText } from '../../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../../verify/verify.ts'
 import { addYes, duration, jobsOption, setOption, timeLeft } from '../options.ts'
-import { OtherFindings, storeAnswer, storeExample, storeRemaining } from '../store-findings.ts'
+import { OtherFindings, removeUncited, storeAnswer, storeExample, storeRemaining } from '../store-findings.ts'
 import { stepAfter } from './verify-advice.ts'
 
 interface VerifyCommandOptions {
@@ -110,6 +110,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   storeAnswer(root, [reproducer, verification.used], verification)
   const remaining = isFromFile ? [] : await storeRemaining(root, verification)
   await searched?.store(campaign)
+  if (!isFromFile) removeUncited(root, verification)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   const { command, purpose } = stepAfter(verification, { reproducer, given, root, remaining })
