@@ -174,7 +174,9 @@ export class Experiments {
       const drawn = seed ?? `${isDelayed ? delayed.prefix : ''}${nextSeed()}`
       const own = planOfTry(this.reproducer(reproducer), code === 'old' ? {} : this.changes, drawn)
       const aimed = other?.focus === undefined ? own : this.#aimedAt(other.signature, other.focus, own)
-      const plan = runsToEnd ? runningToEnd(aimed) : aimed
+      // With another end, a run would have another fingerprint before its branch.
+      const isBranch = aimed === own && this.reproducer(reproducer).keptFingerprint !== undefined
+      const plan = runsToEnd && !isBranch ? runningToEnd(aimed) : aimed
       const asBefore = code === 'old' && this.#keptCode
       yield asBefore ? asBefore.planOf({ ...plan, system: this.reproducer(reproducer).plan.system }) : plan
     }
