@@ -92,16 +92,6 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
   }
 }
 
-/** Returns nothing in the same cases. */
-export function storedResponses(dir: string): ResponseCounts | undefined {
-  try {
-    return responseCountsOf(readRun(dir).history)
-  } catch (error) {
-    if (error instanceof DamagedRunError) return undefined
-    throw error
-  }
-}
-
 export function finishedRun(
   { id, mode, group, plan, repeat, isSteered }: PlannedRun,
   outcome: Outcome,

@@ -1,12 +1,14 @@
 /** Says what else an edit has changed, because a failure can also disappear without a fix. */
 import { dirname } from 'node:path'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Layer } from '../../results/findings/relation.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { share } from '../../results/report/wording/figures.ts'
 import { situationNames, situationTitles } from '../../results/situations/count.ts'
-import type { RunSituations } from '../../results/situations/of-run.ts'
-import type { ResponseCounts } from '../../results/situations/responses.ts'
-import { type FinishedRun, storedCounts, storedResponses } from '../batch/finished-run.ts'
+import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
+import { type ResponseCounts, responseCountsOf } from '../../results/situations/responses.ts'
+import { DamagedRunError, readRun } from '../../results/store/load.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
 import { systemNamed } from '../plan/parts.ts'
 import type { Reproducer } from './reproducer.ts'
 
@@ -50,14 +52,25 @@ export function hidingFields(reproducer: Reproducer): string[] {
   return changedFields(reproducer).filter((field) => pattern.test(field) && !(revealing.test(field) && isAdded(field)))
 }
 
-export function observedIn({ responses, run: { dir, situations } }: FinishedRun): Observed {
-  return { situations, responses: responses ?? (dir === undefined ? undefined : storedResponses(dir)) }
+export function observedIn({ plan, responses, run: { dir, situations } }: FinishedRun): Observed {
+  return responses || dir === undefined ? { situations, responses } : (observedAt(dir, plan)[0] ?? {})
 }
 
 /** The stored run of a reproducer, if it has one. */
-export function observedBefore({ planFile }: Reproducer): Observed[] {
-  const dir = planFile && dirname(planFile)
-  return dir ? [{ situations: storedCounts(dir).situations, responses: storedResponses(dir) }] : []
+export function observedBefore({ plan, planFile }: Reproducer): Observed[] {
+  return planFile === undefined ? [] : observedAt(dirname(planFile), plan)
+}
+
+/** The stored plan may name a definition that has moved since. */
+function observedAt(dir: string, plan: Plan): Observed[] {
+  try {
+    const run = readRun(dir)
+    const situations = situationsOf({ ...run, mode: run.environment.mode, plan, kind: systemNamed(plan.system.name) })
+    return [{ situations, responses: responseCountsOf(run.history) }]
+  } catch (error) {
+    if (error instanceof DamagedRunError) return []
+    throw error
+  }
 }
 
 /** Fewer tries may miss a situation by chance. */
