@@ -93,7 +93,8 @@ async function confirmed(
   const again = await inNewProcess(job)
   const hash = hashOf(again)
   if (hashOf(first) !== hash) {
-    const observed = { ...job, isObserved: true }
+    // The new process may have found a leak at another step, at which its repetitions must end too.
+    const observed = { ...job, cutoff: again.run.cutoff, isObserved: true }
     const [a, b] = [await inNewProcess(observed), await inNewProcess(observed)]
     if (hashOf(a) !== hash || hashOf(b) !== hash) {
       const difference = firstDifference(a.observed, b.observed) ?? 'Two further runs were equal.'
