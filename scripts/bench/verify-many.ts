@@ -115,7 +115,7 @@ async function runWith(
     const { plan } = finished
     const system = { ...plan.system, name: join(dirs.fixed, 'kv.yaml') }
     const again = await simulate({ id: '1', mode: 'sim', group: '', plan: { ...plan, system }, isTry: true })
-    return !isDeepStrictEqual(again.responses, finished.responses)
+    return !isAmong(signature, signaturesOf(again)) || !isDeepStrictEqual(again.responses, finished.responses)
   }
   process.chdir(dirs.project)
   return firstRun({ flags: ['--first-seed', seed], runs: mostRuns, isWanted })
