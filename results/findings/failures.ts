@@ -8,10 +8,9 @@ import { explain } from '../report/headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem, problemsOf } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
-import { isAmong } from './causes.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
 import { deepestFirst, type Failure, type Layer, relate } from './relation.ts'
-import { formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
+import { failureNamed, formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
 export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
@@ -70,7 +69,9 @@ export function focusedOn(system: string, judged: Outcome, isWanted: (failure: R
 
 /** The outcome with the problem of this signature as its headline, even if that is a symptom. Unchanged if there is none. */
 export function withProblemNamed(system: string, judged: Outcome, signature: string): Outcome {
-  const problem = problemsOf(judged).find((each) => isAmong(signatureOf(caused(system, each).failure), [signature]))
+  const problem = problemsOf(judged).find(
+    (each) => relate(caused(system, each).failure, failureNamed({ signature })) === 'same',
+  )
   return problem === undefined || problem === problemsOf(judged)[0] ? judged : withHeadline(judged, problem, problem)
 }
 
