@@ -37,7 +37,7 @@ export interface FailedPlan {
   readonly oldCode?: OldCode | undefined
   /** A run of it that can be stored. Without time for a search, it spares a simulation. */
   readonly recorded?: SimulatedRun | undefined
-  /** What is known about it without a search. */
+  /** The failure rate that earlier tries have measured. It is stored if there is no time for a search. */
   readonly measured?: Shrunk | undefined
 }
 

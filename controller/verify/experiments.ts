@@ -124,7 +124,7 @@ export class Experiments {
     return made
   }
 
-  /** Ends the count, so that a later call proves the fix anew. */
+  /** Records that the answer was `fixed`. The next call then counts its passes from zero. */
   storeProof(): void {
     const names = { reproducer: idOf(this.given), seed: '', call: this.evidence.call }
     this.#store({

@@ -124,6 +124,11 @@ function inTurn(...outcomes: readonly FakeOutcome[]): () => FakeOutcome {
   return () => outcomes[at++ % outcomes.length] ?? {}
 }
 
+test('a try that fails in a new way is no pass', async () => {
+  const { answer, passes, plans } = await verified(() => ({ outcome: 'node-crash' }))
+  expect([answer, passes, plans.length]).toEqual(['undecided', 0, 5])
+})
+
 test('a bug that has become a crash is not fixed, however many calls try it', async () => {
   for (let call = 0; call < 3; call++) {
     const { answer, passes, text } = await verified(inTurn({}, {}, crash))
