@@ -168,7 +168,9 @@ function rateOfUnfixedCode(state: State): Experiment | 'answer' | undefined {
   const { mode, now, old, plan, rate } = state
   if (!now.some(isFailed)) return undefined
   const own = rateOf(drawnFrom(now, plan.id), isFailed, ({ result }) => result !== 'neither')
-  const mayBeRarer = own.hits < own.tries * wilson(rate).low
+  // One failed run cannot tell a partial fix from none. A few more tries can, if the failure was frequent.
+  const isUntold = mode === 'sim' && !isRare(rate) && own.tries < fewestInTable
+  const mayBeRarer = isUntold || own.hits < own.tries * wilson(rate).low
   const hits = own.hits + (mayBeRarer ? 0 : rate.hits)
   // The next call can measure kept code instead.
   const most = old === 'kept code' && rate.hits === 0 ? fewTries[mode] : mostMeasuring[mode]
