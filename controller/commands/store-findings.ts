@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { findingNamed, isAmong } from '../../results/findings/causes.ts'
-import type { RunFailure } from '../../results/findings/failures.ts'
+import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { failuresIn, findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
@@ -15,14 +15,17 @@ import { readWithoutHistory } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { asWord } from '../batch/planned-runs.ts'
-import { failedTryOf, keepingOthers } from '../batch/try-plans.ts'
+import { failedTryOf, keepingOthers, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { relocated } from '../plan/relocate.ts'
+import { passesNeeded } from '../shrink/chance.ts'
 import { realExample, simulatedExample } from '../shrink/example.ts'
 import type { Shrunk } from '../shrink/shrink.ts'
-import { hasKind } from '../verify/comparison.ts'
+import { closeIdleProcesses, runSimulated, type SimulatedRun } from '../simulate/simulate.ts'
+import { drawnFrom, hasKind } from '../verify/comparison.ts'
 import type { Made } from '../verify/experiments.ts'
-import type { Reproducer } from '../verify/reproducer.ts'
+import { lastSeedOf, planOfTry, randomSeed } from '../verify/plans.ts'
+import { idOf, type Reproducer, reproducerOfFinding } from '../verify/reproducer.ts'
 import type { OtherFailure, Verification } from '../verify/verify.ts'
 
 /** Collects the new findings that the tries of another one show. */
@@ -99,9 +102,10 @@ const fewestTries = 5
 
 /**
  * Groups the other failures of a verification into findings, as a campaign does. Each gets a try as its reproducer, with
- * the rate of the other tries, unless it has a good one. Returns these findings.
+ * the rate of the other tries, unless it has one that still fails. Returns these findings.
  */
-export async function storeRemaining(root: string, verification: Verification): Promise<Finding[]> {
+export async function storeRemaining(trials: Omit<Trials, 'mode'>, verification: Verification): Promise<Finding[]> {
+  const { root } = trials
   const { answer, now, used } = verification
   const isApart = answer === 'fixed' || (answer === 'undecided' && now.length >= fewestTries)
   const others = verification.others.filter(
@@ -131,13 +135,45 @@ export async function storeRemaining(root: string, verification: Verification): 
     if (finding === undefined) continue
     const measured = measuredIn(verification, other)
     const isWanted = finding.example.run === undefined || (!failsOften(finding.example) && measured?.rate?.hits)
-    const example = isWanted && (await exampleFrom(root, { ...other, finished: other.made.finished }, measured))
+    const type = isWanted ? 'reproduced' : (await isOutdated(finding, verification, trials)) && 'outdated'
+    const example = type && (await exampleFrom(root, { ...other, finished: other.made.finished }, measured))
     const { signature } = finding
-    found.push(
-      (example && findingNamed(record(root, { type: 'reproduced', signature, example }), signature)) || finding,
-    )
+    found.push((example && findingNamed(record(root, { type, signature, example }), signature)) || finding)
   }
   return found
+}
+
+/** A reproducer that passes so often is replaced, although a rare one may only have been lucky. */
+const mostRechecks = { real: 3, sim: 8 }
+
+/**
+ * Two bugs can have one name. If the edit has fixed the one that the reproducer shows, the next call would find nothing
+ * left to fix.
+ */
+async function isOutdated(
+  finding: Finding,
+  { changes, now, plan: { id }, used }: Verification,
+  trials: Omit<Trials, 'mode'>,
+): Promise<boolean> {
+  const own = reproducerOfFinding(trials.root, finding)
+  if (own?.mode !== used.mode) return false
+  // The tries with this plan have just failed.
+  if (
+    idOf({ ...own, finding: used.finding }) === id &&
+    drawnFrom(now, id).some((each) => hasKind(each, finding.signature))
+  )
+    return false
+  const { mode, plan, rate } = own
+  const times = Math.min(mostRechecks[mode], rate?.hits ? passesNeeded(rate) : Number.POSITIVE_INFINITY)
+  const seeds = [lastSeedOf(plan), ...Array.from({ length: times - 1 }, randomSeed)]
+  const isHit = ({ run }: FinishedRun): boolean =>
+    kindsOf(failuresIn(run)).some(({ signature }) => isAmong(signature, [finding.signature]))
+  const { hits, tries } = await tryPlans(
+    seeds.map((seed) => planOfTry(own, changes, seed)),
+    { ...trials, mode, isKept: () => false },
+    { isHit, isOver: (tried) => tried.hits.length > 0 },
+  )
+  return hits.length === 0 && tries === times
 }
 
 /** Removes the real tries of other failures that no finding has taken as its reproducer. */
@@ -166,10 +202,20 @@ function measuredIn({ now, plan, used }: Verification, { failure, made }: OtherF
   }
 }
 
-function exampleFrom(root: string, { finished, failure }: Failed, measured?: Shrunk): Promise<Example | undefined> {
+/** The simulated tries that have run again with their messages. One of them may show several findings. */
+const recordings = new WeakMap<FinishedRun, SimulatedRun>()
+
+async function exampleFrom(
+  root: string,
+  { finished, failure }: Failed,
+  measured?: Shrunk,
+): Promise<Example | undefined> {
   const { plan, run } = finished
   const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
-  return run.dir === undefined
-    ? simulatedExample({ plan, repeat: undefined, measured }, soughtOf(failure), asItIs)
-    : realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
+  if (run.dir !== undefined) return realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
+  // The try was the first run, so this one is its repetition in a new process.
+  closeIdleProcesses()
+  const recorded = recordings.get(finished) ?? (await runSimulated(plan, { repeats: 'never' }))
+  recordings.set(finished, recorded)
+  return simulatedExample({ plan, repeat: undefined, recorded, measured }, soughtOf(failure), asItIs)
 }

@@ -24,6 +24,7 @@ import {
   withUsualEnd,
 } from '../batch/try-plans.ts'
 import { withBranch } from '../simulate/branches.ts'
+import { firstPlanMs } from './focus.ts'
 import { type Loop, roundedMs, unrolled } from './loop.ts'
 
 /** The tries of one loop. */
@@ -35,6 +36,8 @@ export interface Tally {
   readonly deepHits: number
   /** The hits that ended the main phase early. */
   readonly earlyHits: number
+  /** The time of the plan at which each hit showed. */
+  readonly hitsMs: readonly number[]
   readonly failedTries: readonly FailedTry[]
   readonly passes: number
   /** The time of all tries, and that of their main phases. */
@@ -50,6 +53,7 @@ export const untried: Tally = {
   hits: 0,
   deepHits: 0,
   earlyHits: 0,
+  hitsMs: [],
   failedTries: [],
   passes: 0,
   seconds: 0,
@@ -229,6 +233,7 @@ export class Attempts {
       hits: tally.hits + Number(isHit),
       deepHits: tally.deepHits + Number(isDeep),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
+      hitsMs: isHit ? [...tally.hitsMs, firstPlanMs(finished, this.sought)] : tally.hitsMs,
       failedTries: isFailure(run.outcome) ? [...tally.failedTries, failedTryOf(finished, isHit)] : tally.failedTries,
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,

@@ -1,9 +1,9 @@
-/** Compares passes in a row with an earlier rate. The head of `controller/verify/tries.ts` has the argument. */
+/** Compares passes in a row with an earlier rate. The head of `controller/verify/comparison.ts` has the argument. */
 import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 
 const risk = 0.05
-const simulated = { least: 10, mostAdded: 100, mostAddedToSaved: 30 }
+const simulated = { riskShare: 1 / 40, least: 10, mostAdded: 100, mostAddedToSaved: 30 }
 
 /** A simulated rate is measured until so many hits. More would take more tries than they save in a proof. */
 export const proofHits = 6
@@ -18,11 +18,16 @@ export function passesNeeded(rate: Rate, attempt = 1): number {
 
 /**
  * The same for a simulation. Its tries are cheap, and any edit shifts their timing, which can lower the rate. So it accepts
- * only the square of the risk. That doubles the passes of a well-known rate, and adds more if a few hits may have been luck.
+ * only a 40th of the risk. That doubles the passes of a well-known rate, and adds more if a few hits may have been luck.
  */
 export function simulatedPassesNeeded(rate: Rate, attempt = 1): number {
   const most = passesNeeded(rate, attempt) + simulated.mostAdded
-  return Math.max(simulated.least, passesFor(rate, { allowed: riskOf(attempt) ** 2, most }))
+  return Math.max(simulated.least, passesFor(rate, { allowed: riskOf(attempt) * simulated.riskShare, most }))
+}
+
+/** Whether further hits could not shorten a simulated proof. */
+export function isShortestProof(rate: Rate): boolean {
+  return rate.hits > 0 && simulatedPassesNeeded(rate) === simulated.least
 }
 
 /** A saved reproducer runs with every build, which gives a bug many chances to show. A doubling is margin enough. */

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
+import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan/plan.ts'
 import { planProblem } from '../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
+import { ruleProblem } from '../../results/store/problems.ts'
 import { withoutSteps } from '../plan/fewer-faults.ts'
 import { planOf } from '../planner/planner.ts'
 import { candidatesOf, focusedPlans } from './focus.ts'
@@ -51,6 +53,20 @@ test.each([
   const all = candidatesOf(...crashed(scripted, plays, atMs)).map(({ key }) => key)
   expect(all.slice(0, keys.length)).toEqual(keys)
   expect(all).toEqual(expect.arrayContaining(['s1', 's5 s6', 'whole']))
+})
+
+test('a rule that broke in the sweep is first tried with the sweep alone', () => {
+  const [run] = crashed(scripted, plays, 0)
+  const rule = (name: string, atMs: number) =>
+    ruleProblem({ name, sentence: '', timeUs: atMs * 1000 } as BrokenInvariant)
+  const problems = [rule('term-went-back', 60_000), rule('log-matching', 14_000)]
+  const outcome: Outcome = { ...run.outcome, outcome: 'invariant', problems }
+  const { failure, finding } = soughtOf(failuresOf(scripted.system.name, outcome)[0]!)
+  const first = (isNarrowed: boolean) =>
+    candidatesOf({ ...run, outcome }, { failure, finding: { ...finding, isNarrowed } })[0]
+  expect(first(true)).toMatchObject({ key: 'sweep', loop: { plan: { sweep: true, faults: [], durationMs: 2_000 } } })
+  // An earlier rule may be the same bug.
+  expect(first(false)?.key).toBe('s4')
 })
 
 test('a scenario that plays again is the same candidate', () => {

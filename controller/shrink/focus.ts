@@ -7,6 +7,7 @@ import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
+import { isAmbiguousLoss } from '../../results/findings/origins.ts'
 import { type Sought, shows } from '../../results/findings/wanted.ts'
 import type { Loss } from '../../results/store/origin.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
@@ -57,12 +58,9 @@ export function focusedTries(run: FailedRun, sought: Sought, leastMs = 0): Plan[
   return (durationMs > run.plan.durationMs ? plans : plans.slice(0, -1)).slice(0, mostTries)
 }
 
-/** A missing write is named after any power cut since it was last seen. An election before that cut may have lost it too. */
+/** Whether the run allows another cause than the one in the name of its failure. */
 export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
-  return lossesOf(soughtProblems(run, sought)).some(({ elections, outages }) => {
-    const cut = outages.find(({ hadUnsyncedData }) => hadUnsyncedData)
-    return cut !== undefined && elections.some(({ timeUs }) => timeUs < cut.timeUs)
-  })
+  return lossesOf(soughtProblems(run, sought)).some(isAmbiguousLoss)
 }
 
 /** When the failure first showed, which may be in the sweep. A failed recovery gets the end of the main phase. */
@@ -73,6 +71,11 @@ export function shownMs(run: FailedRun, sought: Sought): number {
   // An examination waits for long after the damage.
   if (lastUs !== undefined) return Math.min(firstMs, lastUs / 1000)
   return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, examinations) / 1000
+}
+
+/** The time of the plan at which the failure first showed. It lies after the main phase for most lost writes and stalls. */
+export function firstPlanMs(run: FailedRun, sought: Sought): number {
+  return Math.max(0, planMsOf(run, firstMsOf(soughtProblems(run, sought)) * 1000))
 }
 
 /** Whether tries should end at the broken rule of this failure, because clients noticed it much later or never. */
@@ -96,7 +99,7 @@ function firstMsOf(problems: readonly Problem[]): number {
 export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const { plan } = run
   const problems = soughtProblems(run, sought)
-  const firstMs = Math.max(0, planMsOf(run, firstMsOf(problems) * 1000))
+  const firstMs = firstPlanMs(run, sought)
   const moments = momentsOf(run, problems, firstMs)
   const { sweep: _sweep, ...unswept } = plan
   const whole: Loop = { plan: mayNeedSweep(run, problems, firstMs) ? plan : unswept }
@@ -127,11 +130,15 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const until = (ms: number): Loop => changed(whole, { durationMs: Math.min(plan.durationMs, roundedMs(ms)) })
   const isBeforeFaults = run.evidence !== undefined && plays.every(({ fromMs }) => fromMs > firstMs)
   const faultless = withoutFaults(until(2 * firstMs + 2_000))
+  // A kill of the sweep may be all that a broken rule needs. The sweep begins only after a failover.
+  const isBySweep = whole.plan.sweep === true && sought.failure.layer === 'rule'
+  const onlySweep = changed(withoutFaults(until(2_000)), opening ? { examination: opening } : {})
   const all: Candidate[] = [
     ...(isBeforeFaults ? [{ key: 'no faults', loop: faultless, weight: isExamined ? 0.4 : 2 }] : []),
     ...(isBeforeFaults && opening
       ? [{ key: 'opening', loop: changed(faultless, { examination: opening }), weight: isExamined ? 2 : 1 }]
       : []),
+    ...(isBySweep ? [{ key: 'sweep', loop: onlySweep, weight: 1.5 }] : []),
     ...windows,
     ...singles,
     ...pairs,
@@ -178,8 +185,11 @@ const farShares = { before: 0.2, after: 0.08 }
 function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): readonly Problem[] {
   if (outcome === undefined) return []
   const failures = failuresOf(plan.system.name, outcome).filter((failure) => shows(failure, finding))
-  const isPart = ({ name, type }: Problem, { layer, symptoms }: RunFailure): boolean =>
-    type === 'anomaly' ? symptoms.includes(name) : type === layer
+  const isPart = ({ name, type }: Problem, { layer, signature, symptoms }: RunFailure): boolean => {
+    if (type === 'anomaly') return symptoms.includes(name)
+    // One bug often breaks several rules, and the first of them is closest to the damage.
+    return type === layer && !(type === 'rule' && finding.isNarrowed && !signature.endsWith(`/${name}`))
+  }
   return problemsOf(outcome).filter((problem) => failures.some((failure) => isPart(problem, failure)))
 }
 

@@ -1,5 +1,4 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
-import type { Sought } from '../../results/findings/wanted.ts'
 import { type Attempts, costOf, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
 import { proofHits, simulatedPassesNeeded } from './chance.ts'
 import { type Candidate, candidatesOf, type FailedRun } from './focus.ts'
@@ -21,8 +20,8 @@ interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
   running: number
 }
 
-/** The hits that confirm a loop. */
-const enoughHits = { sim: 4, real: 2 }
+/** The hits that confirm a loop. A proof measures its loop again at once, so it needs fewer. */
+const enoughHits = { sim: 4, real: 2, proof: 3 }
 /** The phase also ends after this many tries, with a confirmed loop or without one. */
 const mostTries = { confirmed: 40, unconfirmed: 150 }
 /** A reader can follow this many faults. */
@@ -35,7 +34,8 @@ const fewFaults = 6
 export async function locate(run: FailedRun, attempts: Attempts, limits: LocateLimits): Promise<Measured | undefined> {
   const { mode, sought } = attempts
   const arms: Arm[] = candidatesOf(run, sought).map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
-  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enoughHits[mode] && isFaithful(tally)
+  const enough = enoughHits[limits.isForProof && mode === 'sim' ? 'proof' : mode]
+  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enough && isFaithful(tally)
   const isReadable = ({ isBroad, tally }: Arm): boolean =>
     !isBroad &&
     costOf(tally, mode) / tally.hits <= quickMs / 1000 &&
@@ -66,8 +66,7 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   })
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
-  const best = arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
-  return best?.key === 'whole' && limits.isForProof ? withoutQuietEnd(best, run, sought) : best
+  return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
 }
 
 /** A better loop would shorten the rate and the proof. The search may spend half of the tries that it could save. */
@@ -77,16 +76,9 @@ function isWorthProving(tally: Tally, spent: number): boolean {
     const rate = { hits: proofHits, tries: Math.ceil(proofHits / share) }
     return rate.tries + simulatedPassesNeeded(rate)
   }
-  return isFaithful(tally) && hits >= 3 && hits < tries && 2 * spent >= triesFor(hits / tries) - triesFor(1)
-}
-
-/** If the run and its best repetition both failed early, the rest of the plan would only lengthen each pass of a proof. */
-function withoutQuietEnd({ loop, tally }: Measured, run: FailedRun, sought: Sought): Measured {
-  const [first, again] = [run, tally.best].map(
-    (each) => each && candidatesOf(each, sought).find(({ key }) => key === 'start'),
+  return (
+    isFaithful(tally) && hits >= enoughHits.proof && hits < tries && 2 * spent >= triesFor(hits / tries) - triesFor(1)
   )
-  if (first === undefined || again === undefined) return { loop, tally }
-  return { loop: first.loop.plan.durationMs > again.loop.plan.durationMs ? first.loop : again.loop, tally }
 }
 
 /**

@@ -88,17 +88,38 @@ test('the rate comes from tries that did not choose the plan', async () => {
   expect((await shrink({ plan }, stuck, { forMs, trials, onProgress })).rate).toEqual({ hits: 3, tries: 150 })
 })
 
-test('a search for a proof removes nothing from a loop that fails, and ends at the sixth hit of its rate', async () => {
+test('a search for a proof removes nothing from a loop that fails, and ends when more hits would save no pass', async () => {
   const phases = new Map<string, number>()
   const onProgress = ({ phase, tries }: Progress): unknown => phases.set(phase, tries)
   const found = await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress, isForProof: true })
-  expect(Object.fromEntries(phases)).toEqual({ locate: 4, rate: 10, experiments: 10 })
+  expect(Object.fromEntries(phases)).toEqual({ locate: 3, rate: 8, experiments: 8 })
   expect(found).toMatchObject({
-    rate: { hits: 6, tries: 6 },
+    rate: { hits: 5, tries: 5 },
     experiments: [],
     hit: { plan: { clients: plan.clients } },
   })
-  expect(found.failedTries?.map(({ seed }) => seed)).toEqual(['try-5', 'try-6', 'try-7', 'try-8', 'try-9', 'try-10'])
+  expect(found.failedTries?.map(({ seed }) => seed)).toEqual(['try-4', 'try-5', 'try-6', 'try-7', 'try-8'])
+})
+
+test.each([
+  ['ends soon after its hits, if they all came early', 1_000, 3_000],
+  ['becomes no longer if they came late', 59_000, 60_000],
+])('the plan for a proof %s', async (_what, atMs, durationMs) => {
+  const problem = {
+    type: 'recovery',
+    outcome: 'stuck',
+    name: 'stuck',
+    cause: '',
+    count: 1,
+    timesUs: [atMs * 1000],
+  } as const
+  let runs = 0
+  const trials = changing(
+    stuckIf(() => ++runs % 3 !== 0),
+    (finished) => ({ ...finished, outcome: { ...finished.outcome, problems: [problem] } }),
+  )
+  const { hit } = await shrink({ plan }, stuck, { forMs, trials, isForProof: true })
+  expect(hit?.plan.durationMs).toBe(durationMs)
 })
 
 test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', async () => {

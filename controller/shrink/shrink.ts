@@ -17,9 +17,9 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { Attempts, type Counting, fitted, type Measured, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
-import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
+import { isShortestProof, mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
 import { experimentsOn } from './experiments.ts'
-import { aimsAtRule, type FailedRun, isAmbiguous } from './focus.ts'
+import { aimsAtRule, type FailedRun, firstPlanMs, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
 import { reduce } from './reduce.ts'
@@ -76,6 +76,8 @@ const lateTries = { frequent: 12, rare: 30 }
 const firstRateShare = 0.4
 /** A simulated plan gets a branch if its proof would need more passes. */
 const affordablePasses = 20
+/** The margin of a plan for a proof, beyond the latest of its few hits. */
+const afterHit = { factor: 1.5, ms: 1_500 }
 const rateTries = { sim: 20, real: 5 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
@@ -87,7 +89,7 @@ const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
   real: ({ tries }) => tries >= rateTries.real,
   sim: ({ hits, tries }) => tries >= rateTries.sim && (hits >= rare.hits || tries >= rare.tries),
 }
-const isKnownForProof: IsKnown = ({ hits, tries }) => hits >= proofHits || tries >= rare.tries
+const isKnownForProof: IsKnown = (rate) => rate.hits >= proofHits || isShortestProof(rate) || rate.tries >= rare.tries
 
 export async function shrink(failed: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
   const { trials, forMs, onProgress, isForProof = false, runsToEnd, seedPrefix } = search
@@ -107,10 +109,12 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
   try {
     enter('locate')
     const { any, better } = locateShares[mode]
-    const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + any * forMs, isForProof }
+    // A proof has no phase that could improve a loop later.
+    const betterShare = isForProof && mode === 'sim' ? any : better
+    const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + any * forMs, isForProof }
     smallest = (await locate(run, attempts, limits)) ?? smallest
 
-    if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest) }
+    if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest, mode, firstPlanMs(run, sought)) }
     else {
       enter('reduce')
       smallest = await reduce(smallest, attempts, {
@@ -172,11 +176,18 @@ function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number)
   return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
 }
 
-/** Each pass takes the whole main phase, so a loop that always fails becomes no longer. */
-function quickestToProve(measured: Measured): Loop {
+/**
+ * Each pass takes the whole main phase, so a loop ends soon after its latest hit. A single hit says little, so the failed
+ * run then counts as a second one. A longer loop needs fewer passes, which pays only for the slow start of real nodes.
+ */
+function quickestToProve(measured: Measured, mode: Trials['mode'], failedAtMs: number): Loop {
   const { loop, tally } = measured
+  const latestMs = Math.max(...tally.hitsMs, tally.hits < 2 ? failedAtMs : 0)
+  const enoughMs = roundedMs(afterHit.factor * latestMs + afterHit.ms)
+  const mayGrow = mode === 'real' && tally.hits < tally.tries && enoughMs >= loop.plan.durationMs
   const fit = isRare(tally) ? loop : fitted(measured, 'sim', 2)
-  return tally.hits === tally.tries && fit.plan.durationMs > loop.plan.durationMs ? loop : fit
+  if (mayGrow || tally.hits === 0) return fit
+  return changed(loop, { durationMs: Math.min(enoughMs, fit.plan.durationMs, loop.plan.durationMs) })
 }
 
 /** Takes back as much of a longer duration as would leave no time for two passes. */

@@ -78,5 +78,5 @@ test.each<[string, ReturnType<typeof runWith>, string[]]>([
   ],
 ])('what is said about tries with %s', (_title, now, sentences) => {
   const failed = [runWith({ 'status 409: ask n1': 10 }, 1)]
-  expect(differences({ failed, old: [], now: [now, now, now] })).toEqual(sentences)
+  expect(differences({ failed, old: [], alike: failed, now: [now, now, now] })).toEqual(sentences)
 })

@@ -80,8 +80,18 @@ const notableShare = 0.05
 /** Faults cause these errors, so they say nothing about an edit. */
 const ofNetwork = /^(?!status).*(time|conn|socket|closed|EPIPE)/i
 
-/** Sentences about the situations of the `failed` runs that no try reaches `now`, and about errors that no `old` run had. */
-export function differences({ failed, old, now }: Record<'failed' | 'old' | 'now', readonly Observed[]>): string[] {
+interface Compared {
+  /** The runs with the named failure. */
+  readonly failed: readonly Observed[]
+  /** All runs of the old code. */
+  readonly old: readonly Observed[]
+  /** The runs of the old code with the plan of the tries. The faults of a plan decide how many operations fail. */
+  readonly alike: readonly Observed[]
+  readonly now: readonly Observed[]
+}
+
+/** Sentences about the situations of the failed runs that no try reaches now, and about operations that now fail. */
+export function differences({ failed, old, alike, now }: Compared): string[] {
   if (failed.length === 0 || now.length < fewestTries) return []
   const reaches = (name: keyof RunSituations) => (each: Observed) => typeof each.situations?.[name] === 'number'
   const lost = situationNames.filter((name) => failed.every(reaches(name)) && !now.some(reaches(name)))
@@ -91,9 +101,7 @@ export function differences({ failed, old, now }: Record<'failed' | 'old' | 'now
   const known = new Set([...operations].flatMap((f) => [...endsOf([...failed, ...old], f).keys()]))
   return [
     ...(lost.length > 0 ? [`the tries had no ${titles}, unlike ${runs}`] : []),
-    ...[...operations].flatMap(
-      (f) => failingText(f, { before: endsOf([...failed, ...old], f), now: endsOf(now, f), known }) ?? [],
-    ),
+    ...[...operations].flatMap((f) => failingText(f, { before: endsOf(alike, f), now: endsOf(now, f), known }) ?? []),
   ]
 }
 

@@ -23,7 +23,8 @@ import { causeOf, isAmong } from '../../results/findings/causes.ts'
 import type { Kind } from '../../results/findings/failures.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import { wilson } from '../../results/findings/findings.ts'
-import { isVague, relate } from '../../results/findings/relation.ts'
+import { isStaleRead } from '../../results/findings/origins.ts'
+import { isVague, type Layer, relate } from '../../results/findings/relation.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import type { Try } from './tries.ts'
@@ -31,6 +32,7 @@ import type { Try } from './tries.ts'
 export interface Question {
   /** The signature of the failure that may be fixed. */
   readonly named: string
+  readonly layer?: Layer | undefined
   readonly mode: Mode
   /** The reproducer is a regression test. */
   readonly isFromFile?: boolean | undefined
@@ -66,7 +68,7 @@ export interface Standing {
 }
 
 export function compare(question: Question): Comparison {
-  const { tries, call, named } = question
+  const { tries, call } = question
   const before = tries.filter(({ code }) => code === 'old')
   const current = tries.filter(({ code }) => code === 'current')
   // Calls may overlap, so they are ordered by their last try.
@@ -75,14 +77,14 @@ export function compare(question: Question): Comparison {
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
     const [hasFailed, isCounted] = [own.some(isFailed), own[0]?.purpose === 'test' || count.length > 0]
     count.push(...own)
-    if (hasFailed || newerIn(own, before, named).length > 0) {
+    if (hasFailed || newerIn(own, before, question).length > 0) {
       attempt += isCounted ? 1 + Number(count.some(({ isRelated }) => isRelated)) : 0
       if (hasFailed) before.push(...count)
       count = []
     } else if (own.some(({ isProof }) => isProof)) count = []
   }
   const now = current.filter((each) => each.call === call)
-  return { ...question, before, now, count: [...count, ...now], attempt, newer: newerIn(now, before, named) }
+  return { ...question, before, now, count: [...count, ...now], attempt, newer: newerIn(now, before, question) }
 }
 
 export function standingOf(comparison: Comparison, reproducer: string): Standing {
@@ -142,20 +144,26 @@ export function assumedRate(runsPerFailure: number, tries: number): Rate {
 }
 
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
-function newerIn(tries: readonly Try[], before: readonly Try[], named: string): string[] {
+function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
   const others = kindsIn(tries, ({ isSymptom, signature }) => !isSymptom && signature !== named)
   if (others.length === 0) return []
   const unfixed = new Set(before.filter((each) => each.code === 'old' && isFailed(each)).map(({ call }) => call))
   const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
   const older = kindsIn(known).map(({ signature }) => signature)
-  const remaining = others.filter(({ signature }) => isAmong(signature, older))
+  const isOld = ({ alias = '', signature }: Kind): boolean => isAmong(signature, older) || isAmong(alias, older)
+  const all = tries.flatMap(({ failures }) => failures)
+  const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
   // Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain.
   const isExplained = (kind: Kind): boolean =>
     remaining.some((other) => {
       const [a, b] = [failureNamed(other), failureNamed(kind)]
       return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
     })
-  return others.filter((kind) => !remaining.includes(kind) && !isExplained(kind)).map(({ signature }) => signature)
+  // An old stale read stands for the others even if these tries lack it, unless it may be the named failure.
+  const isRead = (signature: string): boolean => isStaleRead(failureNamed({ signature }))
+  const hadReads = layer !== undefined && !isVague(failureNamed({ signature: named, layer })) && older.some(isRead)
+  const isNew = (kind: Kind): boolean => !isExplained(kind) && !(hadReads && isRead(kind.signature))
+  return others.filter((kind) => !remaining.includes(kind) && isNew(kind)).map(({ signature }) => signature)
 }
 
 /** Each cause once, in the order of their first tries. */

@@ -2,10 +2,12 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, assert, expect, test } from 'vitest'
+import { findingNamed } from '../../results/findings/causes.ts'
 import { statusOf } from '../../results/findings/findings.ts'
-import { readFindings } from '../../results/findings/store.ts'
+import { readFindings, record } from '../../results/findings/store.ts'
 import { launch } from '../fixtures/launch.ts'
+import { withoutFaults } from '../shrink/loop.ts'
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-many-bugs-')))
 afterAll(() => fs.rmSync(dir, { recursive: true }))
@@ -16,7 +18,9 @@ function project(store: string, from = '../fixtures/stores') {
   const cwd = fs.mkdtempSync(join(dir, 'project-'))
   for (const file of [`${store}.mjs`, `${store}.yaml`])
     fs.cpSync(join(import.meta.dirname, from, file), join(cwd, file))
+  const root = join(cwd, 'results/runs')
   return {
+    root,
     async typed(words: string): Promise<unknown[]> {
       const { exitCode, stdout, stderr } = await launch(words.split(' '), { cwd })
       return [exitCode, `${stdout}${stderr}`.trimEnd()]
@@ -27,7 +31,7 @@ function project(store: string, from = '../fixtures/stores') {
       expect(source).toContain(text)
       fs.writeFileSync(file, source.replace(text, replacement))
     },
-    statuses: () => readFindings(join(cwd, 'results/runs')).map((each) => `${each.signature} ${statusOf(each)}`),
+    statuses: () => readFindings(root).map((each) => `${each.signature} ${statusOf(each)}`),
   }
 }
 
@@ -58,6 +62,24 @@ test('a store with two bugs is fixed one bug at a time, by the last line of each
   edit('mjs', 'new Map()', "new Map(existsSync('data') ? JSON.parse(readFileSync('data', 'utf8')) : [])")
   edit('mjs', '  response.end(JSON.stringify({ value', "  writeFileSync('data', JSON.stringify([...data]))\n$&")
   expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(0, new RegExp(`^fixed: ${writes}$`, 'm')))
+})
+
+test('a remaining failure gets a new reproducer only if its old one passes', long, async () => {
+  const { typed, edit, root } = project('two-bugs')
+  const example = () => findingNamed(readFindings(root), writes)?.example
+  await typed(`${twoBugs} --workload register`)
+  edit('mjs', "keepsTerm === 'kept' && ", '')
+  await typed(`verify ${term} --for 10m`)
+  const first = example()
+  assert(first?.plan && first.rate?.hits)
+  await typed(`verify ${term} --for 10m`)
+  expect(example()).toEqual(first)
+
+  // Without a kill, it passes like the reproducer of another bug with this name that has been fixed.
+  const plan = withoutFaults({ plan: { ...first.plan, sweep: false } }).plan
+  record(root, { type: 'outdated', signature: writes, example: { ...first, plan } })
+  await typed(`verify ${term} --for 10m`)
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, /^still failing: /m))
 })
 
 test('a definition that no longer checks the rule is no fix', slow, async () => {

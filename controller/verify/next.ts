@@ -67,6 +67,8 @@ export interface Search extends Pick<Try, 'code'> {
   readonly forMs: number
   /** The failures that occur now. The search must not take them for the named one. */
   readonly others: readonly string[]
+  /** One of them may be the same bug in another form, so only the named failure counts. */
+  readonly isNarrowed: boolean
 }
 
 export type Experiment = Runs | Search
@@ -90,7 +92,7 @@ const mostBesideNew = 30
 /** A count in the table needs so many tries. */
 export const fewestInTable = 3
 /** A search pays if the proof needs more passes and more time than this. It gets this share of the remaining time. */
-const searching = { old: { passes: 60, ms: 45_000, share: 0.8 }, current: { passes: 100, ms: 0, share: 0.5 } }
+const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { passes: 100, ms: 0, share: 0.5 } }
 
 type Step = (state: State) => Experiment | 'answer' | undefined
 
@@ -227,13 +229,12 @@ function search(state: State, code: Try['code']): Search | undefined {
   const { count, leftMs, named, now, passes, plan, searches } = state
   const { share, ...least } = searching[code]
   const others = kindsIn(now, ({ signature }) => signature !== named).map(({ signature }) => signature)
-  const isKnown = ({ others: known }: Search): boolean =>
-    kindsIn(count.filter(({ isRelated }) => isRelated)).every(({ signature }) => known.includes(signature))
+  const isNarrowed = count.some(({ isRelated }) => isRelated)
   // A count that has begun goes on if it can end in time.
   const mostMs = code === 'old' && passes > 0 ? Math.max(least.ms, leftMs) : least.ms
   const isLong = missing(state) >= least.passes && missing(state) * plan.passMs > mostMs
-  if (searches === undefined || !isLong || searches.length > 1 || searches.some(isKnown)) return undefined
-  return { reason: 'search', code, forMs: share * leftMs, others }
+  if (searches === undefined || !isLong || searches.some((each) => each.isNarrowed === isNarrowed)) return undefined
+  return { reason: 'search', code, forMs: share * leftMs, others, isNarrowed }
 }
 
 /** More failures of the old code pay if they save more passes than they cost tries. They get half of the time. */
@@ -271,9 +272,8 @@ function newFailures(state: State): Runs | 'answer' | undefined {
   const runs = { ...onOldCode(state), reason: 'other failure', isExact: true, other: { signature } } as const
   const same = looks < 3 ? showing[looks] : undefined
   if (same && mode === 'sim') return { ...runs, reproducer: same.reproducer, seed: same.seed }
-  const isOfPlan = drawnFrom(showing, plan.id).length > 0
-  if (isOfPlan && looks % 2 === 0) return runs
-  return { ...runs, other: { signature, focus: isOfPlan ? looks >> 1 : looks } }
+  if (looks % 2 === 1) return { ...runs, other: { signature, focus: looks >> 1 } }
+  return { ...runs, reproducer: (drawnFrom(showing, plan.id)[0] ?? showing[0])?.reproducer ?? plan.id }
 }
 
 /** The number of tries that the old code has had since this one, apart from its stored run. */

@@ -25,6 +25,8 @@ export interface BetterSearch extends Search {
   readonly hit: FinishedRun | undefined
   /** The signatures that do not count as this bug. */
   readonly others: readonly string[]
+  /** Neither does any other form of it. Default: false. */
+  readonly isNarrowed?: boolean
   /** Receives the result, so that the finding can keep it. */
   readonly onExample: (failed: { finished: FinishedRun; failure: RunFailure }, example: Example) => void
 }
@@ -47,10 +49,10 @@ export async function betterThan(given: Reproducer, search: BetterSearch): Promi
   if (run?.outcome === undefined || failure === undefined) return {}
   const { finding, mode } = given
   const otherCauses = [...(finding.otherCauses ?? []), ...others]
-  const { isForProof = false } = search
+  const { isForProof = false, isNarrowed = false } = search
   // A broken rule is the same failure whether or not clients notice it.
   const aim = isForProof && failure.layer === 'rule' ? { ...failure, outcome: 'invariant' as const } : failure
-  const sought = { failure: aim, finding: { ...finding, otherCauses, countsAsSymptom: isForProof } }
+  const sought = { failure: aim, finding: { ...finding, otherCauses, countsAsSymptom: isForProof, isNarrowed } }
   const { name: id, plan, outcome } = run
   const hit = oldCode ? undefined : (search.hit ?? (await failingTry(run, sought, search)))
   const finished = oldCode ? finishedRun({ id, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 }) : hit

@@ -1,6 +1,7 @@
 /** What `verify` says about a fixed bug while the store has another failure. */
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { illegalRun } from '../../results/store/examples.fixture.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import type { Problem } from '../../results/store/problems.ts'
 import { planOf } from '../planner/planner.ts'
@@ -57,6 +58,33 @@ test.each<[string, FakeOutcome, string]>([
     new RegExp(`^undecided: .* new: ${name}\n.*same bug in another form`, 's'),
   )
   expect(await verified([other, {}], { older: [name] })).toMatch(new RegExp(`^fixed: .* remains: ${name}\n`, 's'))
+})
+
+test.each([
+  ['may have been lost in an election too', 'fixed', 1e6],
+  ['was lost in that cut', 'undecided', 3e6],
+])('an old lost write stands for one after a power cut that %s: %s', async (_title, answer, electedUs) => {
+  const loss = { type: 'loss', outages: [{ timeUs: 2e6, hadUnsyncedData: true }], elections: [{ timeUs: electedUs }] }
+  const [problem] = lostWrite.problems ?? []
+  const afterCut = { ...lostWrite, problems: [{ ...problem, origin: { kind: 'power-cut', facts: [loss] } }] }
+  const { plans: _plans, ...system } = fakeSystem(() => afterCut as unknown as FakeOutcome)
+  const trials = { root, signal: new AbortController().signal, ...system }
+  expect((await verify({ ...reproducer, older: [missingWrite] }, { trials, forMs: 400_000 })).answer).toBe(answer)
+})
+
+test('an old wrong read stands for one with another name, but not if the named failure is a wrong read', async () => {
+  const staleRead = failing({
+    outcome: 'illegal',
+    type: 'anomaly',
+    name: 'stale read',
+    anomaly: { ...illegalRun().outcome!.anomaly!, class: 'stale read' },
+    origin: { kind: 'unknown', facts: [] },
+  })
+  const older = ['raft-kv/illegal/stale-read-from-deposed-leader']
+  const finding = { signature: 'raft-kv/illegal/stale-read-from-follower', sightings: [], layer: 'read' } as const
+  expect(await verified([staleRead, {}])).toMatch(/^undecided: /)
+  expect(await verified([staleRead, {}], { older })).toMatch(/^fixed: /)
+  expect(await verified([staleRead, {}], { older, finding })).toMatch(/^undecided: /)
 })
 
 test('the table has each failure before and after the fix', async () => {

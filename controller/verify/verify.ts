@@ -21,7 +21,7 @@ export const usualVerifyMs = 300_000
 export interface VerifyOptions extends ExperimentOptions {
   readonly forMs: number
   readonly onBegin?: (evidence: Evidence) => void
-  /** Called before each experiment, unless it only continues the last one. */
+  /** Called before the first experiment of each kind. */
   readonly onExperiment?: (experiment: Experiment) => void
 }
 
@@ -61,12 +61,12 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   const leftMs = (): number => (hasTime && !trials.signal.aborted ? endMs - nowOf(trials) : 0)
   const decide = (): Experiment | Answer => next(experiments.evidence, leftMs())
   onBegin?.(experiments.evidence)
-  for (let last = ''; ; ) {
+  for (const announced = new Set<string>(); ; ) {
     const step = decide()
     if (typeof step === 'string') return resultOf(experiments, step, trials)
     const isOver = (): boolean => nameOf(decide()) !== nameOf(step)
-    if (nameOf(step) !== last) onExperiment?.(step)
-    last = nameOf(step)
+    if (!announced.has(nameOf(step))) onExperiment?.(step)
+    announced.add(nameOf(step))
     hasTime = await experiments.run(step, { forMs: leftMs(), isOver })
   }
 }
@@ -87,8 +87,10 @@ async function resultOf(
   const now = made.filter(({ code }) => code === 'current')
   const isOfUsed = ({ isExact, reproducer }: Made): boolean => reproducer === state.plan.id && !isExact
   const failure = await withDirectory(now.find(isFailed)?.finished, root)
-  // Only the first real try with a failure has kept its files.
-  const preferred = state.mode === 'sim' ? [...now.filter(isOfUsed), ...now] : now
+  // Only the first real try with a failure has kept its files. Storing a simulated one costs another run, so one try should
+  // serve many failures.
+  const richest = now.toSorted((a, b) => failuresIn(b.finished.run).length - failuresIn(a.finished.run).length)
+  const preferred = state.mode === 'sim' ? [...richest.filter(isOfUsed), ...richest] : now
   const others = kindsIn(now, ({ isSymptom, signature }) => !isSymptom && signature !== state.named).flatMap((kind) =>
     preferred
       .flatMap((each) => failuresIn(each.finished.run).map((found) => ({ failure: found, made: each })))
@@ -100,9 +102,9 @@ async function resultOf(
     now.filter((each) => hasKind(each, signature)).length
   const depthOf = (a: OtherFailure, b: OtherFailure): number =>
     deepestFirst(failureNamed(a.failure), failureNamed(b.failure))
-  const failedBefore = made.filter((each) => each.code === 'old' && isFailed(each) && isOfUsed(each))
+  const alike = made.filter((each) => each.code === 'old' && isOfUsed(each))
   const stored = used.planFile === given.planFile ? [used] : [used, given]
-  const before = failure ? [] : [...stored.flatMap(observedBefore), ...failedBefore.map(observedOf)]
+  const before = failure ? [] : [...stored.flatMap(observedBefore), ...alike.filter(isFailed).map(observedOf)]
   return {
     ...state,
     answer,
@@ -118,6 +120,7 @@ async function resultOf(
     differences: differences({
       failed: before,
       old: experiments.observedOld,
+      alike: [...observedBefore(used), ...alike.map(observedOf)],
       now: now.filter(isOfUsed).map(observedOf),
     }),
   }

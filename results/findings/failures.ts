@@ -18,6 +18,8 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   readonly signature: string
   /** The signature in releases up to 0.2.0, which named the anomaly. Absent if that is the same. */
   readonly formerSignature?: string
+  /** Another signature that fits all its problems. */
+  readonly alias?: string
   /** The outcome of its worst problem. */
   readonly outcome: OutcomeName
   /** Absent if the setup or the checker failed. */
@@ -38,7 +40,7 @@ export function failuresOf(system: string, judged: Outcome): RunFailure[] {
 }
 
 /** A kind of failure in one run. */
-export interface Kind extends Pick<RunFailure, 'signature' | 'layer'> {
+export interface Kind extends Pick<RunFailure, 'signature' | 'layer' | 'alias'> {
   /** It began after another failure that can explain it. */
   readonly isSymptom?: true
 }
@@ -51,7 +53,7 @@ export function kindNamed(signature: string): Kind {
 export function kindsOf(failures: readonly RunFailure[]): Kind[] {
   const symptoms = [...new Set(failures.flatMap(({ explains, layer }) => (layer === 'crash' ? [] : explains)))]
   return [
-    ...failures.map(({ signature, layer }) => ({ signature, ...(layer && { layer }) })),
+    ...failures.map(({ signature, layer, alias }) => ({ signature, ...(layer && { layer }), ...(alias && { alias }) })),
     ...symptoms.map((signature): Kind => ({ signature, isSymptom: true })),
   ]
 }
@@ -99,9 +101,11 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     const explained = members.filter((each) => keyOf(each) !== keyOf(root))
     const causes = members.flatMap((each) => (keyOf(each) === keyOf(root) ? each.cause : []))
     const mayBe = mayAllBe(causes)
+    const alias = causes.every((each) => each.alias === root.cause.alias) && root.cause.alias
     const failure: RunFailure = {
       signature,
       ...(formerSignature !== signature && { formerSignature }),
+      ...(alias && { alias: signatureOf({ ...root.failure, cause: alias }) }),
       outcome: worst.problem.outcome,
       layer: root.cause.layer,
       ...(mayBe && { mayBe }),

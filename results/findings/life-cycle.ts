@@ -8,7 +8,7 @@
  * 1. The status is that of the last sighting. Each campaign has one sighting, which its later events replace.
  * 2. A finding that only one campaign has seen is provisional. That campaign may still join it to another.
  * 3. A finding is named after its worst outcome so far. A worse one needs a new reproducer.
- * 4. Otherwise a reproducer gives way only to a better one. See `reproducers.ts`.
+ * 4. Otherwise a reproducer gives way only to a better one (`reproducers.ts`), or if an edit has made it pass.
  * 5. Only enough passes of its reproducer make a finding gone, from any status. Its joined causes are then free again.
  * 6. A finding that is back may be another bug. It starts without reproducer, issue and confirmation.
  * 7. If its old reproducer still passes, it is another bug, and new. The fixed finding moves to `NAME/fixed-1`.
@@ -42,6 +42,8 @@ type Change =
   /** A stored run shows another kind of failure of its runs. */
   | { readonly type: 'illustrated'; readonly kind: string; readonly run: string }
   | { readonly type: 'reproduced'; readonly example: Example }
+  /** The reproducer passes with code that still has the failure, which this run shows. */
+  | { readonly type: 'outdated'; readonly example: Example }
   | { readonly type: 'confirmed'; readonly confirmation: Confirmation }
   /** Without an issue, the next campaign that sees the finding fails again. */
   | { readonly type: 'filed'; readonly issue: string | undefined }
@@ -107,6 +109,8 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       const isRenamed = event.signature !== finding.signature
       return !isRenamed && isBetter(event.example, finding.example) ? { ...finding, example: event.example } : finding
     }
+    case 'outdated':
+      return { ...finding, example: event.example }
     case 'confirmed':
       return { ...finding, confirmation: event.confirmation }
     case 'filed': {

@@ -4,9 +4,9 @@
  */
 
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
-import { isOnlyStale, type Origin, type OriginKind } from '../store/origin.ts'
+import { isOnlyStale, type Loss, type Origin, type OriginKind } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
-import type { Layer } from './relation.ts'
+import type { Failure, Layer } from './relation.ts'
 import { anomalyWord, word } from './signatures.ts'
 import { recoveryWord } from './stalls.ts'
 
@@ -16,6 +16,8 @@ export interface Cause {
   readonly layer: Layer
   /** The evidence also fits this shallower layer. */
   readonly mayBe?: Layer
+  /** The evidence also fits the cause with this name. */
+  readonly alias?: string
   /** A read lacked a value only because its node was behind, so no write went missing. */
   readonly isTransient?: boolean
 }
@@ -62,9 +64,26 @@ export function mayAllBe([first, ...others]: readonly Pick<Cause, 'mayBe'>[]): L
 }
 
 function missingWrite({ kind, facts }: Origin): Cause {
-  const name = kind === 'power-cut' ? 'missing-write-after-power-cut' : 'missing-write'
-  const isUnconfirmed = facts.some((fact) => fact.type === 'loss' && fact.isUnconfirmed)
-  return { name, layer: 'write', ...(isUnconfirmed && { mayBe: 'read' }) }
+  const losses = facts.filter((fact) => fact.type === 'loss')
+  const isUnconfirmed = losses.some((loss) => loss.isUnconfirmed)
+  const cause: Cause = { name: 'missing-write', layer: 'write', ...(isUnconfirmed && { mayBe: 'read' }) }
+  if (kind !== 'power-cut') return cause
+  return {
+    ...cause,
+    name: 'missing-write-after-power-cut',
+    ...(losses.some(isAmbiguousLoss) && { alias: cause.name }),
+  }
+}
+
+/** A missing write is named after any power cut since it was last seen. An election before that cut may have lost it too. */
+export function isAmbiguousLoss({ elections, outages }: Loss): boolean {
+  const cut = outages.find(({ hadUnsyncedData }) => hadUnsyncedData)
+  return cut !== undefined && elections.some(({ timeUs }) => timeUs < cut.timeUs)
+}
+
+/** Whether a cause is a stale read, from any node. */
+export function isStaleRead({ cause }: Failure): boolean {
+  return cause.startsWith('stale-read')
 }
 
 function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | undefined {

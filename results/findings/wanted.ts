@@ -17,6 +17,8 @@ export interface Wanted extends Pick<Finding, 'signature' | 'sightings' | 'isByC
   readonly otherCauses?: readonly string[]
   /** It also counts where another failure explains it. A proof needs that, but a reproducer should show it by itself. */
   readonly countsAsSymptom?: boolean
+  /** Another bug causes its other forms too, so these do not count. */
+  readonly isNarrowed?: boolean
 }
 
 /** A failure of a run, and its finding. */
@@ -54,7 +56,7 @@ export function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   if (isOwn(tried, wanted)) return 'same'
   if (wanted.countsAsSymptom && kindsOf([tried]).some((each) => isAmong(each.signature, [wanted.signature])))
     return 'deeper'
-  if (isAmong(signature, otherCauses)) return 'unrelated'
+  if (wanted.isNarrowed || isAmong(signature, otherCauses)) return 'unrelated'
   const relation = relationOfLayers(wanted, tried)
   if (relation !== 'unrelated') return relation
   // As within a run, a read from a node that was only behind is no symptom, although it may have the name of one.

@@ -108,13 +108,14 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     },
   }).finally(progress?.stop)
   storeAnswer(root, [reproducer, verification.used], verification)
-  const remaining = isFromFile ? [] : await storeRemaining(root, verification)
-  await searched?.store(campaign)
-  if (!isFromFile) removeUncited(root, verification)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
+  console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
+  // This takes another simulation of some tries, for which the answer need not wait.
+  const remaining = isFromFile ? [] : await storeRemaining(trials, verification)
+  await searched?.store(campaign)
+  if (!isFromFile) removeUncited(root, verification)
   const { command, purpose } = stepAfter(verification, { reproducer, given, root, remaining })
-  console.log(['', colour(first), ...[...lines, visible(`${purpose}:`)].map((line) => wrapped(line))].join('\n'))
-  console.log(`  ${visible(command)}`)
+  console.log(`${wrapped(visible(`${purpose}:`))}\n  ${visible(command)}`)
   return exitCode
 }
