@@ -19,11 +19,12 @@ import { failedTryOf, keepingOthers, type Trials, tryPlans } from '../batch/try-
 import { systemNamed } from '../plan/parts.ts'
 import { relocated } from '../plan/relocate.ts'
 import { passesNeeded } from '../shrink/chance.ts'
-import { realExample, simulatedExample } from '../shrink/example.ts'
+import { exampleOf, realExample, simulatedExample, soughtIn } from '../shrink/example.ts'
 import type { Shrunk } from '../shrink/shrink.ts'
 import { closeIdleProcesses, runSimulated, type SimulatedRun } from '../simulate/simulate.ts'
 import { drawnFrom, hasKind } from '../verify/comparison.ts'
 import type { Made } from '../verify/experiments.ts'
+import { hasMoved } from '../verify/next.ts'
 import { lastSeedOf, planOfTry, randomSeed } from '../verify/plans.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../verify/reproducer.ts'
 import type { OtherFailure, Verification } from '../verify/verify.ts'
@@ -95,6 +96,19 @@ export function storeAnswer(
   const by = { campaign: verifyName(), isFromCommand: true, runs: 0 }
   const definition = systemNamed(given.plan.system.name).fieldHashes
   record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature, definition })
+}
+
+/** Makes the failed try the reproducer of its finding, if the next proof would otherwise test a path that is closed. */
+export function storeMoved(root: string, verification: Verification): void {
+  const { changes, failure, named, used } = verification
+  const dir = failure?.run.dir
+  const stored = findingNamed(readFindings(root), named)
+  if (!failure || dir === undefined || !stored || !hasMoved(verification) || Object.keys(changes).length > 0) return
+  const own = reproducerOfFinding(root, stored)
+  const sought = soughtIn(failure.plan, failure.outcome, root, stored)
+  if (own === undefined || idOf(own) !== idOf(used) || sought === undefined) return
+  const example = exampleOf({ ...failure, mode: used.mode, dir }, sought)
+  record(root, { type: 'outdated', signature: stored.signature, example })
 }
 
 /** Beside fewer tries without the named failure, another form of it is still taken for a symptom. */

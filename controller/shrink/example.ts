@@ -143,7 +143,8 @@ interface Failed {
   readonly repeat?: string
 }
 
-function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk): Example {
+/** A stored run as the reproducer of a finding. */
+export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { experiments: [] }): Example {
   const { branch, experiments, hit, rate, secondsPerFailure } = shrunk
   const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
   // A search that aims at a broken rule may end with a milder outcome.

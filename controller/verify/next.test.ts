@@ -174,6 +174,27 @@ test('a failure that the old code never has prevents the answer, and is not take
   expect(reasons).toContain('other failure of the old code')
 })
 
+test('a failure that has moved to another plan is not measured with the plan that now passes', () => {
+  const tried = (code: Try['code'], reproducer: string, result: Try['result']): Try => {
+    const failures = result === 'failed' ? [{ signature: named }] : []
+    return { code, reproducer, result, failures, seed: '', call: 'now', purpose: 'test' }
+  }
+  const after = (passes: number, failedWith: string) => {
+    const tries = [
+      ...Array<Try>(6).fill(tried('old', 'best', 'failed')),
+      ...Array<Try>(passes).fill(tried('current', 'best', 'passed')),
+      { ...tried('current', failedWith, 'failed'), isExact: true },
+    ]
+    const candidates = [
+      { id: 'best', passMs: 1 },
+      { id: 'other', passMs: 1 },
+    ] as const
+    return next({ named, mode: 'sim', runsPerFailure: 1, call: 'now', candidates, tries }, 1_000)
+  }
+  expect(after(5, 'other')).toBe('still failing')
+  expect([after(1, 'other'), after(5, 'best')]).toMatchObject([{ reason: 'rate' }, { reason: 'rate' }])
+})
+
 test('a partial fix that one call has seen is not called fixed by the later ones', { tags: ['slow'] }, () => {
   const random = seededRandom('partial')
   const world = {

@@ -176,11 +176,19 @@ function rateOfUnfixedCode(state: State): Experiment | 'answer' | undefined {
   const hits = own.hits + (mayBeRarer ? 0 : rate.hits)
   // The next call can measure kept code instead.
   const most = old === 'kept code' && rate.hits === 0 ? fewTries[mode] : mostMeasuring[mode]
-  if (hits >= enoughHits.current || now.length >= most || hopeless(state)) return 'answer'
+  if (hits >= enoughHits.current || now.length >= most || hopeless(state) || hasMoved(state)) return 'answer'
   const afterwards = standingOf(compare({ ...state, call: '' }), plan.id)
   const search =
     old === 'kept code' && !afterwards.isLowered ? undefined : searchOfCurrentCode({ ...state, ...afterwards })
   return search ?? { reason: 'rate', code: 'current', reproducer: plan.id, times: enoughHits.current - hits }
+}
+
+/** Whether the best reproducer now passes, and the failure occurs with another one. It may have a second cause. */
+export function hasMoved({ now, plan, rate }: State): boolean {
+  const passed = drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
+  const failed = now.filter(isFailed)
+  const isElsewhere = failed.length > 0 && failed.every(({ reproducer }) => reproducer !== plan.id)
+  return isElsewhere && rate.hits > 0 && passed >= passesNeeded(rate)
 }
 
 function hopeless({ isHidden, mode, now }: State): 'answer' | undefined {

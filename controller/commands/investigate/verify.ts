@@ -19,7 +19,14 @@ import { reproducerNamed } from '../../verify/reproducer-file.ts'
 import { experimentText, openingText, passesText, tryText, verificationText } from '../../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../../verify/verify.ts'
 import { addYes, duration, jobsOption, setOption, timeLeft } from '../options.ts'
-import { OtherFindings, removeUncited, storeAnswer, storeExample, storeRemaining } from '../store-findings.ts'
+import {
+  OtherFindings,
+  removeUncited,
+  storeAnswer,
+  storeExample,
+  storeMoved,
+  storeRemaining,
+} from '../store-findings.ts'
 import { stepAfter } from './verify-advice.ts'
 
 interface VerifyCommandOptions {
@@ -108,6 +115,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     },
   }).finally(progress?.stop)
   storeAnswer(root, [reproducer, verification.used], verification)
+  if (!isFromFile) storeMoved(root, verification)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
