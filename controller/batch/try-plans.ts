@@ -5,6 +5,7 @@ import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
+import type { Layer } from '../../results/findings/relation.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import type { FailedTry } from '../../results/store/experiments.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
@@ -124,6 +125,14 @@ export function runningToEnd(plan: Plan): Plan {
 
 export function withUsualEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
   return plan
+}
+
+/**
+ * The same plan, for tries of a failure in this layer. A crash or a broken rule shows by itself, so these tries need not
+ * wait for minutes until a crashed cluster serves again.
+ */
+export function hurriedFor(layer: Layer | undefined, { hurriesAfterCrash: _hurries, ...plan }: Plan): Plan {
+  return plan.hasOpenRecovery && (layer === 'crash' || layer === 'rule') ? { ...plan, hurriesAfterCrash: true } : plan
 }
 
 /** Whether the main phase of a run has ended before its time. */

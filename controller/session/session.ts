@@ -477,8 +477,10 @@ export class Session {
     this.#log.add(event)
     this.#failFast?.observeSystem(event)
     if (event.type === 'node-dead' && event.cause === 'runaway') return this.abort()
-    if (event.type === 'node-dead' && this.#options.plan.endsAtViolation && isCertainCrash(event, this.#log.events))
-      this.#endAtViolation(`${event.node} had crashed`)
+    if (event.type === 'node-dead' && isCertainCrash(event, this.#log.events)) {
+      if (this.#options.plan.hurriesAfterCrash) this.#patience?.sawCrash()
+      if (this.#options.plan.endsAtViolation) this.#endAtViolation(`${event.node} had crashed`)
+    }
     if (this.#options.plan.endsAtBrokenRule && this.#phase === 'main' && mayBreakRule(event)) this.#endIfRuleIsBroken()
     if (event.type !== 'harness') return
     this.#harness.push(event.what)

@@ -12,6 +12,7 @@ import { clustersAtOnce } from '../batch/real-runs.ts'
 import {
   endingAtViolation,
   failedTryOf,
+  hurriedFor,
   nowOf,
   overheadOf,
   reproducing,
@@ -209,7 +210,7 @@ export class Attempts {
 
   /** Tries stop ending early once another failure keeps ending them, because that would hide the sought one. */
   #planOf(loop: Loop): Plan {
-    const plan = withUsualEnd(unrolled(loop))
+    const plan = hurriedFor(this.#sought.failure.layer, withUsualEnd(unrolled(loop)))
     if (this.#masked >= 2) return runningToEnd(plan)
     return endingAtViolation(this.sought.failure.outcome === 'invariant' ? { ...plan, endsAtBrokenRule: true } : plan)
   }

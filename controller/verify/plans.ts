@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { seededRandom } from '../../cluster/base/random.ts'
 import type { Options } from '../../cluster/base/settings.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { endingAtViolation, usualOverheadMs, withSeed } from '../batch/try-plans.ts'
+import { endingAtViolation, hurriedFor, usualOverheadMs, withSeed } from '../batch/try-plans.ts'
 import { withBranch } from '../simulate/branches.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import type { Candidate } from './next.ts'
@@ -35,7 +35,7 @@ export function planOfTry(reproducer: Reproducer, changes: Options, seed: string
   if (seed === lastSeedOf(plan)) return runnable
   if (last) return withBranch(own, { ...last, seed })
   const delay = seed.startsWith(delayed.prefix) && { examinationDelayMs: seededRandom(seed).between(1, delayed.mostMs) }
-  return { ...withSeed(own, seed), ...delay }
+  return { ...hurriedFor(reproducer.finding.layer, withSeed(own, seed)), ...delay }
 }
 
 export function candidateOf(reproducer: Reproducer): Candidate {

@@ -296,6 +296,7 @@ export function idOf(
   const {
     seed,
     endsAtViolation: _ends,
+    hurriesAfterCrash: _hurries,
     rotation,
     world: { seed: _worldSeed, branches: _branches, ...world } = {},
     ...settings

@@ -32,7 +32,8 @@ export class Patience {
   #waitedMs: number | undefined
   /** The recovery has failed, and this run or its campaign had already used the whole bound before. */
   #isStuck = false
-  #hasFailed = false
+  /** Why the run fails in any case, as a clause. */
+  #failure: string | undefined
 
   constructor(options: PatienceOptions) {
     this.#options = options
@@ -75,7 +76,7 @@ export class Patience {
   /** Present if the waits for a majority end before the bound. */
   get excuse(): Excuse | undefined {
     const { majorityWaitMs = Infinity } = this.#options
-    if (this.#hasFailed) return { text: 'the wait was cut short, as a rule of Raft had already been broken' }
+    if (this.#failure) return { text: `the wait was cut short, as ${this.#failure}` }
     return majorityWaitMs < this.#boundMs
       ? { text: 'an earlier run of the campaign has waited for the whole bound' }
       : undefined
@@ -84,14 +85,14 @@ export class Patience {
   /** A wait that cannot fail the run is short, unless it is cheap or the campaign asks for it. */
   majorityMs({ isCalm }: Majority, { isExcused }: { readonly isExcused: boolean }): number {
     const { backoffMs, isSimulated, majorityWaitMs } = this.#options
-    const isLong = !this.#hasFailed && (!isExcused || (isCalm && (isSimulated || majorityWaitMs !== undefined)))
+    const isLong = !this.#failure && (!isExcused || (isCalm && (isSimulated || majorityWaitMs !== undefined)))
     return Math.min(isLong ? this.#boundMs : this.stallMs, majorityWaitMs ?? Infinity) + (isExcused ? 0 : backoffMs())
   }
 
   /** How long a cluster without faults may serve no request. */
   recoveryMs(): number {
     const { backoffMs, plan } = this.#options
-    const isGenerous = plan.hasOpenRecovery && !this.#hasFailed && !this.#isStuck && this.waitedMs === 0
+    const isGenerous = plan.hasOpenRecovery && !this.#failure && !this.#isStuck && this.waitedMs === 0
     return isGenerous ? this.#boundMs + backoffMs() : this.briefMs(0)
   }
 
@@ -108,7 +109,7 @@ export class Patience {
   /** The limit of a wait for a node if its end proves nothing, or the bound is used up. Its return may cause elections. */
   briefMs(awayMs: number): number {
     const { backoffMs, plan } = this.#options
-    if (this.#hasFailed && plan.hasOpenRecovery) return this.stallMs + backoffMs()
+    if (this.#failure && plan.hasOpenRecovery) return this.stallMs + backoffMs()
     const electionsMs = plan.hasOpenRecovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
     return plan.recoveryMs + electionsMs + Math.min(awayMs, this.#boundMs) + backoffMs()
   }
@@ -132,7 +133,11 @@ export class Patience {
 
   /** The run fails in any case. A broken store may flood its links, which makes a long wait expensive even in simulation. */
   sawBrokenRule(): void {
-    this.#hasFailed = true
+    this.#failure = 'a rule of Raft had already been broken'
+  }
+
+  sawCrash(): void {
+    this.#failure ??= 'a node had already crashed'
   }
 
   get #boundMs(): number {

@@ -115,6 +115,8 @@ export interface Plan {
    * only later. Default: only a plan with an open pace ends, after a few failovers.
    */
   readonly endsAtBrokenRule?: boolean
+  /** After a crash, the run waits only briefly for the system to serve, as it does after a broken rule. Default: false. */
+  readonly hurriesAfterCrash?: boolean
   /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
