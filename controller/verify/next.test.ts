@@ -195,6 +195,23 @@ test('a failure that has moved to another plan is not measured with the plan tha
   expect([after(1, 'other'), after(5, 'best')]).toMatchObject([{ reason: 'rate' }, { reason: 'rate' }])
 })
 
+test('a store that no longer starts gets three tries, and its old code is not searched', () => {
+  const failures = [{ signature: 'kv/harness' }]
+  const broken: Try = {
+    code: 'current',
+    reproducer: 'given',
+    result: 'neither',
+    failures,
+    seed: '',
+    call: 'now',
+    purpose: 'test',
+  }
+  const question = { named, mode: 'sim', runsPerFailure: 1, call: 'now', old: 'kept code', searches: [] } as const
+  const after = (tries: number) =>
+    next({ ...question, candidates: [{ id: 'given', passMs: 1_000 }], tries: Array<Try>(tries).fill(broken) }, 100_000)
+  expect([0, 1, 3].map(after)).toMatchObject([{ reason: 'search' }, { reason: 'test' }, 'undecided'])
+})
+
 test('a partial fix that one call has seen is not called fixed by the later ones', { tags: ['slow'] }, () => {
   const random = seededRandom('partial')
   const world = {

@@ -5,6 +5,7 @@
 import type { Rate } from '../../results/findings/finding.ts'
 import { wilson } from '../../results/findings/findings.ts'
 import { isRare } from '../../results/findings/reproducers.ts'
+import { failureNamed } from '../../results/findings/signatures.ts'
 import { mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from '../shrink/chance.ts'
 import {
   assumedRate,
@@ -100,6 +101,7 @@ const steps: readonly Step[] = [
   storedRuns,
   rateOfUnfixedCode,
   hopeless,
+  brokenSetup,
   failedSeeds,
   searchOfOldCode,
   rateOfOldCode,
@@ -194,6 +196,13 @@ export function hasMoved({ now, plan, rate }: State): boolean {
 function hopeless({ isHidden, mode, now }: State): 'answer' | undefined {
   const useless = now.length - 1 - now.findLastIndex(({ result }) => result !== 'neither')
   return isHidden || useless >= mostUseless[mode] ? 'answer' : undefined
+}
+
+/** An edit after which the nodes do not start or serve is not worth a search of the old code. */
+function brokenSetup({ mode, now, plan }: State): Runs | 'answer' | undefined {
+  const isBroken = ({ failures }: Try): boolean => failures.some((kind) => failureNamed(kind).outcome === 'harness')
+  if (mode === 'real' || now.length === 0 || !now.every(isBroken)) return undefined
+  return now.length < fewestInTable ? { reason: 'test', code: 'current', reproducer: plan.id, times: 1 } : 'answer'
 }
 
 /** A partial fix can close the path of one plan. The others have reached the bug on other paths. */

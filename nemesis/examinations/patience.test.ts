@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import type { Majority } from '../plan/examination.ts'
 import { Patience } from './patience.ts'
 
-test('after a broken rule the waits are short, and a majority that misses them is excused', () => {
+test.each([
+  ['a broken rule', 'sawBrokenRule'],
+  ['a crash', 'sawCrash'],
+] as const)('after %s the waits are short, and a majority that misses them is excused', (_what, saw) => {
   const patience = new Patience({
     plan: { recoveryMs: 15_000, hasOpenRecovery: true },
     startMs: 100,
@@ -13,6 +16,6 @@ test('after a broken rule the waits are short, and a majority that misses them i
   })
   const waits = () => [patience.majorityMs({ isCalm: true } as Majority, { isExcused: false }), patience.recoveryMs()]
   expect([waits(), patience.excuse]).toEqual([[120_000, 120_000], undefined])
-  patience.sawBrokenRule()
+  patience[saw]()
   expect([waits(), patience.excuse?.text]).toEqual([[8000, 8000], expect.stringContaining('cut short')])
 })
