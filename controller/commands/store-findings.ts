@@ -2,8 +2,9 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { findingNamed, isAmong } from '../../results/findings/causes.ts'
-import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
+import type { RunFailure } from '../../results/findings/failures.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { failuresIn, findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
@@ -19,11 +20,12 @@ import { failedTryOf, keepingOthers, type Trials, tryPlans } from '../batch/try-
 import { systemNamed } from '../plan/parts.ts'
 import { relocated } from '../plan/relocate.ts'
 import { passesNeeded } from '../shrink/chance.ts'
-import { exampleOf, realExample, simulatedExample, soughtIn } from '../shrink/example.ts'
+import { exampleOf, realExample, simulatedExample } from '../shrink/example.ts'
 import type { Shrunk } from '../shrink/shrink.ts'
-import { closeIdleProcesses, runSimulated, type SimulatedRun } from '../simulate/simulate.ts'
+import { runSimulated, type SimulatedRun } from '../simulate/simulate.ts'
 import { drawnFrom, hasKind } from '../verify/comparison.ts'
 import type { Made } from '../verify/experiments.ts'
+import { judged } from '../verify/judged.ts'
 import { hasMoved } from '../verify/next.ts'
 import { lastSeedOf, planOfTry, randomSeed } from '../verify/plans.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../verify/reproducer.ts'
@@ -98,17 +100,29 @@ export function storeAnswer(
   record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature, definition })
 }
 
-/** Makes the failed try the reproducer of its finding, if the next proof would otherwise test a path that is closed. */
-export function storeMoved(root: string, verification: Verification): void {
-  const { changes, failure, named, used } = verification
-  const dir = failure?.run.dir
+/** What `verify` has left when it has answered. */
+export interface Afterwards {
+  readonly trials: Omit<Trials, 'mode'>
+  readonly forMs: number
+  readonly print: (text: string) => void
+}
+
+/** Makes the failed try the reproducer of its finding, if the old reproducer now passes. */
+export function storeMoved(verification: Verification, afterwards: Afterwards): void {
+  const { root } = afterwards.trials
+  const { changes, failure, mode, named, used } = verification
   const stored = findingNamed(readFindings(root), named)
-  if (!failure || dir === undefined || !stored || !hasMoved(verification) || Object.keys(changes).length > 0) return
+  const dir = failure?.run.dir
+  if (mode === 'real' || Object.keys(changes).length > 0 || !hasMoved(verification) || !stored || !dir) return
   const own = reproducerOfFinding(root, stored)
-  const sought = soughtIn(failure.plan, failure.outcome, root, stored)
-  if (own === undefined || idOf(own) !== idOf(used) || sought === undefined) return
-  const example = exampleOf({ ...failure, mode: used.mode, dir }, sought)
-  record(root, { type: 'outdated', signature: stored.signature, example })
+  const found = failuresIn(failure.run).find((each) => isOwn(each, stored))
+  if (own === undefined || idOf(own) !== idOf(used) || found === undefined) return
+  replaceReproducer(stored, exampleOf({ ...failure, mode, dir }, soughtOf(found)), afterwards)
+}
+
+function replaceReproducer({ signature }: Finding, example: Example, { print, trials }: Afterwards): void {
+  record(trials.root, { type: 'outdated', signature, example })
+  print(`The reproducer of ${signature} now passes, so the run ${example.run} takes its place.`)
 }
 
 /** Beside fewer tries without the named failure, another form of it is still taken for a symptom. */
@@ -116,10 +130,10 @@ const fewestTries = 5
 
 /**
  * Groups the other failures of a verification into findings, as a campaign does. Each gets a try as its reproducer, with
- * the rate of the other tries, unless it has one that still fails. Returns these findings.
+ * the rate of the other tries, unless it has a good one. Returns these findings.
  */
-export async function storeRemaining(trials: Omit<Trials, 'mode'>, verification: Verification): Promise<Finding[]> {
-  const { root } = trials
+export async function storeRemaining(verification: Verification, afterwards: Afterwards): Promise<Finding[]> {
+  const { root } = afterwards.trials
   const { answer, now, used } = verification
   const isApart = answer === 'fixed' || (answer === 'undecided' && now.length >= fewestTries)
   const others = verification.others.filter(
@@ -143,51 +157,57 @@ export async function storeRemaining(trials: Omit<Trials, 'mode'>, verification:
   const seen = record(root, { type: 'remained', campaign }).filter(
     ({ sightings }) => sightings.at(-1)?.campaign === name,
   )
-  const found: Finding[] = []
+  const found: string[] = []
   for (const other of others) {
     const finding = seen.find((each) => isOwn(other.failure, each))
     if (finding === undefined) continue
+    const { example: known, signature } = finding
     const measured = measuredIn(verification, other)
-    const isWanted = finding.example.run === undefined || (!failsOften(finding.example) && measured?.rate?.hits)
-    const type = isWanted ? 'reproduced' : (await isOutdated(finding, verification, trials)) && 'outdated'
-    const example = type && (await exampleFrom(root, { ...other, finished: other.made.finished }, measured))
-    const { signature } = finding
-    found.push((example && findingNamed(record(root, { type, signature, example }), signature)) || finding)
+    const isWanted = known.run === undefined || (!failsOften(known) && measured?.rate?.hits)
+    found.push(signature)
+    if (!isWanted && !(await isOutdated(finding, verification, afterwards))) continue
+    const example = await exampleFrom(root, { ...other, finished: other.made.finished }, measured)
+    if (example && isWanted) record(root, { type: 'reproduced', signature, example })
+    else if (example) replaceReproducer(finding, example, afterwards)
   }
-  return found
+  const stored = readFindings(root)
+  return found.flatMap((signature) => findingNamed(stored, signature) ?? [])
 }
 
-/** A reproducer that passes so often is replaced, although a rare one may only have been lucky. */
-const mostRechecks = { real: 3, sim: 8 }
+/** The most passes after which a reproducer counts as outdated. A rare one may only have been lucky. */
+const mostRechecks = 8
 
 /**
- * Two bugs can have one name. If the edit has fixed the one that the reproducer shows, the next call would find nothing
- * left to fix.
+ * Whether a confirmed fix has also made the simulated reproducer of a remaining failure pass. Two bugs can have one name,
+ * and the next call would then prove the fix of the wrong one.
  */
-async function isOutdated(
-  finding: Finding,
-  { changes, now, plan: { id }, used }: Verification,
-  trials: Omit<Trials, 'mode'>,
-): Promise<boolean> {
-  const own = reproducerOfFinding(trials.root, finding)
-  if (own?.mode !== used.mode) return false
-  // The tries with this plan have just failed.
-  if (
-    idOf({ ...own, finding: used.finding }) === id &&
-    drawnFrom(now, id).some((each) => hasKind(each, finding.signature))
-  )
-    return false
-  const { mode, plan, rate } = own
-  const times = Math.min(mostRechecks[mode], rate?.hits ? passesNeeded(rate) : Number.POSITIVE_INFINITY)
-  const seeds = [lastSeedOf(plan), ...Array.from({ length: times - 1 }, randomSeed)]
-  const isHit = ({ run }: FinishedRun): boolean =>
-    kindsOf(failuresIn(run)).some(({ signature }) => isAmong(signature, [finding.signature]))
-  const { hits, tries } = await tryPlans(
-    seeds.map((seed) => planOfTry(own, changes, seed)),
-    { ...trials, mode, isKept: () => false },
-    { isHit, isOver: (tried) => tried.hits.length > 0 },
-  )
-  return hits.length === 0 && tries === times
+async function isOutdated(finding: Finding, verification: Verification, afterwards: Afterwards): Promise<boolean> {
+  const { answer, changes, mode, now, plan, used } = verification
+  const own = reproducerOfFinding(afterwards.trials.root, finding)
+  if (answer !== 'fixed' || Object.keys(changes).length > 0 || mode === 'real' || own?.mode !== mode) return false
+  const hasJustFailed =
+    idOf({ ...own, finding: used.finding }) === plan.id &&
+    drawnFrom(now, plan.id).some((each) => hasKind(each, finding.signature))
+  // The finding may stem from a definition that has moved since.
+  if (hasJustFailed || own.plan.system.name !== used.plan.system.name) return false
+  const times = Math.min(mostRechecks, own.rate?.hits ? passesNeeded(own.rate) : mostRechecks)
+  const seeds = [lastSeedOf(own.plan), ...Array.from({ length: times - 1 }, randomSeed)]
+  try {
+    const { hits, tries } = await tryPlans(
+      seeds.map((seed) => planOfTry(own, {}, seed)),
+      { ...afterwards.trials, mode, isKept: () => false },
+      {
+        forMs: afterwards.forMs,
+        isHit: (finished) => judged(own, finished).result !== 'passed',
+        isOver: (tried) => tried.hits.length > 0,
+      },
+    )
+    return hits.length === 0 && tries === times
+  } catch (error) {
+    // The plan may need an operation or a fault that the definition no longer has.
+    if (error instanceof UsageError) return false
+    throw error
+  }
 }
 
 /** Removes the real tries of other failures that no finding has taken as its reproducer. */
@@ -227,9 +247,7 @@ async function exampleFrom(
   const { plan, run } = finished
   const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
   if (run.dir !== undefined) return realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
-  // The try was the first run, so this one is its repetition in a new process.
-  closeIdleProcesses()
-  const recorded = recordings.get(finished) ?? (await runSimulated(plan, { repeats: 'never' }))
+  const recorded = recordings.get(finished) ?? (await runSimulated(plan))
   recordings.set(finished, recorded)
   return simulatedExample({ plan, repeat: undefined, recorded, measured }, soughtOf(failure), asItIs)
 }

@@ -18,7 +18,7 @@ export function passesNeeded(rate: Rate, attempt = 1): number {
 
 /**
  * The same for a simulation. Its tries are cheap, and any edit shifts their timing, which can lower the rate. So it accepts
- * only a 40th of the risk. That doubles the passes of a well-known rate, and adds more if a few hits may have been luck.
+ * only a 40th of the risk. That about doubles the first count for a well-known rate, and adds more if a few hits may have been luck.
  */
 export function simulatedPassesNeeded(rate: Rate, attempt = 1): number {
   const most = passesNeeded(rate, attempt) + simulated.mostAdded

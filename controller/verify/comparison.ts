@@ -143,6 +143,9 @@ export function assumedRate(runsPerFailure: number, tries: number): Rate {
   return { hits: 1, tries: Math.max(fewestRunsPerFailure, Math.ceil(runsPerFailure)) + tries }
 }
 
+/** The old code could easily pass all its tries if a failure has this rate. */
+const rareShare = 0.1
+
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
 function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
   const others = kindsIn(tries, ({ isSymptom, signature }) => !isSymptom && signature !== named)
@@ -150,7 +153,8 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
   const unfixed = new Set(before.filter((each) => each.code === 'old' && isFailed(each)).map(({ call }) => call))
   const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
   const older = kindsIn(known).map(({ signature }) => signature)
-  const isOld = ({ alias = '', signature }: Kind): boolean => isAmong(signature, older) || isAmong(alias, older)
+  const isOld = ({ alias = named, signature }: Kind): boolean =>
+    isAmong(signature, older) || (!isAmong(alias, [named]) && isAmong(alias, older))
   const all = tries.flatMap(({ failures }) => failures)
   const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
   // Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain.
@@ -159,10 +163,13 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
       const [a, b] = [failureNamed(other), failureNamed(kind)]
       return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
     })
-  // An old stale read stands for the others even if these tries lack it, unless it may be the named failure.
-  const isRead = (signature: string): boolean => isStaleRead(failureNamed({ signature }))
-  const hadReads = layer !== undefined && !isVague(failureNamed({ signature: named, layer })) && older.some(isRead)
-  const isNew = (kind: Kind): boolean => !isExplained(kind) && !(hadReads && isRead(kind.signature))
+  // An old stale read stands for a rare one of another name, unless it may have been a form of the named failure.
+  const isRead = (kind: Kind): boolean => isStaleRead(failureNamed(kind))
+  const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
+  const hadReads = !mayBeRead && kindsIn(known, ({ isSymptom }) => !isSymptom).some(isRead)
+  const isRare = ({ signature }: Kind): boolean =>
+    tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
+  const isNew = (kind: Kind): boolean => !isExplained(kind) && !(hadReads && isRead(kind) && isRare(kind))
   return others.filter((kind) => !remaining.includes(kind) && isNew(kind)).map(({ signature }) => signature)
 }
 

@@ -77,9 +77,25 @@ test('a remaining failure gets a new reproducer only if its old one passes', lon
 
   // Without a kill, it passes like the reproducer of another bug with this name that has been fixed.
   const plan = withoutFaults({ plan: { ...first.plan, sweep: false } }).plan
-  record(root, { type: 'outdated', signature: writes, example: { ...first, plan } })
-  await typed(`verify ${term} --for 10m`)
+  record(root, { type: 'outdated', signature: writes, example: { ...first, plan, run: 'earlier' } })
+  await typed(`verify ${term} --set term=kept --for 10m`)
+  expect(example()?.plan).toEqual(plan)
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(0, /^The reproducer of \S+missing-write now passes/m))
+  expect(example()?.run).not.toBe('earlier')
+  expect(findingNamed(readFindings(root), writes)?.otherRuns).toEqual({ [writes]: 'earlier' })
   expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, /^still failing: /m))
+})
+
+test('a failure that has moved gets another reproducer, and the old one still counts', long, async () => {
+  const { typed, edit } = project('two-bugs')
+  await typed(`${twoBugs.replace('--time 6', '--time 3')} --workload register`)
+  await typed(`shrink ${term} --for 10m`)
+  // The small reproducer has few requests, and the run that was found first has many.
+  edit('mjs', '  const body =', "  if (++served === 20) writeFileSync('busy', '', { flush: true })\n$&")
+  edit('mjs', "let term = keepsTerm === 'kept'", "let served = 0\nlet term = !existsSync('busy')")
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^The reproducer of \S+term-went-back now passes/m))
+  edit('mjs', "!existsSync('busy')", "existsSync('busy')")
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^still failing: /m))
 })
 
 test('a definition that no longer checks the rule is no fix', slow, async () => {

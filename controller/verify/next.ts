@@ -68,7 +68,7 @@ export interface Search extends Pick<Try, 'code'> {
   readonly forMs: number
   /** The failures that occur now. The search must not take them for the named one. */
   readonly others: readonly string[]
-  /** One of them may be the same bug in another form, so only the named failure counts. */
+  /** One of those failures may be the same bug in another form, so only the named failure counts. */
   readonly isNarrowed: boolean
 }
 
@@ -173,8 +173,8 @@ function rateOfUnfixedCode(state: State): Experiment | 'answer' | undefined {
   if (!now.some(isFailed)) return undefined
   const own = rateOf(drawnFrom(now, plan.id), isFailed, ({ result }) => result !== 'neither')
   // One failed run cannot tell a partial fix from none. A few more tries can, if the failure was frequent.
-  const isUntold = mode === 'sim' && !isRare(rate) && own.tries < fewestInTable
-  const mayBeRarer = isUntold || own.hits < own.tries * wilson(rate).low
+  const hasFewTries = mode === 'sim' && !isRare(rate) && own.tries < fewestInTable
+  const mayBeRarer = hasFewTries || own.hits < own.tries * wilson(rate).low
   const hits = own.hits + (mayBeRarer ? 0 : rate.hits)
   // The next call can measure kept code instead.
   const most = old === 'kept code' && rate.hits === 0 ? fewTries[mode] : mostMeasuring[mode]
@@ -185,7 +185,7 @@ function rateOfUnfixedCode(state: State): Experiment | 'answer' | undefined {
   return search ?? { reason: 'rate', code: 'current', reproducer: plan.id, times: enoughHits.current - hits }
 }
 
-/** Whether the best reproducer now passes, and the failure occurs with another one. It may have a second cause. */
+/** Whether the best reproducer now passes, and the failure occurs with another one, perhaps for a second cause. */
 export function hasMoved({ now, plan, rate }: State): boolean {
   const passed = drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
   const failed = now.filter(isFailed)
@@ -202,7 +202,8 @@ function hopeless({ isHidden, mode, now }: State): 'answer' | undefined {
 function brokenSetup({ mode, now, plan }: State): Runs | 'answer' | undefined {
   const isBroken = ({ failures }: Try): boolean => failures.some((kind) => failureNamed(kind).outcome === 'harness')
   if (mode === 'real' || now.length === 0 || !now.every(isBroken)) return undefined
-  return now.length < fewestInTable ? { reason: 'test', code: 'current', reproducer: plan.id, times: 1 } : 'answer'
+  if (drawnFrom(now, plan.id).length >= fewestInTable) return 'answer'
+  return { reason: 'test', code: 'current', reproducer: plan.id, times: 1 }
 }
 
 /** A partial fix can close the path of one plan. The others have reached the bug on other paths. */

@@ -25,7 +25,7 @@ export interface BetterSearch extends Search {
   readonly hit: FinishedRun | undefined
   /** The signatures that do not count as this bug. */
   readonly others: readonly string[]
-  /** Neither does any other form of it. Default: false. */
+  /** Only the named failure counts, and no other form of the bug. Default: false. */
   readonly isNarrowed?: boolean
   /** Receives the result, so that the finding can keep it. */
   readonly onExample: (failed: { finished: FinishedRun; failure: RunFailure }, example: Example) => void

@@ -61,30 +61,38 @@ test.each<[string, FakeOutcome, string]>([
 })
 
 test.each([
-  ['may have been lost in an election too', 'fixed', 1e6],
-  ['was lost in that cut', 'undecided', 3e6],
-])('an old lost write stands for one after a power cut that %s: %s', async (_title, answer, electedUs) => {
+  ['may have been lost in an election too', 'fixed', 1e6, signature],
+  ['was lost in that cut', 'undecided', 3e6, signature],
+  ['may be the named failure', 'undecided', 1e6, missingWrite],
+])('an old lost write stands for one after a power cut that %s: %s', async (_title, answer, electedUs, named) => {
   const loss = { type: 'loss', outages: [{ timeUs: 2e6, hadUnsyncedData: true }], elections: [{ timeUs: electedUs }] }
   const [problem] = lostWrite.problems ?? []
   const afterCut = { ...lostWrite, problems: [{ ...problem, origin: { kind: 'power-cut', facts: [loss] } }] }
-  const { plans: _plans, ...system } = fakeSystem(() => afterCut as unknown as FakeOutcome)
+  let tries = 0
+  const { plans: _plans, ...system } = fakeSystem(() => (tries++ % 2 ? {} : (afterCut as unknown as FakeOutcome)))
   const trials = { root, signal: new AbortController().signal, ...system }
-  expect((await verify({ ...reproducer, older: [missingWrite] }, { trials, forMs: 400_000 })).answer).toBe(answer)
+  const given = { ...reproducer, finding: { ...reproducer.finding, signature: named }, older: [missingWrite] }
+  expect((await verify(given, { trials, forMs: 400_000 })).answer).toBe(answer)
 })
 
-test('an old wrong read stands for one with another name, but not if the named failure is a wrong read', async () => {
-  const staleRead = failing({
-    outcome: 'illegal',
-    type: 'anomaly',
-    name: 'stale read',
-    anomaly: { ...illegalRun().outcome!.anomaly!, class: 'stale read' },
-    origin: { kind: 'unknown', facts: [] },
-  })
-  const older = ['raft-kv/illegal/stale-read-from-deposed-leader']
-  const finding = { signature: 'raft-kv/illegal/stale-read-from-follower', sightings: [], layer: 'read' } as const
-  expect(await verified([staleRead, {}])).toMatch(/^undecided: /)
-  expect(await verified([staleRead, {}], { older })).toMatch(/^fixed: /)
-  expect(await verified([staleRead, {}], { older, finding })).toMatch(/^undecided: /)
+const staleRead = failing({
+  outcome: 'illegal',
+  type: 'anomaly',
+  name: 'stale read',
+  anomaly: { ...illegalRun().outcome!.anomaly!, class: 'stale read' },
+  origin: { kind: 'unknown', facts: [] },
+})
+const once = [staleRead, ...Array<FakeOutcome>(40).fill({})]
+const older = ['raft-kv/illegal/stale-read-from-deposed-leader']
+const ofFollower = { signature: 'raft-kv/illegal/stale-read-from-follower', sightings: [], layer: 'read' } as const
+
+test.each<[string, string, FakeOutcome[], Partial<Reproducer>]>([
+  ['is rare, and the old code had one', 'fixed', once, { older }],
+  ['is rare, and the old code had none', 'undecided', once, {}],
+  ['is frequent', 'undecided', [staleRead, {}], { older }],
+  ['may be the named failure', 'undecided', once, { older, finding: ofFollower }],
+])('beside a stale read with a new name that %s, the answer is %s', async (_title, answer, tries, changed) => {
+  expect(await verified(tries, { rate: { hits: 4, tries: 10 }, ...changed })).toMatch(new RegExp(`^${answer}: `))
 })
 
 test('the table has each failure before and after the fix', async () => {

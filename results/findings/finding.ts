@@ -25,7 +25,7 @@ export interface Finding {
   /** The campaigns that looked for it, oldest first. */
   readonly sightings: readonly Sighting[]
   readonly example: Example
-  /** The name of a stored run for each other kind of failure in its runs. */
+  /** The name of a stored run for each other kind of failure in its runs. Its own signature has an outdated reproducer. */
   readonly otherRuns?: Readonly<Record<string, string>>
   /** The hashes of the fields of the definition with which it occurred last. */
   readonly definition?: Environment['definition']

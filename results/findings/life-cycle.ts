@@ -109,8 +109,12 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       const isRenamed = event.signature !== finding.signature
       return !isRenamed && isBetter(event.example, finding.example) ? { ...finding, example: event.example } : finding
     }
-    case 'outdated':
-      return { ...finding, example: event.example }
+    case 'outdated': {
+      // The user may undo the edit, so each proof still repeats the old run.
+      const { run } = finding.example
+      const { [finding.signature]: _earlier, ...others } = finding.otherRuns ?? {}
+      return { ...finding, example: event.example, otherRuns: { ...(run && { [finding.signature]: run }), ...others } }
+    }
     case 'confirmed':
       return { ...finding, confirmation: event.confirmation }
     case 'filed': {

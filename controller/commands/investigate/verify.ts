@@ -115,12 +115,13 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     },
   }).finally(progress?.stop)
   storeAnswer(root, [reproducer, verification.used], verification)
-  if (!isFromFile) storeMoved(root, verification)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
-  // This takes another simulation of some tries, for which the answer need not wait.
-  const remaining = isFromFile ? [] : await storeRemaining(trials, verification)
+  // Storing a try takes another simulation, for which the answer need not wait.
+  const afterwards = { trials, forMs: timeLeft(options.for), print: (text: string) => console.log(visible(text)) }
+  if (!isFromFile) storeMoved(verification, afterwards)
+  const remaining = isFromFile ? [] : await storeRemaining(verification, afterwards)
   await searched?.store(campaign)
   if (!isFromFile) removeUncited(root, verification)
   const { command, purpose } = stepAfter(verification, { reproducer, given, root, remaining })
