@@ -52,8 +52,10 @@ test('the first failure of each finding is on disk at once, and a known finding 
   })
   expect(exitCode).toBe(1)
   const [found] = readFindings(runs)
-  expect(listRuns(runs)).toEqual([found?.example.run])
-  await campaign('two', () => expect(listRuns(runs)).toEqual([found?.example.run]))
+  // The first run stays beside the smaller reproducer, because it shows the other kinds of failure.
+  const kept = [...new Set(Object.values(found?.otherRuns ?? {})), found?.example.run]
+  expect([kept.length, listRuns(runs)]).toEqual([2, kept])
+  await campaign('two', () => expect(listRuns(runs)).toEqual(kept))
   expect(readFindings(runs)[0]?.sightings).toMatchObject([{ campaign: 'one' }, { campaign: 'two', status: 'known' }])
 })
 
