@@ -8,6 +8,7 @@ import type { Random } from '../base/random.ts'
 import type { Options, Scalar } from '../base/settings.ts'
 import type { Wire } from '../messages/wire.ts'
 import type { Fault } from './fault.ts'
+import type { SourceLine, Stacks } from './stacks.ts'
 import type { NodeId, NodeMessage, System } from './system.ts'
 import type { WorkloadSpec } from './workload-spec.ts'
 
@@ -141,13 +142,6 @@ export interface Cutoff {
   readonly inCallback?: string
 }
 
-export interface SourceLine {
-  /** That of its function. Absent if the function is anonymous. */
-  readonly name: string | undefined
-  readonly file: string
-  readonly line: number
-}
-
 /** Observers of a simulation, with times on its clock. They must not change the run. */
 export interface Observers {
   /** Receives every event of every node, in order. The hash of these events is the fingerprint of the run. */
@@ -157,6 +151,8 @@ export interface Observers {
   /** Receives the traffic between the nodes. */
   readonly wire?: Wire | undefined
   readonly inspect?: Inspection | undefined
+  /** Take the stacks of the user's programs, which makes the run slower. Default: false. */
+  readonly takesStacks?: boolean | undefined
 }
 
 /** Where a simulation of the user's programs stops for a debugger. */
@@ -174,6 +170,8 @@ export interface Simulation {
   runUntil(isOver: () => boolean): number | Promise<number>
   /** What each node has printed, with times since `startUs`. */
   logs?(startUs: number): Record<string, string>
+  /** Present if the setup has asked for them, and the nodes are the user's programs. */
+  readonly stacks?: Stacks | undefined
   /** See `Outcome`. */
   ignoredError?(): string | undefined
   /** Says where the simulation has let time pass for a program. */

@@ -9,6 +9,7 @@ import type { FaultCode } from './fault-code.ts'
 import { isMember, type MemberState } from './members.ts'
 import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
 import type { RaftFacts } from './raft-facts.ts'
+import type { Stack } from './stacks.ts'
 import type { SystemEvent } from './system-event.ts'
 
 export type { NodeId }
@@ -46,6 +47,8 @@ export interface NodeMessage {
   readonly body?: unknown
   /** Long lists and strings in the body were cut. */
   readonly isAbridged?: boolean
+  /** The user's code that sent it. Only a simulation knows that. */
+  readonly stack?: Stack
 }
 
 /** A client's connection to one node. */

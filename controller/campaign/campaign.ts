@@ -10,7 +10,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { type CampaignRun, idOf, isPlanned } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
-import { isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
+import { cluesOf, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { count, plural } from '../../results/report/wording/figures.ts'
 import { visible } from '../../results/report/wording/html.ts'
 import { SiteWriter } from '../../results/site/write.ts'
@@ -27,7 +27,7 @@ import { clustersAtOnce } from '../batch/real-runs.ts'
 import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { isIsolated } from '../simulate/simulate.ts'
-import { annotate, showProgress } from '../terminal/display.ts'
+import { annotate, isOnGitHub, showProgress } from '../terminal/display.ts'
 import { DiskLimit } from './disk-limit.ts'
 import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
@@ -290,8 +290,8 @@ export class Campaign {
     const unfinished = Number.isFinite(left) ? `${count(left)} more were not run` : rest
     const summary = this.#write({ isOver: true })
     const findings = this.results.findings().map((finding) => rowOf(finding, root))
-    for (const row of findings.filter(({ hits }) => hits > 0))
-      annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`)
+    for (const row of findings.filter(({ hits }) => hits > 0 && isOnGitHub()))
+      annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`, cluesOf(row))
     for (const problem of this.#problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
     const ending = {

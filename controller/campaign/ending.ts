@@ -5,6 +5,7 @@ import { findingTitle, nextSteps } from '../../results/findings/advice.ts'
 import { idOf } from '../../results/findings/finding.ts'
 import { revisionsText } from '../../results/findings/revisions.ts'
 import {
+  cluesOf,
   confirmationText,
   detailsOf,
   exampleText,
@@ -17,6 +18,7 @@ import {
   statusWord,
   symptomsText,
 } from '../../results/findings/rows.ts'
+import { clueLines } from '../../results/report/headline/clues.ts'
 import { count, plural, shortened } from '../../results/report/wording/figures.ts'
 import { visible } from '../../results/report/wording/html.ts'
 import { siteFiles } from '../../results/site/files.ts'
@@ -54,7 +56,7 @@ const maxOthers = 3
 /** The width to which lists are shortened in a wide terminal. */
 const maxColumns = 160
 /** The longest description of a failure in a terminal. */
-const detailsLength = 400
+const detailsLength = 640
 /** Enough for the reason why rules of the audit were off, and for the remedy. */
 const blindSpotLength = 320
 
@@ -203,6 +205,8 @@ function firstOf(label: string, texts: readonly string[], most: number): string[
 
 function detailLines(row: FindingRow, layout: Layout): Line[] {
   const others = otherTexts(row)
+  // The output of a program is the whole error of a setup. For other failures it is left to the report.
+  const [sentences = ''] = row.outcome === 'harness' ? [detailsOf(row)] : detailsOf(row).split('\n')
   const facts = Object.entries({
     symptoms: others.length > 0 ? '' : symptomsText(row),
     revision: revisionsText(row),
@@ -212,7 +216,8 @@ function detailLines(row: FindingRow, layout: Layout): Line[] {
   })
   return [
     findingTitle(row),
-    layout.cut(detailsOf(row), detailsLength),
+    layout.cut(sentences, detailsLength),
+    ...clueLines({ sources: cluesOf(row)?.sources.slice(0, 1) ?? [] }).map(({ text }) => text),
     ...firstOf('also', others, layout.isTerminal ? maxOthers : others.length),
     ...facts.flatMap(([label, text]) => (text ? labelled(label, text) : [])),
   ].flatMap((text) => layout.paragraph(`  ${text}`))

@@ -5,7 +5,7 @@ import type { AuditResult } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/faults/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { originOf } from '../../results/origin/origin.ts'
-import type { Observed } from '../../results/origin/records.ts'
+import type { Inside, Observed } from '../../results/origin/records.ts'
 import { explain } from '../../results/report/headline/why.ts'
 import { moment, plural } from '../../results/report/wording/figures.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
@@ -59,6 +59,8 @@ export interface Conditions {
   readonly rules?: RuleResult
   /** The errors that the nodes logged only after the first fault. */
   readonly logErrors?: Observed['logErrors']
+  /** The messages, logs and stacks of the nodes, as far as the run has recorded them. */
+  readonly inside?: Inside
   /** Where the files of the nodes are that `--fail-fast` has frozen. */
   readonly kept?: string
   /** Default: those of `decide`. */
@@ -115,6 +117,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...observedOf(plan, workload, { result, recorded, audited }),
     sightings: rules.messages?.sightings,
     logErrors: conditions.logErrors,
+    ...conditions.inside,
   }
   const problems = reasons
     .filter(isProblem)
@@ -187,6 +190,7 @@ function observedOf(
     faults: result.evidence,
     statuses: result.nodes,
     recovery: result.recovery,
+    examinations: result.examinations,
     reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
     isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
     invariant: audited.invariant,

@@ -3,6 +3,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { readable } from '../../cluster/processes/program-output.ts'
 import type { QuotedLine } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { noMessage, ofFaults, patternOf } from '../../results/origin/clues/log-lines.ts'
 import { virtualStamp } from '../../results/report/panels/log-clock.ts'
 import type { LogError, Outcome } from '../../results/store/outcome.ts'
 
@@ -11,11 +12,6 @@ const errorMark = /(?<![\w/-])(\w*(error|exception)|fatal|panic(ked)?|critical|s
 const lowLevel = /^.{0,60}?\b(trace|debug|info|notice|warn(ing)?)\b/i
 /** The short levels of glog, etcd 3.4, zerolog and NATS. */
 const shortLowLevel = /^[IW]\d{4} |^[^a-z]{0,40}[ [](TRC|DBG|INF|WRN|[DINW])[ \]]/
-/** These errors only report the fault itself. */
-const ofFaults =
-  /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|closed network|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
-/** The tester's own lines, and the frames of a stack trace. */
-const noMessage = /^(\$ |faultline: |\s+at )/
 const maxLength = 300
 const maxPatterns = 200
 const maxShown = 5
@@ -65,12 +61,4 @@ function errorIn(line: string): string | undefined {
   if (at < 0 || lowLevel.test(text.slice(0, at)) || shortLowLevel.test(text.slice(0, at))) return undefined
   if (noMessage.test(text) || ofFaults.test(text)) return undefined
   return readable(text.trim(), maxLength)
-}
-
-/** Times, ids, indexes and paths differ between the occurrences of one error. */
-function patternOf(text: string): string {
-  return text
-    .replace(/[\w./-]+/g, (word) => (/[\d/]/.test(word) ? '#' : word))
-    .replace(/#(\W*#)+/g, '#')
-    .slice(0, 120)
 }

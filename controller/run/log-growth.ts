@@ -1,5 +1,5 @@
 /** Dates the lines of log files by the sizes that the files had during the run, so the logs need no timestamps. */
-import { existsSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { fileLines } from '../../cluster/base/file-pieces.ts'
 import type { NodeId, QuotedLine, System } from '../../cluster/system/system.ts'
@@ -43,7 +43,8 @@ export class LogGrowth {
     for (const [node, path] of Object.entries(this.#system.logs())) {
       const sizes = this.#sizes.get(node) ?? []
       // The sizes say nothing about a file that was cut to its limit.
-      if (!existsSync(path) || sizes.some(({ bytes }, at) => bytes < (sizes[at - 1]?.bytes ?? 0))) continue
+      const now = statSync(path, { throwIfNoEntry: false })?.size
+      if (now === undefined || sizes.some(({ bytes }, at) => bytes > (sizes[at + 1]?.bytes ?? now))) continue
       let [offset, at] = [0, 0]
       for (const text of fileLines(path, longestLogLine)) {
         while ((sizes[at]?.bytes ?? Infinity) <= offset) at++

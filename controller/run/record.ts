@@ -3,6 +3,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
+import type { QuotedLine } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
@@ -26,6 +27,7 @@ export interface Recording {
   /** The longest delay of the tester's event loop since then. */
   readonly lagMs: number
   readonly logged: Logged
+  logLines(): Iterable<QuotedLine>
   /** Whether the nodes have started, and are not frozen. */
   readonly mayKeepNodes: boolean
   /** Frees the memory of the history. `result.history` is empty afterwards. */
@@ -89,6 +91,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
       clientsBeganAt,
       lagMs,
       logged: logErrorsOf(logs.lines(), result.evidence),
+      logLines: () => logs.lines(),
       mayKeepNodes,
       clearHistory: () => session.history?.clear(),
     }

@@ -6,6 +6,7 @@ import { Batches } from '../../cluster/messages/raft/batches.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
 import type { Gap, Wire, WireListener } from '../../cluster/messages/wire.ts'
+import type { Stacks } from '../../cluster/system/stacks.ts'
 import type { NodeMessage, System } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
@@ -31,6 +32,10 @@ export function wireTo(listener: WireListener, { audit, messageFormats }: System
   return { listener, tap: decodingTap(listener, messageFormats, new Batches(audit || {})) }
 }
 
+interface Keeping {
+  readonly keepsMessages?: boolean | undefined
+}
+
 export class RunWire {
   readonly wire: Wire
   readonly recorder: MessageRecorder
@@ -45,16 +50,17 @@ export class RunWire {
   }
 
   /** Keeps the messages around the elections and faults of the system. */
-  follow(system: System): void {
+  follow(system: System, stacks?: Stacks): void {
+    this.recorder.stacks = stacks
     system.subscribe((event) => {
       if (isTurningPoint(event)) this.recorder.keepAround('event', event.timeUs)
     })
   }
 
-  /** The messages to store, on the history's clock. A valid run stores them only for a hint that quotes some. */
-  messagesOf(outcome: Outcome, result: SessionResult, startUs: number): NodeMessage[] {
+  /** The messages to store, on the history's clock. A valid run stores them on request, or for a hint that quotes some. */
+  messagesOf(outcome: Outcome, result: SessionResult, startUs: number, { keepsMessages }: Keeping = {}): NodeMessage[] {
     const isQuoted = outcome.readings?.some(({ lines }) => lines.some(({ messageId }) => messageId !== undefined))
-    if (outcome.outcome === 'valid' && !isQuoted) return []
+    if (outcome.outcome === 'valid' && !isQuoted && !keepsMessages) return []
     for (const timeUs of failureTimes(outcome, result.events, endOfRun(result)))
       this.recorder.keepAround('failure', startUs + timeUs)
     for (const { timeUs } of outcome.readings?.flatMap(({ lines }) => lines) ?? [])

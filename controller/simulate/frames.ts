@@ -1,7 +1,8 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../cluster/base/usage.ts'
-import type { Cutoff, Inspection, SourceLine } from '../../cluster/system/runtime.ts'
+import type { Cutoff, Inspection } from '../../cluster/system/runtime.ts'
+import type { SourceLine } from '../../cluster/system/stacks.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
@@ -12,6 +13,8 @@ export interface Job {
   readonly failFast: boolean
   readonly ignoresStalls: boolean | undefined
   readonly isDiscarded: boolean | undefined
+  readonly keepsMessages: boolean | undefined
+  readonly takesStacks: boolean | undefined
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined

@@ -1,13 +1,14 @@
 /**
  * Simulates plans in child processes. A program can leave state behind in one, or read
- * something that the simulation does not control. So a failure is repeated in a new process before it is returned.
+ * something that the simulation does not control. So a failure is repeated in a new process before it is returned. That
+ * repetition also takes the stacks for the report.
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { readable } from '../../cluster/processes/program-output.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { isFailure, type Outcome } from '../../results/store/outcome.ts'
+import { isFailure, type Outcome, outcomes } from '../../results/store/outcome.ts'
 import type { Finding } from '../responses/verdicts.ts'
 import type { Job, Observed } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
@@ -33,8 +34,9 @@ const repeated = new Set<string>()
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
   const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, cutoff, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome), keepsInterrupted, onProgress } = options
+  const { keepsMessages, takesStacks } = options
   const isObserved = onTrace !== undefined || onSystem !== undefined
-  const job = { plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved, cutoff }
+  const job = { plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved, cutoff, keepsMessages, takesStacks }
   let simulator = inspect ? new Simulator(flags) : takeSimulator(flags)
   const inNewProcess = (again: PlainJob): Promise<Simulated> => {
     simulator.close()
@@ -43,10 +45,14 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
   }
   const first = await simulator.simulate(job, options)
   const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
-  const isRepeated = isWanted && !inspect && !repeated.has(hashOf(first))
+  // The report of a runaway node has its lines already, and its storm would take millions of stacks.
+  const needsStacks = outcomes[first.run.outcome.outcome].exitCode === 1 && first.run.outcome.outcome !== 'runaway'
+  const lacksStacks = needsStacks && !isDiscarded && !takesStacks
+  const isRepeated = isWanted && !inspect && (lacksStacks || !repeated.has(hashOf(first)))
   const isCutShort = keepsInterrupted && signal?.aborted && first.run.cutoff !== undefined
   // A caller that keeps what it has seen also wants to store a new failure.
-  const again = { ...job, cutoff: first.run.cutoff, isDiscarded: isDiscarded && !keepsInterrupted }
+  const isKept = !isDiscarded || keepsInterrupted
+  const again = { ...job, cutoff: first.run.cutoff, isDiscarded: !isKept, takesStacks: isKept && needsStacks }
   const repetition = async (): Promise<Simulated> => {
     try {
       return await confirmed(first, again, inNewProcess)
@@ -93,6 +99,8 @@ async function confirmed(
   const again = await inNewProcess(job)
   const hash = hashOf(again)
   if (hashOf(first) !== hash) {
+    // A replay takes no stacks, so only runs without them may decide.
+    if (job.takesStacks) return confirmed(first, { ...job, takesStacks: false }, inNewProcess)
     // The new process may have found a leak at another step, at which its repetitions must end too.
     const observed = { ...job, cutoff: again.run.cutoff, isObserved: true }
     const [a, b] = [await inNewProcess(observed), await inNewProcess(observed)]

@@ -6,7 +6,7 @@ import { masked } from '../../cluster/base/secrets.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
-import { failureTimes, type StoredMessage } from '../../results/store/messages.ts'
+import { failureTimes } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
@@ -55,7 +55,8 @@ export async function storeSimulated(
   events.close()
   stored.writeEvidence(run.evidence)
   stored.writeOutcome(run.outcome)
-  const messages = run.messages ?? (await recordedAgain(plan, run))
+  const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run)
+  if (outcome !== run.outcome) stored.writeOutcome(outcome)
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, text: writeReport(stored.dir) }
@@ -87,11 +88,13 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
   writeAtomically(dir, 'regression.json', `${JSON.stringify(regression, undefined, 2)}\n`)
 }
 
-/** Repeats a run that has not recorded its messages. */
-async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<readonly StoredMessage[]> {
+/** Repeats a run that has not recorded its messages. They may add to its cause. */
+async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
   const { outcome, events, startUs, frozen } = run
   // An interrupted run has no time left for that.
-  if (outcome.outcome === 'valid' || run.isUnrepeated) return []
+  if (outcome.outcome === 'valid' || run.isUnrepeated) return run
   const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
-  return (await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })).messages ?? []
+  const again = await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })
+  const { reproducer } = outcome
+  return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
 }

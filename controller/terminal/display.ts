@@ -1,7 +1,9 @@
 /** Shows the progress of long work: one line that is updated in a terminal, or new lines in a log. */
 
+import { relative } from 'node:path'
 import pc from 'picocolors'
 import { explanationOf, type Judged } from '../../results/report/headline/headline.ts'
+import type { Clues } from '../../results/store/clues.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
 import { printWorkflowCommand } from './streams.ts'
 
@@ -90,19 +92,31 @@ export function wrapped(text: string, width = process.stdout.columns ?? Number.P
     .join('\n')
 }
 
-/** On GitHub's build servers, marks the build with a message. Elsewhere, does nothing. */
-export function annotate(level: 'error' | 'warning' | 'notice', title: string, message: string): void {
-  if (process.env.GITHUB_ACTIONS !== 'true') return
+export function isOnGitHub(): boolean {
+  return process.env.GITHUB_ACTIONS === 'true'
+}
+
+/** On GitHub's build servers, marks the build with a message, and the first line of its clues. Elsewhere, does nothing. */
+export function annotate(level: 'error' | 'warning' | 'notice', title: string, message: string, clues?: Clues): void {
+  if (!isOnGitHub()) return
   const escaped = (text: string): string => text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A')
-  printWorkflowCommand(
-    `${level} title=${escaped(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
-    escaped(message),
+  const properties = Object.entries({ title, ...placeOf(clues) }).map(
+    ([name, value]) => `${name}=${escaped(String(value)).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
   )
+  printWorkflowCommand(`${level} ${properties.join(',')}`, escaped(message))
+}
+
+/** GitHub counts paths from the root of the checkout. */
+function placeOf(clues: Clues | undefined): { file: string; line: number } | undefined {
+  const frame = clues?.sources[0]?.stack[0]
+  const file = frame && relative(process.env.GITHUB_WORKSPACE ?? '.', frame.file)
+  return frame && file && !file.startsWith('../') ? { file, line: frame.line } : undefined
 }
 
 /** Marks the build if the run did not pass, or has a warning. */
 export function annotateRun(judged: Judged): void {
   const { outcome } = judged
   const { tone } = lookOf(outcome)
-  if (tone !== 'good' || judged.warnings) annotate(tone === 'bad' ? 'error' : 'warning', outcome, explanationOf(judged))
+  if (tone !== 'good' || judged.warnings)
+    annotate(tone === 'bad' ? 'error' : 'warning', outcome, explanationOf(judged), judged.clues)
 }

@@ -134,6 +134,6 @@ function observedOf({ observed }: Made): Made['observed'] {
 async function withDirectory(finished: FinishedRun | undefined, root: string): Promise<FinishedRun | undefined> {
   if (finished?.run.mode !== 'sim') return finished
   const { plan, run } = finished
-  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+  const { dir } = await storeSimulated(plan, await runSimulated(plan, { takesStacks: true }), { root })
   return { ...finished, run: { ...run, dir } }
 }

@@ -4,9 +4,11 @@ import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
+import type { Clues } from '../store/clues.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { causeOf } from './causes.ts'
+import { focusedOn } from './failures.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
@@ -76,6 +78,13 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
   }
+}
+
+/** The clues of a finding in the run of its reproducer. */
+export function cluesOf({ dir, signature }: FindingRow): Clues | undefined {
+  const { plan, outcome } = (dir !== undefined && storedRun(dir)) || {}
+  if (plan === undefined || outcome === undefined) return undefined
+  return (focusedOn(plan.system.name, outcome, (failure) => failure.signature === signature) ?? outcome).clues
 }
 
 export function sizeOf({ clients, system }: Plan, { counts, faults }: Outcome): RunSize {

@@ -1,11 +1,13 @@
 /**
  * Chooses the last relevant incidents of the nodes that a failure points to.
  *
- * 1. Only the last incident of each kind counts.
+ * 1. The last incident of each kind stands for all of that kind.
  * 2. An incident that changes a node's data stays relevant for longer than one that only delays the node.
  * 3. A routine incident, such as taking a snapshot, is listed only if another one makes it relevant, such as a crash.
+ * 4. The two latest of different types are the main ones, and damage counts as later than it was. The others are minor.
  */
 import { type Incident, lateUs, type NodeIncidents } from '../store/origin.ts'
+import { spansAt } from '../timeline/timeline.ts'
 import { incidentsOf } from './incidents.ts'
 import { nearUs, type Records } from './records.ts'
 
@@ -19,6 +21,7 @@ export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
 
 const nodesAtMost = 2
 const incidentsAtMost = 5
+const mainAtMost = 2
 const passingUs = 2_000_000
 const lastingUs = 10_000_000
 
@@ -33,6 +36,24 @@ export function nodeIncidentsOf(suspects: readonly Suspect[], records: Records):
   }
   return listed
 }
+
+/**
+ * For a wrong response that nothing recent explains: when its node, or else the leader, last rebuilt its state. A mistake
+ * in that can stay hidden for any time.
+ */
+export function earlierIncidentsOf(suspects: readonly Suspect[], records: Records): NodeIncidents[] {
+  const leaders = suspects.flatMap(({ timeUs }) =>
+    spansAt(records.reigns, timeUs).map(({ node }) => ({ node, timeUs })),
+  )
+  return [...suspects, ...leaders]
+    .flatMap(({ sinceUs: _sinceUs, deposedUs: _deposedUs, ...subject }: Suspect) => {
+      const last = knownAt(subject, records).findLast(({ type }) => rebuilds.includes(type))
+      return last ? { ...subject, incidents: [last] } : []
+    })
+    .slice(0, 1)
+}
+
+const rebuilds: readonly Incident['type'][] = ['died', 'wiped', 'snapshot-installed', 'snapshot-received']
 
 /** The incidents since the clients began, as they stood at the suspect's moment. */
 function knownAt({ node, timeUs, act }: Suspect, records: Records): Incident[] {
@@ -53,7 +74,8 @@ const faults: readonly Incident['type'][] = ['died', 'paused', 'cut', 'held', 'w
 function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
   const { timeUs, sinceUs = timeUs, deposedUs = -Infinity } = suspect
   const endOf = (each: Incident): number => each.endedUs ?? (faults.includes(each.type) ? timeUs : each.timeUs)
-  const rankOf = (each: Incident): number => endOf(each) + (isLasting(each) ? passingUs : 0)
+  const rankOf = (each: Incident): number =>
+    endOf(each) + (isDamage(each) ? lastingUs : 0) + (isLasting(each) ? passingUs : 0)
   const recent = all.filter(
     (each) => endOf(each) > Math.min(sinceUs, timeUs - (isLasting(each) ? lastingUs : passingUs)),
   )
@@ -66,7 +88,21 @@ function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
     ['cut', 'held', 'paused', 'deposed'].includes(each.type) &&
     each.timeUs <= deposedUs &&
     deposedUs <= endOf(each) + nearUs
-  return all.filter((each) => chosen.includes(each) || endsReign(each))
+  const ranked = [...chosen, ...all.filter(endsReign)]
+  const main = ranked.filter((each) => each === ranked.findLast(({ type }) => type === each.type)).slice(-mainAtMost)
+  return all
+    .filter((each) => chosen.includes(each) || endsReign(each))
+    .map((each) => {
+      const times = chosen.includes(each) ? recent.filter((other) => kindOf(other) === kindOf(each)).length : 1
+      return { ...each, ...(times > 1 && { times }), ...(!main.includes(each) && { isMinor: true }) }
+    })
+}
+
+/** A node that behaves correctly afterwards has handled a hard case. */
+function isDamage(incident: Incident): boolean {
+  if (incident.type === 'snapshot-received') return incident.delayUs >= lateUs
+  if (incident.type === 'disk') return incident.how !== 'slow'
+  return ['lost data', 'wiped', 'overstated', 'snapshot-unanswered'].includes(kindOf(incident))
 }
 
 /** A harmless incident must not hide a harmful one of the same type. */
@@ -81,7 +117,7 @@ function kindOf(incident: Incident): string {
 function isLasting(incident: Incident): boolean {
   if (incident.type === 'disk') return incident.how !== 'slow'
   return (
-    ['died', 'wiped', 'member', 'log-truncated', 'wal-repaired', 'error'].includes(incident.type) ||
+    ['died', 'wiped', 'member', 'log-truncated', 'wal-repaired', 'error', 'overstated'].includes(incident.type) ||
     incident.type.startsWith('snapshot')
   )
 }
@@ -95,7 +131,7 @@ function isRoutine(incident: Incident, others: readonly Incident[], { act, timeU
     case 'snapshot-taken': // A node reads its own snapshot only when it restarts.
       return !follows('died')
     case 'snapshot-unanswered': // This can only explain why a node stays behind.
-      return act !== undefined
+      return act !== undefined && act !== 'stalled'
     case 'error': // The report of a crash quotes the end of the log.
       // Any fault makes nodes log errors, so beside it they say nothing about a rule.
       if (act === 'broke-rule') return others.some((each) => faults.includes(each.type) && each.type !== 'disk')

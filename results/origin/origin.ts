@@ -4,24 +4,33 @@
  */
 import type { Matched } from 'porcupine-ts/formats'
 import { upgradeOf } from '../report/panels/versions.ts'
-import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
+import { isKind, type KnownKind, lostWrites } from '../store/anomaly-kinds.ts'
 import { shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
 import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
-import { nodeIncidentsOf } from './node-incidents.ts'
+import { quotesOf, seenIn } from './clues/clues.ts'
+import { sourcesOf } from './clues/sources.ts'
+import { earlierIncidentsOf, nodeIncidentsOf } from './node-incidents.ts'
 import { type Observed, type Records, recordsOf, responsesOf, type Symptom } from './records.ts'
 import { activeFault, claims, follower, lossBetween, memberChange, near, outdated, ownFault } from './responses.ts'
 import { changesBefore, recoveryFacts } from './stuck.ts'
-import { suspectsOf } from './suspects.ts'
+import { suspectsIn, suspectsOf } from './suspects.ts'
 import { fateOf, otherKeyOf } from './values.ts'
 
 export function originOf(symptom: Symptom, observed: Observed): Origin {
   const records = recordsOf(symptom, observed)
   const facts = factsOf(records).filter((fact) => fact !== undefined)
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
-  const stories = nodeIncidentsOf(suspectsOf(facts, records), records)
-  return { kind, facts, ...(stories.length > 0 && { stories }) }
+  const seen = seenIn(facts, records)
+  const suspects = [...suspectsIn(seen, records), ...suspectsOf(facts, records)]
+  const recent = nodeIncidentsOf(suspects, records)
+  const isUnexplained = symptom.type === 'anomaly' && kind === 'unknown' && recent.length === 0 && !hasBroken(records)
+  const stories = isUnexplained ? earlierIncidentsOf(suspects, records) : recent
+  const { messages, ...found } = seen
+  const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, suspects, stories, seen }, records) }
+  const hasClues = Object.keys(found).length + clues.sources.length > 0
+  return { kind, facts, ...(stories.length > 0 && { stories }), ...(hasClues && { clues }) }
 }
 
 type Facts = (Fact | undefined)[]
@@ -34,8 +43,6 @@ const missedChanges: readonly KnownKind[] = [
   'G-nonadjacent',
   'write skew',
 ]
-/** These anomalies are about a write. The reads that miss it may have come much later. */
-const lostWrites: readonly KnownKind[] = ['lost acknowledged write', 'lost write', 'lost update', 'split-brain CAS']
 
 function factsOf(records: Records): Facts {
   const { type, kind, timesUs, crashed, events, invariant } = records

@@ -1,8 +1,11 @@
 /** What a cause is derived from: the records of a run on one timeline, and the responses that show its failure. */
 import type { Matched } from 'porcupine-ts/formats'
 import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
+import type { RecordedTraffic } from '../../cluster/messages/record/recorder.ts'
+import type { Stacks } from '../../cluster/system/stacks.ts'
 import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { Examined } from '../../nemesis/plan/examination.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Response } from '../store/origin.ts'
@@ -20,14 +23,22 @@ export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
   readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned'>
 }
 
+/** What the nodes themselves have sent, printed and executed. A run that will not be stored may lack it. */
+export interface Inside {
+  readonly traffic?: RecordedTraffic | undefined
+  readonly logLines?: (() => Iterable<QuotedLine>) | undefined
+  readonly stacks?: Omit<Stacks, 'ofMessage'> | undefined
+}
+
 /** The records of a run. */
-export interface Observed {
+export interface Observed extends Inside {
   readonly operations: readonly Matched[]
   readonly events: readonly SystemEvent[]
   readonly faults: readonly FaultEvidence[]
   /** The status of the nodes at the end of the run. */
   readonly statuses?: readonly NodeStatus[]
   readonly recovery?: Recovery | undefined
+  readonly examinations?: readonly Examined[] | undefined
   /** The names of the operations that change nothing. Default: `read`. */
   readonly reads?: readonly string[]
   /** The isolation level that was set, for transactions. */
@@ -66,6 +77,12 @@ export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: Observe
   const crashed = timeline.dead.find((each) => type === 'crash' && each.timeUs === lastUs && !each.wanted)?.node
   const failure = { type, timesUs, kind: anomaly?.class ?? '', example, responses, crashed, lastUs }
   return { ...observed, ...timeline, ...failure, lagUs: lagOf(events) }
+}
+
+/** The broken rule that is the failure, or else the first one if it came before the failure. */
+export function brokenBefore({ invariant, invariants = [], lastUs, type }: Records): BrokenInvariant | undefined {
+  if (type === 'rule') return [invariant ?? [], invariants].flat().find(({ timeUs }) => timeUs === lastUs)
+  return invariant !== undefined && invariant.timeUs <= lastUs ? invariant : undefined
 }
 
 export function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {

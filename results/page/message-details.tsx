@@ -1,5 +1,6 @@
 /** The chosen row of the message diagram in full: a message with its body, and its request or its replies. */
 
+import { stackText } from '../../cluster/system/stacks.ts'
 import { type Diagram, type Message, messageOf, messageWithId, type Row } from '../report/messages/message-rows.ts'
 import { duration } from '../report/wording/figures.ts'
 import { exact } from './explorer.tsx'
@@ -87,6 +88,7 @@ function MessageCard({ message, children }: { message: Message; children?: preac
         {body !== undefined ? indented(body) : (path ?? status) === undefined && text}
       </pre>
       {isAbridged && <p>Long lists and strings were cut.</p>}
+      {message.stack && <p class="stack">Sent from {stackText(message.stack)}.</p>}
     </section>
   )
 }

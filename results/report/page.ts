@@ -17,6 +17,7 @@ import { listedProblems, problemEntries, problemsHeading } from './headline/prob
 import { messagesPanel } from './messages/messages.ts'
 import { failurePicture } from './panels/anomaly.ts'
 import { auditPanel } from './panels/audit.ts'
+import { leadOf } from './panels/lead.ts'
 import { pageProgram, policyFor } from './program.ts'
 import { style } from './style.ts'
 import { factsOf, hasFailed } from './text.ts'
@@ -89,16 +90,15 @@ function contents({ diagram, logs }: PageData, hasAudit: boolean): Html {
 function verdictPanel(run: LoadedRun, endUs: number): Html {
   const { outcome, environment, plan } = run
   const { sign, tone } = lookOf(outcome?.outcome)
-  const { title, example, output, cause } = headlineOf(outcome)
+  const headline = headlineOf(outcome)
   const notes = notesOf(run)
   // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
   const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
   return html`<section class="panel verdict tone-${tone}" id="outcome">
 <p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${plan.system.name}${plan.system.bug && ` with the bug ${plan.system.bug}`} · workload ${plan.workload.name} · seed ${plan.seed}</span></p>
-<h1>${title}</h1>
-<p class="lead">${example}</p>
-${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}
-${cause === '' ? undefined : html`<p class="lead">${cause}</p>`}
+<h1>${headline.title}</h1>
+${leadOf(headline, '')}
+${circumstanceList(run)}
 ${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`}
 ${failurePicture(run, endUs)}
 ${experimentList(run)}${problemList(run)}
@@ -107,6 +107,13 @@ ${experimentList(run)}${problemList(run)}
 <p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
 ${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${asSentence(note)}</li>`)}</ul>`}
 </section>`
+}
+
+function circumstanceList({ outcome }: LoadedRun): Html | undefined {
+  const items = (outcome?.circumstances ?? []).map((sentence) => html`<li>${sentence}</li>`)
+  return items.length === 0
+    ? undefined
+    : html`<details id="circumstances"><summary>What else happened (${items.length})</summary><ul>${items}</ul></details>`
 }
 
 function experimentList({ outcome }: LoadedRun): Html | undefined {

@@ -13,6 +13,7 @@ import {
   symptomsText,
   titleOf,
 } from '../findings/rows.ts'
+import { leadOf } from '../report/panels/lead.ts'
 import { experimentsHeading } from '../report/wording/experiments.ts'
 import { count, plural, shortened } from '../report/wording/figures.ts'
 import { type Html, html } from '../report/wording/html.ts'
@@ -41,7 +42,7 @@ export function findingPage(finding: ShownFinding, excerpt: Excerpt | undefined,
   const body = html`<section class="panel verdict tone-${toneOf(row)}">
 <p>${statusBadge(row)} <span class="class">${row.signature}${issueText(row)}</span></p>
 <h1>${title}</h1>
-${story(row, excerpt)}
+${story(row, excerpt, links.report(runName(row)))}
 ${facts(finding, links)}
 ${nextSteps(row, root).map(step)}
 </section>
@@ -53,12 +54,9 @@ ${commandsNote(root)}`
   return { title, body }
 }
 
-function story(row: FindingRow, excerpt: Excerpt | undefined): Html {
+function story(row: FindingRow, excerpt: Excerpt | undefined, report: string | undefined): Html {
   const [first = '', ...lines] = detailsOf(row).split('\n')
-  const { example, output, cause } = excerpt ?? { example: first, output: lines, cause: '' }
-  return html`<p class="lead">${example}</p>
-${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}
-${cause && html`<p class="lead"><b>Cause.</b> ${cause}</p>`}`
+  return leadOf(excerpt ?? { example: first, cause: '', clues: [], output: lines }, report)
 }
 
 function facts(finding: ShownFinding, links: Links): Html {

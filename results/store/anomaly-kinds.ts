@@ -18,3 +18,11 @@ export type KnownKind = AnomalyKind | OfTransactions | OfLogsAndSets | 'replicas
 export function isKind(kind: string | undefined, ...known: readonly KnownKind[]): boolean {
   return known.some((each) => each === kind)
 }
+
+/** These anomalies are about a write. The reads that miss it may have come much later. */
+export const lostWrites: readonly KnownKind[] = [
+  'lost acknowledged write',
+  'lost write',
+  'lost update',
+  'split-brain CAS',
+]

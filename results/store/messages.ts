@@ -55,6 +55,7 @@ export function isStoredMessage(value: unknown): value is StoredMessage {
   const { id, requestId, status, duplicatesUs = [], path }: Partial<Record<keyof StoredMessage, unknown>> = value
   return (
     (!('raft' in value) || isRaftFacts(value.raft)) &&
+    (!('stack' in value) || (Array.isArray(value.stack) && value.stack.every(isFields))) &&
     Array.isArray(duplicatesUs) &&
     [sentUs, ...duplicatesUs, ...[term, receivedUs, id, requestId, status].map((each) => each ?? 0)].every(
       Number.isFinite,

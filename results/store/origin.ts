@@ -5,6 +5,7 @@ import type { DiskFault, Link } from '../../cluster/system/controls.ts'
 import type { HeldMessage } from '../../cluster/system/hold.ts'
 import type { MemberState } from '../../cluster/system/members.ts'
 import type { BrokenInvariant, NodeStatus } from '../../cluster/system/system.ts'
+import type { Clues } from './clues.ts'
 
 export interface Origin {
   readonly kind: OriginKind
@@ -12,35 +13,49 @@ export interface Origin {
   readonly facts: readonly Fact[]
   /** The incidents of the suspected nodes, for readers. The kind and the facts alone name and group the findings. */
   readonly stories?: readonly NodeIncidents[]
+  /** Absent if the run has not recorded its messages, or they show nothing. */
+  readonly clues?: Clues
 }
 
 /** The last relevant incidents of a node before `timeUs`, in order of time. */
 export interface NodeIncidents {
   readonly node: string
   readonly timeUs: number
-  /** What the node did then. Absent if the failure is that something did not happen. */
-  readonly act?: 'served' | 'acknowledged' | 'refused' | 'left-open' | 'crashed' | 'ran-wild' | 'broke-rule'
+  /** What the node did then. `stalled`: its standstill began. Absent if the failure is that something did not happen. */
+  readonly act?: 'served' | 'acknowledged' | 'refused' | 'left-open' | 'crashed' | 'ran-wild' | 'broke-rule' | 'stalled'
   /** The operation that it responded to. */
   readonly f?: string
   readonly incidents: readonly Incident[]
 }
 
-/** Only a fault that was over has `endedUs`. For a death, that is the restart. */
-export type Incident = { readonly timeUs: number; readonly endedUs?: number } & (
-  | Sighting
-  /** `readyUs`: when it accepted requests again. */
-  | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number }
-  | { readonly type: 'member'; readonly state: MemberState }
-  | { readonly type: 'transferred'; readonly to: string }
-  | { readonly type: 'paused' | 'weather' }
-  | { readonly type: 'cut'; readonly isIsolated: boolean }
-  | { readonly type: 'held'; readonly link: Link; readonly message: HeldMessage }
-  | { readonly type: 'disk'; readonly how: DiskFault }
-  | { readonly type: 'clock'; readonly offsetUs: number; readonly ratePpm: number }
-  | { readonly type: 'elected'; readonly term?: number }
-  | { readonly type: 'deposed' | 'wiped' | 'snapshot-taken' | 'snapshot-installed' | 'log-truncated' | 'wal-repaired' }
-  | { readonly type: 'error'; readonly error: string }
-)
+interface Occurrence {
+  readonly timeUs: number
+  /** Only a fault that was over has it. For a death, it is the restart. */
+  readonly endedUs?: number
+  /** How many incidents of its kind it stands for, if there were several. */
+  readonly times?: number
+  /** Two others of its node are more likely to matter. */
+  readonly isMinor?: true
+}
+
+export type Incident = Occurrence &
+  (
+    | Sighting
+    /** `readyUs`: when it accepted requests again. */
+    | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number }
+    | { readonly type: 'member'; readonly state: MemberState }
+    | { readonly type: 'transferred'; readonly to: string }
+    | { readonly type: 'paused' | 'weather' }
+    | { readonly type: 'cut'; readonly isIsolated: boolean }
+    | { readonly type: 'held'; readonly link: Link; readonly message: HeldMessage }
+    | { readonly type: 'disk'; readonly how: DiskFault }
+    | { readonly type: 'clock'; readonly offsetUs: number; readonly ratePpm: number }
+    | { readonly type: 'elected'; readonly term?: number }
+    | {
+        readonly type: 'deposed' | 'wiped' | 'snapshot-taken' | 'snapshot-installed' | 'log-truncated' | 'wal-repaired'
+      }
+    | { readonly type: 'error'; readonly error: string }
+  )
 
 /** A message counts as late if it took this long. */
 export const lateUs = 100_000
@@ -147,6 +162,11 @@ export function isOnlyStale(origin: Origin | undefined): boolean {
   return origin?.facts.some((fact) => fact.type === 'outdated' && fact.isOnlyWitness) ?? false
 }
 
+/** Whether a fact alone explains a wrong read, whatever else went wrong in the run. */
+export function isReadAtWrongNode(fact: Fact): boolean {
+  return (fact.type === 'follower' || fact.type === 'outdated') && fact.response.isRead
+}
+
 /** Cut links that left no majority on the side of a node. */
 export interface Cut {
   readonly peers: readonly string[]
@@ -172,6 +192,16 @@ export interface Loss {
   readonly elections: readonly Election[]
   /** The other faults that were active and took effect. */
   readonly faults: readonly NamedFault[]
+}
+
+/** The deaths that most likely lost a value: those that removed data, of all nodes or of the two that responded. */
+export function decisiveDeaths({ had, lacked, outages }: Loss): Deaths | undefined {
+  const weightOf = ({ areAll, hadUnsyncedData, nodes }: Deaths): number =>
+    8 * Number(hadUnsyncedData) +
+    4 * Number(areAll) +
+    2 * Number(nodes.includes(lacked.node)) +
+    Number(nodes.includes(had.node))
+  return outages.toSorted((a, b) => weightOf(b) - weightOf(a))[0]
 }
 
 /** Real processes that one fault kills are reported dead one after the other. */

@@ -6,6 +6,7 @@ import type { ReachedCounts } from '../../cluster/audit/messages/reached.ts'
 import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
 import type { Examined } from '../../nemesis/plan/examination.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
+import type { Clues } from './clues.ts'
 import type { ReproducerFacts } from './experiments.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
@@ -182,8 +183,12 @@ export interface Outcome extends AuditResult {
   readonly title?: string
   /** The reason in one sentence. */
   readonly cause: string
-  /** What is known about the nodes that gave the answers of the anomaly. Absent if nothing is known. */
+  /** The cause in at most three sentences. Older releases may have more. Absent if nothing is known. */
   readonly why?: string
+  /** The sentences that did not fit into `why`. */
+  readonly circumstances?: readonly string[]
+  /** The messages, the log line and the places in the user's code that belong to `why`. */
+  readonly clues?: Clues
   /** The facts in `why` by which campaigns tell causes apart. Every judged or loaded outcome has the list. */
   readonly traits?: readonly Trait[]
   /** Present if that is the reason of a `harness` outcome. */

@@ -46,7 +46,7 @@ export function issueText(
   const { plan, environment, outcome, events } = run
   const { system } = plan
   const { anomaly } = outcome ?? {}
-  const { title, example, output, cause } = headlineOf(
+  const { title, example, cause, clues, output } = headlineOf(
     outcome ?? (finding && { ...finding.example, outcome: finding.outcome }),
   )
   const endUs = endOfRun(run)
@@ -57,8 +57,8 @@ export function issueText(
   return `${[
     `# ${escapeMarkdown(`[${parse(system.name).name}] ${title}`)}`,
     escapeMarkdown(example),
-    ...(output.length === 0 ? [] : [fenced(output)]),
     ...(cause === '' ? [] : [escapeMarkdown(cause)]),
+    ...[clues.map(({ text }) => text), output].flatMap((lines) => (lines.length === 0 ? [] : fenced(lines))),
     `**Expected:** ${escapeMarkdown(expectedOf(outcome))}`,
     ...section('Messages between the nodes', violation.length === 0 ? [] : [fenced(violation)]),
     ...section('Requests', requestsOf(anomaly?.core ?? [], run)),

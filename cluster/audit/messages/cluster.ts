@@ -16,6 +16,7 @@ import { Hints } from './hints.ts'
 import { LeaderLog } from './leader-log.ts'
 import { Members } from './members/members.ts'
 import { Ranges } from './ranges.ts'
+import { Reach } from './reach.ts'
 
 export const none = Number.NEGATIVE_INFINITY
 
@@ -75,6 +76,8 @@ export class Part {
   readonly voteRequests = new Map<NodeId, RaftMessage>()
   /** The highest index that a request of this term's leader has reached, of those that it received. */
   covered = none
+  /** The same without the requests that it cannot have accepted. */
+  reach = new Reach()
   /** The indexes at which it received an entry of this term, from any leader. */
   readonly received = new Ranges()
   /** When it received the first request of this term's leader. */
@@ -122,6 +125,8 @@ export class Node {
   /** It may hold any entry up to this term, as it received a message that was not understood. */
   anyEntriesUpToTerm = none
   lastSnapshotUs = none
+  /** The term of the last append or snapshot that it received. */
+  lastRequestTerm = none
   /** The ends of the latest faults that slowed it. Infinite while they last. */
   pausedUntilUs = none
   slowDiskUntilUs = none
@@ -187,7 +192,7 @@ export class Cluster {
     this.members.wiped(id)
     for (const term of this.terms.values()) {
       const { covered, grants, hasCampaigned, voteRequests } = term.of(id)
-      term.parts.set(id, Object.assign(new Part(), { covered, hasCampaigned }))
+      term.parts.set(id, Object.assign(new Part(), { covered, hasCampaigned, reach: new Reach(covered) }))
       term.election.votes.delete(id)
       // The terms that a removed node has counted up alone have no vote that matters, and the others will reach them later.
       term.hasLostVote ||= term.leader !== undefined || voteRequests.size + grants.size > 0

@@ -11,6 +11,7 @@ import { entryText, type Position } from './leader-log.ts'
 import { endOf, revealAppend } from './leaders.ts'
 import { Prefixes } from './prefixes.ts'
 import type { Reached } from './reached.ts'
+import type { Sighting, Sightings } from './sightings.ts'
 import type { Snapshots } from './snapshots.ts'
 import { checkTerm } from './votes.ts'
 
@@ -20,6 +21,8 @@ const ofHoldings = ['accepted-without-previous-entry', 'invented-entry'] as cons
 /** The latest appends that one node received from another, for replies that the transport does not pair. */
 class Inbox {
   readonly appends: RaftMessage[] = []
+  /** The last reply went beyond its request. It matters only if the leader continues from its index. */
+  overstated: Extract<Sighting, { type: 'overstated' }> | undefined
   /** The highest previous index and round of the appends that were dropped. */
   #droppedIndex = none
   #droppedRound = none
@@ -42,11 +45,13 @@ export class Followers {
   readonly #cluster: Cluster
   readonly #snapshots: Snapshots
   readonly #reached: Reached
+  readonly #sightings: Sightings
   readonly #prefixes = new Prefixes()
   /** By receiver and sender. */
   readonly #inboxes = new Map<NodeId, Map<NodeId, Inbox>>()
 
-  constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached) {
+  constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached, sightings: Sightings) {
+    this.#sightings = sightings
     this.#cluster = cluster
     this.#snapshots = snapshots
     this.#reached = reached
@@ -60,7 +65,11 @@ export class Followers {
     const end = endOf(request)
     part.covered = Math.max(part.covered, end)
     part.firstRequestUs ??= timeUs
+    if (kind === 'snapshot' || node.lastRequestTerm !== term.election.term)
+      for (const { parts } of cluster.terms.values()) parts.get(wire.to)?.reach.otherDelivered()
+    node.lastRequestTerm = term.election.term
     if (kind === 'snapshot') {
+      part.reach.confirm(fields.snapshotIndex ?? Number.POSITIVE_INFINITY, request)
       node.lastSnapshotUs = timeUs
       this.#snapshots.delivered(request)
       // A snapshot has only committed entries.
@@ -81,10 +90,16 @@ export class Followers {
       })
     }
     // Some stores send their snapshot within an append.
-    if (fields.snapshotIndex) node.anyEntries.add(none, fields.snapshotIndex)
+    if (fields.snapshotIndex) {
+      node.anyEntries.add(none, fields.snapshotIndex)
+      part.reach.confirm(fields.snapshotIndex, request)
+    }
+    part.reach.appendDelivered(request, (entry) => mayHold(cluster, wire.to, entry))
     if (entryTerms.at(-1) === fields.term) node.sharedWithMaker = Math.max(node.sharedWithMaker, end)
     const inbox = this.#inbox(wire.to, wire.from)
     cluster.hints.appendDelivered(inbox.appends.at(-1), request)
+    if (inbox.overstated && inbox.overstated.index === fields.prevIndex) this.#sightings.add(inbox.overstated)
+    inbox.overstated = undefined
     inbox.add(request)
     this.#snapshots.appendDelivered(request)
     if (fields.prevIndex === undefined) return node.anyEntries.add(none, end)
@@ -132,9 +147,9 @@ export class Followers {
       cluster.assumptions.weaken('matches', needing('acknowledgements'), doubt)
     }
     const request = reply.request ?? this.#requestEndingAt(match, reply, leader.term)
-    if (reply.request === undefined && match !== undefined) cluster.habits[request ? 'fits' : 'misfits']++
-    if (match !== undefined && match > Math.max(part.covered, cluster.node(from).knownCommit))
-      this.#tooMuch(reply, term, match)
+    if (reply.request === undefined && match !== undefined) cluster.habits.acknowledged(match, request !== undefined)
+    // If the index is the end of a request that does not fit, the node has skipped its check of the previous entry.
+    if (match !== undefined && (request === undefined || match > endOf(request))) this.#checkIndex(reply, term, match)
     const previous = request && previousOf(request)
     if (request === undefined || previous === undefined) return
     cluster.likelyRequests.set(reply.wire, request)
@@ -169,19 +184,32 @@ export class Followers {
   }
 
   /**
-   * `acknowledged-too-much`. A follower knows that its log equals the leader's only as far as a request has reached, or
-   * as it is committed. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
+   * `acknowledged-too-much`. A follower knows that its log equals the leader's only as far as a request has confirmed, or
+   * as it holds committed entries. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
    */
-  #tooMuch(reply: RaftMessage, term: Term, index: number): void {
-    const { from, to } = reply.wire
-    const number = term.election.term
-    const sentence = `${from} acknowledged entry ${index} in term ${number}, but the requests of that leader had reached only entry ${term.of(from).covered}`
-    if (reply.request) return this.#cluster.hints.add('reply-fits-no-request', () => sentence, [reply.request, reply])
-    const { appends } = this.#inbox(from, to)
-    const last = appends.slice(-1)
-    if (reply.wire.request || echoesId(reply, appends))
-      return this.#cluster.hints.add('reply-fits-no-request', () => sentence, [...last, reply])
-    this.#cluster.suspect({ rule: 'acknowledged-too-much', term: number, index, sentence }, [...last, reply])
+  #checkIndex(reply: RaftMessage, term: Term, index: number): void {
+    const cluster = this.#cluster
+    const { from, to, sentUs: timeUs } = reply.wire
+    const [number, { covered, reach }] = [term.election.term, term.of(from)]
+    const holds = (entry: Position): boolean => mayHold(cluster, from, entry)
+    const { index: end, request: last } = reach.bound(holds)
+    if (index <= end) return
+    const entryTerm = cluster.termAt(number, index)
+    const mayHaveIt = entryTerm === undefined || reach.mayHaveHad({ index, term: entryTerm }, holds)
+    if (mayHaveIt && index <= cluster.node(from).knownCommit) return
+    const fitting = end === covered ? '' : ' that fit its log'
+    const reached =
+      end === none
+        ? `no request of that leader${fitting} had arrived`
+        : `the requests of that leader${fitting} had reached only entry ${end}`
+    const sentence = `${from} acknowledged entry ${index} in term ${number}, but ${reached}`
+    const inbox = this.#inbox(from, to)
+    const request = reply.request ?? last ?? inbox.appends.at(-1)
+    const quoted = [...(request ? [request] : []), reply]
+    if (reply.wire.request === undefined && !echoesId(reply, inbox.appends))
+      return cluster.suspect({ rule: 'acknowledged-too-much', term: number, index, sentence }, quoted)
+    cluster.hints.add('reply-fits-no-request', () => sentence, quoted)
+    if (request) inbox.overstated = { type: 'overstated', node: from, peer: to, timeUs, index, end: endOf(request) }
   }
 
   /**

@@ -27,7 +27,10 @@ export function quoteEntries(
   return quoteOf(wire, (key, value) => (value === entries ? shown : isShownArray(value) ? value : brief(key, value)))
 }
 
-export function quoteOf({ body, from, id, path, sentUs, status, to }: WireMessage, shorten = brief): QuotedLine {
+export function quoteOf(
+  { body, from, id, path, sentUs, status, to }: Omit<WireMessage, 'openedUs'>,
+  shorten = brief,
+): QuotedLine {
   const parts = [
     path ?? [],
     status === undefined || status === 200 ? [] : `status ${status}`,

@@ -10,6 +10,8 @@ export type Sighting = { readonly node: NodeId; readonly peer: NodeId; readonly 
   /** The last snapshot for the node did not arrive, or its reply did not. */
   | { readonly type: 'snapshot-unanswered' }
   | { readonly type: 'log-truncated' }
+  /** The node acknowledged `index` for a request that reached only `end`, and the leader continued from there. */
+  | { readonly type: 'overstated'; readonly index: number; readonly end: number }
   /** The node was already in a later term. */
   | { readonly type: 'late-reply'; readonly term: number }
 )

@@ -3,12 +3,14 @@
  * that are farthest from any moment of interest. Heartbeats count as much farther, and votes and refusals as much nearer.
  */
 import { masked } from '../../base/secrets.ts'
+import type { Stack, Stacks } from '../../system/stacks.ts'
 import type { NodeMessage } from '../../system/system.ts'
 import { MessageMap } from '../message-map.ts'
 import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
 import { datedUs, type Gap, type WireListener, type WireMessage } from '../wire.ts'
 import { bodyMasker, cut, shortJson } from './bodies.ts'
+import { type Exchange, type Flow, Flows } from './flows.ts'
 import { type MomentKind, Moments } from './moments.ts'
 import { Summaries, type Summary, textOfOther } from './summaries.ts'
 
@@ -17,6 +19,16 @@ export interface RecorderLimits {
   readonly memoryBytes: number
   readonly storedBytes: number
 }
+
+/** What the cause of a failure can ask about the messages of a run. The messages that it gets are stored with the run. */
+export interface RecordedTraffic {
+  /** All flows. Their examples are made only on demand. */
+  flows(): Flow<() => NodeMessage>[]
+  /** The messages that the recorder still has, in order. */
+  find(isWanted: (message: Heading) => boolean): NodeMessage[]
+}
+
+type Heading = Pick<WireMessage, 'id' | 'from' | 'to'> & Pick<Summary, 'raft' | 'term'>
 
 const usualLimits: RecorderLimits = { memoryBytes: 16 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
 const bytesPerMessage = 260
@@ -33,6 +45,7 @@ interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
   readonly requestId: number | undefined
   readonly json: string | undefined
   readonly isAbridged: boolean
+  readonly stack: Stack | undefined
   isHeartbeat: boolean
   receivedUs: number | undefined
   duplicatesUs: number[] | undefined
@@ -43,7 +56,10 @@ interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
 }
 
 export class MessageRecorder implements WireListener {
+  /** Set if the runtime takes stacks. */
+  stacks: Stacks | undefined
   readonly #gaps: Gap[] = []
+  readonly #flows = new Flows<Entry>()
   readonly #summaries: Summaries
   readonly #limits: RecorderLimits
   readonly #moments = new Moments()
@@ -77,6 +93,7 @@ export class MessageRecorder implements WireListener {
       requestId: request?.id,
       json,
       isAbridged,
+      stack: this.stacks?.ofMessage(id),
       isHeartbeat: summary.rank === 'heartbeat',
       receivedUs: undefined,
       duplicatesUs: undefined,
@@ -85,6 +102,7 @@ export class MessageRecorder implements WireListener {
       distance: 0,
     }
     this.#entryOf.set(message, entry)
+    this.#flows.sent(message, summary, entry)
     this.#last = entry
     this.#hasLibrary ||= message.library !== undefined
     // A refused heartbeat matters as much as its refusal.
@@ -101,8 +119,10 @@ export class MessageRecorder implements WireListener {
   delivered(message: WireMessage, timeUs: number): void {
     const entry = this.#entryOf.get(message)
     if (entry === undefined) return
-    if (entry.receivedUs === undefined) entry.receivedUs = timeUs
-    else entry.duplicatesUs = [...(entry.duplicatesUs ?? []), timeUs].slice(0, duplicatesAtMost)
+    if (entry.receivedUs === undefined) {
+      entry.receivedUs = timeUs
+      this.#flows.delivered(message)
+    } else entry.duplicatesUs = [...(entry.duplicatesUs ?? []), timeUs].slice(0, duplicatesAtMost)
     this.#summaries.delivered(message, entry.summary)
     this.#add(entry)
   }
@@ -143,6 +163,39 @@ export class MessageRecorder implements WireListener {
     return this.#nearest(this.#limits.storedBytes)
       .sort((a, b) => a.id - b.id)
       .map((entry) => messageOf(entry, startUs, maskedBody))
+  }
+
+  /** `startUs` becomes time 0. */
+  traffic(startUs: number): RecordedTraffic {
+    const quote = (entry: Entry): NodeMessage => {
+      this.#quoted.add(entry)
+      this.#add(entry)
+      return messageOf(entry, startUs, bodyMasker())
+    }
+    const onDemand = ({ request, reply, answer }: Exchange<Entry>): Exchange<() => NodeMessage> => ({
+      request: () => quote(request),
+      ...(reply && { reply: () => quote(reply), answer }),
+    })
+    const flows = (): Flow<() => NodeMessage>[] =>
+      this.#flows.all.map((flow) => ({
+        ...flow,
+        name: masked(flow.name),
+        seconds: flow.seconds.map((second) => ({
+          ...second,
+          firstUs: second.firstUs - startUs,
+          lastUs: second.lastUs - startUs,
+          example: onDemand(second.example),
+          last: onDemand(second.last),
+        })),
+      }))
+    return {
+      flows,
+      find: (isWanted) =>
+        this.#entries
+          .filter(({ id, from, to, summary }) => isWanted({ id, from, to, ...summary }))
+          .sort((a, b) => a.id - b.id)
+          .map(quote),
+    }
   }
 
   #add(entry: Entry): void {
@@ -204,5 +257,6 @@ function messageOf(entry: Entry, startUs: number, maskedBody: (body: unknown) =>
     ...(status !== undefined && { status }),
     ...(body !== undefined && { body }),
     ...(entry.isAbridged && { isAbridged: true }),
+    ...(entry.stack && { stack: entry.stack }),
   }
 }

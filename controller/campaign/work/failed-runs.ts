@@ -79,7 +79,7 @@ export class FailedRuns {
   async #store({ run, plan, recorded }: FinishedRun, root: string): Promise<string | undefined> {
     const { id, mode, repeat, dir = this.#stored.get(id) } = run
     if (mode !== 'sim' || (dir !== undefined && existsSync(dir))) return dir && basename(dir)
-    const stored = await storeSimulated(plan, recorded ?? (await runSimulated(plan)), {
+    const stored = await storeSimulated(plan, recorded ?? (await runSimulated(plan, { takesStacks: true })), {
       root,
       ...(repeat && { repeat }),
     })

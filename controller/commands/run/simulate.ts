@@ -63,7 +63,7 @@ export function simulateCommand(): Command {
     .addOption(
       new Option(
         '--seed <text>',
-        'run only this seed, store the run and print its report (default: many seeds)',
+        'run only this seed, store the run with its logs and messages, and print its report (default: many seeds)',
       ).conflicts(manySeeds),
     )
     .addOption(
@@ -188,14 +188,15 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
 
 /** A run of the user's programs shows its progress, and keeps what it has seen until Ctrl-C. Returns nothing if that fails. */
 async function watchedRun(plan: Plan, { failFast }: SimulateOptions): Promise<SimulatedRun | undefined> {
-  if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, failFast })
+  if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, failFast, keepsMessages: true })
   let seconds = 0
   const progress = showProgress(() => `at ${simulatedText(seconds)}`)
   const onProgress = (now: number): void => {
     seconds = now
   }
   try {
-    return await runSimulated(plan, { failFast, signal: interruptSignal().signal, keepsInterrupted: true, onProgress })
+    const { signal } = interruptSignal()
+    return await runSimulated(plan, { failFast, signal, keepsInterrupted: true, keepsMessages: true, onProgress })
   } catch (error) {
     if (!(error instanceof Interrupted)) throw error
     progress.print(`interrupted at ${simulatedText(seconds)}, and the run could not be stored`)

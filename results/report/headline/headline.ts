@@ -6,33 +6,49 @@ import { isOnlyStale } from '../../store/origin.ts'
 import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../../store/outcome.ts'
 import { isMembershipRule } from '../../store/problems.ts'
 import { count, moment, plural, shortened } from '../wording/figures.ts'
+import { type ClueLine, clueLines } from './clues.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
   readonly title: string
   /** What the clients saw, or what else decided the outcome, in whole sentences. May be empty. */
   readonly example: string
-  /** Lines that a program printed, such as the end of a crashed node's log. They belong to the example. */
-  readonly output: readonly string[]
   /** What had happened to the nodes. Empty if nothing is known. */
   readonly cause: string
+  /** The messages, the log line and the places in the user's code that the cause is about. */
+  readonly clues: readonly ClueLine[]
+  /** Lines that a program printed, such as the end of a crashed node's log. They may be many, so they come last. */
+  readonly output: readonly string[]
 }
 
 /** The fields of an outcome that a headline needs. */
 export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
-  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings' | 'problems'>>
+  Partial<
+    Pick<
+      Outcome,
+      'title' | 'why' | 'clues' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings' | 'problems'
+    >
+  >
 
 export function headlineOf(judged: Judged | undefined): Headline {
   if (judged === undefined)
-    return { title: 'Unfinished run', example: 'The run ended before its history was checked.', output: [], cause: '' }
+    return {
+      title: 'Unfinished run',
+      example: 'The run ended before its history was checked.',
+      cause: '',
+      clues: [],
+      output: [],
+    }
   const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
   const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
-  const [first = '', ...output] = (isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)).split('\n')
+  const text = isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)
+  const [first = '', ...output] = text.replace(/^(.*\.) (The log of \S+ ends with:\n)/, '$1\n$2').split('\n')
   return {
     title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
     example: asSentence(first),
-    output,
     cause: why,
+    clues: clueLines(judged.clues),
+    output,
   }
 }
 
@@ -67,14 +83,15 @@ export function warningText(warning: Warning): string {
 }
 
 /** The lines of a headline below its title. */
-export function linesBelowTitle({ example, output, cause }: Headline): string[] {
-  return [example, ...output, cause].filter((line) => line !== '')
+export function linesBelowTitle({ example, cause, clues, output }: Headline): string[] {
+  return [example, cause, ...clues.map(({ text }) => `  ${text}`), ...output].filter((line) => line !== '')
 }
 
-/** The whole headline as one paragraph. */
+/** The whole headline. Its first line has all sentences. */
 export function explanationOf(judged: Judged): string {
-  const { title, example, output, cause } = headlineOf(judged)
-  return `${[`${title}. ${example}`.trimEnd(), ...output].join('\n')} ${cause}`.trimEnd()
+  const { title, example, cause, clues, output } = headlineOf(judged)
+  const sentences = [`${title}.`, example, cause].filter((part) => part !== '').join(' ')
+  return [sentences, ...clues.map(({ text }) => text), ...output].join('\n').trimEnd()
 }
 
 /** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */

@@ -1,4 +1,4 @@
-/** Writes what had happened to a node, one sentence for each incident. */
+/** Writes what had happened to a node. */
 
 import type { DiskFault } from '../../../cluster/system/controls.ts'
 import { heldMessages } from '../../../cluster/system/hold.ts'
@@ -6,17 +6,36 @@ import type { MemberState } from '../../../cluster/system/members.ts'
 import { type Deaths, type Incident, lateUs, type NodeIncidents } from '../../store/origin.ts'
 import { count, duration, moment, shortened } from '../wording/figures.ts'
 
-/** `isTimeKnown`: an earlier sentence has said when the node acted. */
-export function incidentSentences({ node, timeUs, act, f, incidents }: NodeIncidents, isTimeKnown = false): string[] {
-  const sentences = incidents.map((incident, at) => {
-    if (incident.timeUs > timeUs)
-      return `it was first seen as a follower just afterwards, at ${moment(incident.timeUs)}`
-    const subject = at > 0 ? 'it' : act === undefined ? node : `before that, ${isTimeKnown ? node : 'it'}`
-    return `${subject} ${predicateOf(incident, node, incidents[at + 1])}`
-  })
-  if (act === undefined || isTimeKnown || sentences.length === 0) return sentences
-  const what = f === undefined ? actTexts[act] : `${actTexts[act]} the ${operationName(f)}`
-  return [`${node} ${what} at ${moment(timeUs)}`, ...sentences]
+/** One sentence has room for two incidents. */
+const namedAtMost = 2
+
+/** `Before n1 served the read at 3.000 s, it was paused from 1.000 s to 2.000 s`. Empty if nothing had happened. */
+export function storySentences(story: NodeIncidents): string[] {
+  const { node, timeUs, act, f } = story
+  const named = namedIn(story)
+  const [before, after] = [named.filter((each) => each.timeUs <= timeUs), named.find((each) => each.timeUs > timeUs)]
+  const happened = before
+    .map((incident) => predicateOf(incident, story, { isBrief: before.length > 1 }))
+    .join(', and then ')
+  if (act === undefined || act === 'stalled')
+    return happened === '' ? [] : [`${act ? 'Before that, ' : ''}${node} ${happened}`]
+  const did = `${node} ${actTexts[act]}${f === undefined ? '' : ` the ${operationName(f)}`} at ${moment(timeUs)}`
+  // A poll shows only later that a leader has stepped down.
+  if (after) return [`${did}, and was first seen as a follower just afterwards, at ${moment(after.timeUs)}`]
+  return happened === '' ? [] : [`Before ${did}, it ${happened}`]
+}
+
+/** One sentence for each incident that `storySentences` leaves out. */
+export function minorSentences(story: NodeIncidents): string[] {
+  const named = namedIn(story)
+  return story.incidents
+    .filter((incident) => !named.includes(incident))
+    .map((incident) => `${story.node} ${predicateOf(incident, story)}`)
+}
+
+function namedIn({ incidents, timeUs }: NodeIncidents): Incident[] {
+  const after = incidents.filter((each) => each.timeUs > timeUs)
+  return after.length > 0 ? after : incidents.filter(({ isMinor }) => !isMinor).slice(-namedAtMost)
 }
 
 const actTexts = {
@@ -48,7 +67,15 @@ export function lostText({ lostBytes, hadUnsyncedData, undoneNames }: Deaths): s
   return `${hadUnsyncedData ? data : ''}${undoneNames ? `, which undid the ${undoneNames.slice(0, 3).join(' and the ')}` : ''}`
 }
 
-function predicateOf(incident: Incident, node: string, next: Incident | undefined): string {
+function predicateOf(incident: Incident, { node, incidents }: NodeIncidents, { isBrief = false } = {}): string {
+  const text =
+    isBrief && incident.type === 'died'
+      ? `${deathText(incident.deaths)} at ${moment(incident.timeUs)}${lostText(incident.deaths)}`
+      : incidentText(incident, node, incidents[incidents.indexOf(incident) + 1])
+  return incident.times === undefined ? text : `${text} (the last of ${count(incident.times)} times)`
+}
+
+function incidentText(incident: Incident, node: string, next: Incident | undefined): string {
   const { timeUs, endedUs } = incident
   const at = `at ${moment(timeUs)}`
   const during = `from ${moment(timeUs)} ${endedUs === undefined ? 'on' : `to ${moment(endedUs)}`}`
@@ -88,6 +115,8 @@ function predicateOf(incident: Incident, node: string, next: Incident | undefine
       return `was last sent a snapshot ${at}, to which ${incident.peer} got no reply`
     case 'late-reply':
       return `received a reply of the old term ${incident.term} from ${incident.peer} ${at}`
+    case 'overstated':
+      return `acknowledged entry ${incident.index} ${at}, for a request of ${incident.peer} that ended at ${incident.end}`
     case 'error':
       return `logged "${shortened(incident.error, 160)}" ${at}`
     default:

@@ -1,55 +1,105 @@
-/** Writes the cause in the headline of a run from the facts of its origin. */
-
-import type { Recovery } from '../../../nemesis/plan/plan.ts'
+/**
+ * Writes the cause in the headline of a run. It has at most three sentences, in this order:
+ *
+ * 1. What the nodes did during a stall, or what a node was handling when it crashed.
+ * 2. The state of a node that served a read although it did not lead. That needs no other explanation.
+ * 3. A broken rule, the votes of two leaders, and what had happened to the node that broke the rule or crashed.
+ * 4. The other facts about the responses, what had happened to their nodes, and the state of the cluster.
+ *
+ * All further sentences are the circumstances, which only the page shows.
+ */
+import type { Clues } from '../../store/clues.ts'
 import {
-  type Cut,
   type Deaths,
-  type Election,
   type Fact,
   type Incident,
-  type Loss,
-  type NearEvent,
+  isReadAtWrongNode,
   type NodeIncidents,
-  type Response,
   togetherUs,
 } from '../../store/origin.ts'
 import type { Outcome } from '../../store/outcome.ts'
-import { isAboutLiveness, isMembershipRule, type Problem } from '../../store/problems.ts'
+import { isAboutLiveness, type Problem } from '../../store/problems.ts'
 import { traitsOf } from '../../store/traits.ts'
-import { upgradeText, versionsText } from '../panels/versions.ts'
-import { count, duration, moment, plural } from '../wording/figures.ts'
+import { handlingSentence, standstillSentence, votesSentence } from './clues.ts'
+import { calmSentences, explainedIn, namedInLoss, otherLossSentences, sentencesOf } from './facts.ts'
 import { asSentence } from './headline.ts'
-import { deathText, incidentSentences, lostText, memberTexts, ofTerm, operationName } from './incidents.ts'
-import { reportSentences } from './last-reports.ts'
+import { minorSentences, storySentences } from './incidents.ts'
 
-/** The sentences, their traits, and the moment that they explain. */
-export type Explanation = Pick<Outcome, 'why' | 'traits' | 'explained'>
+/** The sentences, their traits and evidence, and the moment that they explain. */
+export type Explanation = Pick<Outcome, 'why' | 'circumstances' | 'clues' | 'traits' | 'explained'>
+
+const sentencesAtMost = 3
 
 /** Crashes, broken rules and unavailability name their own reasons. Other anomalies say if their cause is unknown. */
 export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origin' | 'anomaly'>): Explanation {
   if (origin === undefined) return {}
-  const { kind, facts, stories: suspects = [] } = origin
-  const needsCause = type === 'anomaly' && suspects.length === 0 && !isAboutLiveness(anomaly?.class)
+  const { kind, facts, stories = [], clues } = origin
+  const needsCause = type === 'anomaly' && stories.length === 0 && !isAboutLiveness(anomaly?.class)
   const isUnknown = needsCause && kind === 'unknown' && !facts.some((fact) => fact.type === 'invariant')
-  const told = suspects.length === 0 ? facts : facts.flatMap((fact) => beside(suspects, fact))
-  const untold = suspects.map((suspect) => ({
-    ...suspect,
-    incidents: suspect.incidents.filter((incident) => !told.some((fact) => tells(fact, suspect.node, incident))),
+  const told = stories.length === 0 ? facts : facts.flatMap((fact) => beside(stories, fact))
+  const untold = stories.map((story) => ({
+    ...story,
+    incidents: story.incidents.filter((incident) => !told.some((fact) => tells(fact, story.node, incident))),
   }))
-  const followsTime = told.at(-1)?.type === 'invariant'
-  const sentences = [
-    ...(isUnknown ? ['The cause is unknown'] : []),
-    ...told.flatMap((fact) => [...sentencesOf(fact), ...(suspects.length === 0 ? calmSentences(fact) : [])]),
-    ...untold.flatMap((suspect, at) =>
-      incidentSentences(suspect, at === 0 && suspect.act === 'broke-rule' && followsTime),
-    ),
+  const ranked = [...(isUnknown ? ['The cause is unknown'] : []), ...rankedSentences(told, untold, clues)]
+  const minor = [
+    ...told.flatMap((fact) => (fact.type === 'loss' ? otherLossSentences(fact) : [])),
+    ...untold.flatMap(minorSentences),
   ]
-  const explained = explainedIn(facts)
+  const all = [...new Set([...ranked, ...minor].map(asSentence))]
+  const length = Math.min(
+    sentencesAtMost,
+    clues?.standstill ? stallSentences(clues, untold).length : ranked.length || 1,
+  )
+  const explained = openingOf(clues) ?? explainedIn(facts)
   return {
-    ...(sentences.length > 0 && { why: [...new Set(sentences.map(asSentence))].join(' ') }),
+    ...(all.length > 0 && { why: all.slice(0, length).join(' ') }),
+    ...(all.length > length && { circumstances: all.slice(length) }),
+    ...(clues && { clues }),
     traits: traitsOf(origin),
     ...(explained && { explained }),
   }
+}
+
+function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents[], clues?: Clues): string[] {
+  const ofFacts = (isWanted: (fact: Fact) => boolean): string[] =>
+    facts
+      .filter(isWanted)
+      .flatMap((fact) => [...sentencesOf(fact), ...(stories.length === 0 ? calmSentences(fact) : [])])
+  const ofStories = (...acts: NodeIncidents['act'][]): string[] =>
+    stories.filter(({ act }) => acts.includes(act)).flatMap(storySentences)
+  const isOfCluster = ({ type }: Fact): boolean =>
+    ['member-change', 'returned', 'versions', 'last-reports'].includes(type)
+  // A sentence counts at its first place.
+  return [
+    ...new Set([
+      ...stallSentences(clues, stories),
+      ...(clues?.handling ? [handlingSentence(clues.handling)] : []),
+      ...ofFacts(({ type }) => type === 'two-leaders'),
+      ...ofFacts(isReadAtWrongNode),
+      ...ofFacts(({ type }) => type === 'invariant'),
+      ...(clues?.votes ? [votesSentence(clues.votes)] : []),
+      ...ofStories('broke-rule', 'crashed', 'ran-wild', 'refused'),
+      ...(facts.some(isReadAtWrongNode) ? ofStories('served').slice(0, 1) : []),
+      ...ofFacts((fact) => !isOfCluster(fact)),
+      ...ofStories('served', 'acknowledged', 'left-open'),
+      ...ofFacts(isOfCluster),
+      ...ofStories(undefined),
+    ]),
+  ]
+}
+
+/** What merely happened around a stall would only distract from its loop. */
+function stallSentences({ standstill }: Partial<Clues> = {}, stories: readonly NodeIncidents[]): string[] {
+  if (standstill === undefined) return []
+  return [standstillSentence(standstill), ...stories.filter(({ act }) => act === 'stalled').flatMap(storySentences)]
+}
+
+function openingOf({ standstill, quoted: [first] = [] }: Partial<Clues> = {}): Outcome['explained'] {
+  if (standstill === undefined) return undefined
+  if (first === undefined) return { timeUs: standstill.fromUs, what: 'the nodes fell silent' }
+  const what = { loop: 'a request of the loop', silence: 'the quoted request', replication: 'the quoted request' }
+  return { timeUs: first.timeUs, what: `${first.node} sent ${first.to} ${what[standstill.type]}` }
 }
 
 /** Leaves out what merely happened at the same time. */
@@ -87,234 +137,10 @@ function tells(fact: Fact, node: string, { type, timeUs, endedUs = Infinity }: I
     case 'loss': {
       const isDeath = (each: Deaths): boolean =>
         type === 'died' && each.nodes.includes(node) && each.timeUs <= timeUs && timeUs < each.timeUs + togetherUs
-      const elections = fact.elections.slice(0, electionsAtMost)
-      return fact.outages.slice(0, namedAtMost).some(isDeath) || isAmong('elected', elections)
+      const { deaths, election } = namedInLoss(fact)
+      return (deaths !== undefined && isDeath(deaths)) || isAmong('elected', election ? [election] : [])
     }
     default:
       return false
   }
-}
-
-/** The first response that a fact is about, or the event that most likely lost a value. */
-function explainedIn(facts: readonly Fact[]): Outcome['explained'] {
-  const [first] = facts.flatMap((fact) => {
-    if (fact.type === 'loss') return turningPoint(fact)
-    return 'response' in fact ? { timeUs: fact.response.timeUs, what: responseText(fact.response) } : []
-  })
-  const loss = facts.find((fact) => fact.type === 'loss')
-  return first && { ...first, ...(loss && { period: { fromUs: loss.had.callUs, toUs: loss.lacked.timeUs } }) }
-}
-
-function turningPoint({ lacked, outages: [deaths], elections }: Loss): { timeUs: number; what: string } {
-  const election = deaths?.hadUnsyncedData ? undefined : elections.at(-1)
-  if (election !== undefined) return { timeUs: election.timeUs, what: `${election.node} became leader` }
-  // Nodes that die together do so one after another, and this is the time of the first.
-  if (deaths !== undefined)
-    return { timeUs: deaths.timeUs, what: `${deaths.nodes.length > 1 ? 'the first of ' : ''}${deathsText(deaths)}` }
-  return { timeUs: lacked.timeUs, what: `the value was first missing on ${lacked.node}` }
-}
-
-function sentencesOf(fact: Fact): string[] {
-  switch (fact.type) {
-    case 'isolation-level':
-      return [`The isolation level was set to '${fact.level}'`]
-    case 'other-key':
-      return [`The value ${fact.value} had been sent to another key, ${fact.key}, at ${moment(fact.timeUs)}`]
-    case 'two-leaders': {
-      const [first, second] = [fact.first, fact.second].map(({ node, timeUs }) => `${node} from ${moment(timeUs)}`)
-      return [`Term ${fact.first.term} had two leaders, ${first} and ${second}`]
-    }
-    case 'outdated':
-      return outdatedSentences(fact)
-    case 'loss':
-      return lossSentences(fact)
-    case 'returned':
-      return [`The newer value was seen again on ${fact.shown.node} at ${moment(fact.shown.timeUs)}`]
-    case 'stopped':
-      return [`${subjectOf(fact.response)} had been ${fact.state} for ${duration(fact.response.timeUs - fact.sinceUs)}`]
-    case 'follower':
-      return [
-        `${subjectOf(fact.response)} was not the leader`,
-        `${fact.leader.node} had been leader for ${duration(fact.response.timeUs - fact.leader.timeUs)}`,
-      ]
-    case 'near': {
-      const { response, event } = fact
-      const comma = response.transaction === undefined && !response.isOnlyOfFunction && !response.isMissed ? ',' : ''
-      const seenUs = event.timeUs - response.timeUs
-      if (response.isRead && seenUs > 0)
-        return [`${responseText(response)}${comma} ${away(seenUs)} before it was first seen as leader`]
-      const when = `${away(Math.abs(seenUs))} ${response.isRead ? 'after' : 'before'}`
-      return [`${responseText(response)}${comma} ${when} ${eventText(event)}`]
-    }
-    case 'fault':
-      return [faultSentence(fact)]
-    case 'member-change': {
-      const { node, what, timeUs } = fact.change
-      const change = what === 'leaving' ? `The removal of ${node} had been requested` : `${node} had been ${what}`
-      return [`${change} ${duration(fact.atUs - timeUs)} earlier`]
-    }
-    case 'claims':
-      return [`${list.format(fact.nodes)} ${fact.nodes.length > 2 ? 'all' : 'both'} claimed to lead`]
-    case 'changes-before-stall': {
-      const changes = fact.changes.map(
-        ({ node, state, timeUs }) => `${node} ${memberTexts[state]} at ${moment(timeUs)}`,
-      )
-      return [`The members were changing when the writes stopped: ${changes.join(', ')}`]
-    }
-    case 'versions': {
-      const { upgrade, atUs, crashed } = fact
-      if (atUs === undefined) return [`Nodes had been upgraded ${upgradeText(upgrade)}`]
-      const event = crashed === undefined ? 'the anomaly showed' : `${crashed} crashed`
-      return [`When ${event}, ${versionsText(upgrade, atUs)}`]
-    }
-    case 'invariant': {
-      const { name, sentence, timeUs } = fact.invariant
-      const which = isMembershipRule(name) ? 'A membership' : 'The first Raft'
-      return [`${which} invariant broke at ${moment(timeUs)}: ${sentence}`]
-    }
-    case 'no-fault':
-      return [fact.hasLaterFaults ? 'No fault had begun yet' : 'The run had no faults']
-    case 'outage': {
-      const { lastOkUs, endUs } = fact
-      if (lastOkUs === undefined) return ['No operation ever succeeded']
-      // The final reads follow the check of the recovery, which may also write.
-      if (endUs - lastOkUs < 100_000) return [`Some other requests still succeeded at ${moment(lastOkUs)}`]
-      return [`No operation succeeded after ${moment(lastOkUs)}, for the last ${duration(endUs - lastOkUs)} of the run`]
-    }
-    case 'last-reports':
-      return reportSentences(fact)
-    default:
-      return fact satisfies never
-  }
-}
-
-const list = new Intl.ListFormat('en-GB')
-
-function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
-  const { response, isLeader, successor, cutWithHolds: cut = fact.cut } = fact
-  const before = (us: number): string => duration(response.timeUs - us)
-  const cutText = ({ sinceUs, healedUs, ...each }: Cut): string => {
-    const isInstant = response.timeUs - (healedUs ?? sinceUs) < 1000
-    if (healedUs !== undefined)
-      return `was ${cutState(each)} until ${isInstant ? 'just before' : `${before(healedUs)} earlier`}`
-    return isInstant
-      ? `was ${cutState(each)} just as it responded`
-      : `had been ${cutState(each)} for ${before(sinceUs)}`
-  }
-  const states = [...(cut === undefined ? [] : [cutText(cut)]), ...(isLeader ? ['still acted as leader'] : [])]
-  const state = `${subjectOf(response)} ${states.join(' and ')}`
-  if (successor === undefined) return [state]
-  const { node, timeUs } = successor
-  if (states.length === 0) return [`${responseText(response)} ${before(timeUs)} after ${node} had taken over as leader`]
-  return [state, `${node} had taken over ${before(timeUs)} earlier`]
-}
-
-/** Of each list in the period of a loss, this many entries are named. */
-const namedAtMost = 3
-const electionsAtMost = 10
-
-function lossSentences({ had, lacked, outages, elections, faults }: Loss): string[] {
-  const at = ({ node, timeUs }: Response): string => `on ${node} at ${moment(timeUs)}`
-  const last = had.isRead ? 'last read' : had.f === 'cas' || had.transaction ? 'last seen' : 'acknowledged'
-  const period = `The value was ${last} ${at(had)}, and first missing ${at(lacked)}`
-  const deaths = (each: Deaths): string => `${deathsText(each)} at ${moment(each.timeUs)}${lostText(each)}`
-  const isLate = ({ timeUs }: Election): boolean => timeUs > lacked.timeUs
-  const elected = elections.filter((each) => !isLate(each))
-  // A power cut that removed data comes first. The other events follow in order of time.
-  const events = [
-    ...outages
-      .slice(0, namedAtMost)
-      .map((each) => ({ timeUs: each.hadUnsyncedData ? -Infinity : each.timeUs, text: deaths(each) })),
-    ...electionSentences(elected).map((text, at) => ({ timeUs: elected[at]?.timeUs ?? 0, text })),
-  ]
-    .sort((a, b) => (a.timeUs === b.timeUs ? 0 : a.timeUs - b.timeUs))
-    .map(({ text }) => text)
-  // No incident shows what the faults of the user did.
-  const own = faults.flatMap(({ fault, target, effect }) =>
-    effect === undefined ? [] : `${fault} on ${target} (${effect})`,
-  )
-  const distinct = [...new Set(own)].slice(0, namedAtMost)
-  const unnamed = outages.length - namedAtMost
-  const [first, ...others] = [
-    ...events,
-    ...(distinct.length === 1 ? [`the fault ${distinct[0]} was active`] : []),
-    ...(distinct.length > 1 ? [`these faults were active: ${distinct.join(', ')}`] : []),
-    ...(unnamed > 0 ? [`another ${plural(unnamed, 'fault')} took effect`] : []),
-  ]
-  const late = elections
-    .filter(isLate)
-    .map(
-      ({ node, term, timeUs }) =>
-        `${node} was first seen as leader${ofTerm(term)} just afterwards, at ${moment(timeUs)}`,
-    )
-  return [period, ...(first === undefined ? [] : [`In that time, ${first}`]), ...others, ...late]
-}
-
-function calmSentences(fact: Fact): string[] {
-  const isCalm = fact.type === 'loss' && fact.elections.length + fact.faults.length + fact.outages.length === 0
-  return isCalm ? ['In that time, no election was seen and no fault took effect'] : []
-}
-
-/** Any election of the period may have lost the value, so many of them are listed in a shorter form. */
-function electionSentences(all: readonly Election[]): string[] {
-  if (all.length <= namedAtMost)
-    return all.map(({ node, term, timeUs }) => `${node} became leader${ofTerm(term)} at ${moment(timeUs)}`)
-  const listed = all
-    .slice(0, electionsAtMost)
-    .map(({ node, term, timeUs }) => `${node} at ${moment(timeUs)}${term === undefined ? '' : ` (term ${term})`}`)
-  return [
-    `there were ${count(all.length)} elections${all.length > electionsAtMost ? ', first' : ''}: ${listed.join(', ')}`,
-  ]
-}
-
-function deathsText(deaths: Deaths, subject = deaths.nodes.join(', ')): string {
-  return `${deaths.areAll ? 'all nodes' : subject} ${deathText(deaths)}`
-}
-
-function eventText(event: NearEvent): string {
-  if (event.type === 'cut') return `it was ${cutState(event.cut)}`
-  return event.type === 'died' ? `${deathsText(event.deaths, 'it')}${lostText(event.deaths)}` : nearTexts[event.type]
-}
-
-const nearTexts = {
-  started: 'it had started',
-  resumed: 'it had been resumed from a pause',
-  elected: 'it had become the leader',
-  paused: 'it was paused',
-} as const
-
-function faultSentence({ response, fault: named, isOwn }: Extract<Fact, { type: 'fault' }>): string {
-  const { fault, target, beganUs, endedUs = Number.POSITIVE_INFINITY, effect = 'unconfirmed' } = named
-  const { timeUs } = response
-  if (!isOwn) return `${responseText(response)} during the fault ${fault} (${target})`
-  const earlier = endedUs < timeUs ? `had ended ${away(timeUs - endedUs)} before` : 'was active when'
-  const when = beganUs > timeUs ? `began ${away(beganUs - timeUs)} after` : earlier
-  return `The fault ${fault} on ${target} ${when} ${responseText(response)} (${effect})`
-}
-
-export function stillServedText({ functions, nodes, others = [] }: NonNullable<Recovery['stillServed']>): string {
-  const rest = others.length === 0 ? '' : `, but ${others.join(', ')} served nothing`
-  return `${nodes.join(', ')} still served other operations (${functions.join(', ')})${rest}`
-}
-
-/** `n3 served this read` */
-function responseText({ node, timeUs, f, isRead, transaction, isOnlyOfFunction, isMissed }: Response): string {
-  if (isMissed) return `${node} missed this add`
-  const name = operationName(f)
-  const which = transaction ?? (isOnlyOfFunction ? `this ${name}` : `the ${name} at ${moment(timeUs)}`)
-  return `${node} ${isRead ? 'served' : 'acknowledged'} ${which}`
-}
-
-/** The subject of a sentence about the state of a node at its response. The example names no nodes of transactions. */
-function subjectOf(response: Response): string {
-  const { node, isOnlyOfNode, isMissed, transaction } = response
-  return isOnlyOfNode && !isMissed && transaction === undefined ? node : `When ${responseText(response)}, it`
-}
-
-function cutState({ isIsolated, peers }: Pick<Cut, 'isIsolated' | 'peers'>): string {
-  return isIsolated ? 'isolated' : `partitioned from ${peers.join(', ')}`
-}
-
-function away(us: number): string {
-  return us < 1000 ? 'just' : duration(us)
 }

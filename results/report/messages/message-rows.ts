@@ -12,7 +12,7 @@ export interface Diagram {
   readonly messages: readonly Message[]
   /** How many messages the run had. Absent if that is not known. */
   readonly total?: number
-  /** The ids of the messages that prove a violation, in the order of the proof. */
+  /** The ids of the messages that prove a violation, in the order of the proof, and of those that the cause quotes. */
   readonly quoted: readonly number[]
   /** The last one is the failure at which the diagram opens. */
   readonly marks: readonly [...Mark[], Mark]

@@ -1,4 +1,5 @@
 /** The panel with the messages between the nodes. It shows the moment of the failure, until the page's program takes over. */
+import type { QuotedLine } from '../../../cluster/system/system.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Failure } from '../../store/messages.ts'
 import { actorOf } from '../../store/operations.ts'
@@ -46,7 +47,8 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
   if (messages.length === 0) return undefined
   const numbered = messages.map((message, at) => ({ ...message, id: message.id ?? at }))
   const { invariant } = outcome ?? {}
-  const ids = (invariant?.lines ?? []).flatMap(({ messageId }) => messageId ?? [])
+  const idsOf = (lines: readonly QuotedLine[] = []): number[] => lines.flatMap(({ messageId }) => messageId ?? [])
+  const ids = idsOf(invariant?.lines)
   const cause: Mark = { kind: 'failure', timeUs: broke.timeUs, text: broke.what }
   const opening =
     invariant && ids.length > 0
@@ -60,7 +62,7 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
     nodes: [...new Set([...around.nodes, ...messages.flatMap(({ from, to }) => [from, to])])],
     messages: numbered,
     ...(lastId !== undefined && { total: lastId + 1 }),
-    quoted: [...new Set(ids)],
+    quoted: [...new Set([...ids, ...idsOf(outcome?.clues?.quoted)])],
     marks: [
       ...faults,
       ...eventMarks(run.events),
@@ -125,7 +127,7 @@ export function messagesPanel(diagram: Diagram | undefined): Html {
   const rows = excerptOf(diagram, rowsOf(diagram, filter))
   return html`<section class="panel" id="messages">
 <h2>Messages between the nodes</h2>
-<p class="note">At ${moment(opening.timeUs)}, ${opening.text}.${diagram.quoted.length === 0 ? '' : ' The numbered messages prove it.'} Time runs down and is not to scale. An arrow ends in a cross if the message was lost, and in a ring if it was held up. A wide lane is a leader, a dashed one is down or paused, and a shaded one is cut off from the majority.${diagram.messages.some(({ term }) => term !== undefined) ? ' t3 is term 3, and 11/3 is index 11 of term 3.' : ''}</p>
+<p class="note">At ${moment(opening.timeUs)}, ${opening.text}.${diagram.quoted.length === 0 ? '' : ' The report quotes the numbered messages.'} Time runs down and is not to scale. An arrow ends in a cross if the message was lost, and in a ring if it was held up. A wide lane is a leader, a dashed one is down or paused, and a shaded one is cut off from the majority.${diagram.messages.some(({ term }) => term !== undefined) ? ' t3 is term 3, and 11/3 is index 11 of term 3.' : ''}</p>
 <div id="diagram" class="${nodes.length > fewNodes ? 'many-nodes' : ''}" style="--nodes: ${nodes.length}"><div class="flow"><div class="flow-head">${drawHead(diagram, opening.timeUs)}</div><div class="flow-rows">${drawRows(diagram, { rows, first: 0, end: rows.length })}</div></div>
 <p class="note">This is an excerpt${filter.showsHeartbeats ? '' : ' without heartbeats'}. With JavaScript, you can move in time and open each message.</p></div>
 <p class="note">${storedText(diagram)}</p>

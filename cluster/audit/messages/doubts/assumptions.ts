@@ -98,6 +98,9 @@ export interface Doubt {
   readonly fix?: Fix
 }
 
+/** After so many fitting acknowledgements, wrong ones are the store's mistake, however often a stall repeats them. */
+const provingFits = 10
+
 /** What the traffic has shown of the store's habits. */
 export class Habits {
   /** The place in requests that may name a Raft group, and the roles that two fields claim. */
@@ -140,6 +143,8 @@ export class Habits {
   /** The acknowledged indexes at which a request ended, and the others. */
   fits = 0
   misfits = 0
+  /** The first different indexes that fitted, until one did not. Enough of them prove what the field means. */
+  readonly firstFits = new Set<number>()
   /** The new commit indexes that were exactly what the acknowledgements allowed. */
   exactCommits = 0
   /** One of the first commit indexes was higher by one, as if it counted entries whose indexes start at 0. */
@@ -149,6 +154,11 @@ export class Habits {
   installsLater = false
   /** The messages are those of a known library, so the traffic need not confirm their meaning. */
   isLibrary = false
+
+  acknowledged(index: number, isFit: boolean): void {
+    this[isFit ? 'fits' : 'misfits']++
+    if (this.misfits === 0 && this.firstFits.size < provingFits) this.firstFits.add(index)
+  }
 
   /** Sets the habits that etcd-io/raft and hashicorp/raft share. */
   adoptLibrary(): void {
@@ -236,7 +246,11 @@ export class Assumptions {
       case 'acknowledgements':
         return (
           unless(habits.hasAcknowledgements, 'no reply surely accepted an append', 'success') ??
-          unless(4 * habits.misfits <= habits.fits, 'the acknowledged indexes do not fit the requests', 'match')
+          unless(
+            habits.firstFits.size >= provingFits || 4 * habits.misfits <= habits.fits,
+            'the acknowledged indexes do not fit the requests',
+            'match',
+          )
         )
       case 'commits':
         return unless(

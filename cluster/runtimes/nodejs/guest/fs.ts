@@ -12,6 +12,7 @@ import type { FailedCall } from './meter.ts'
 import { exited, type Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { type Original, outside, replaceIo } from './replace.ts'
+import { StackTaker } from './stack-taker.ts'
 
 interface Call {
   readonly kind: DiskCall
@@ -258,24 +259,27 @@ function begin(
   const failed = isOnDisk ? failedCall(disk, call.kind, given[1]) : undefined
   const isSpared = failed !== undefined && isBlocking && self.budget?.spares(self, failed)
   const retryUs = (failed && !isSpared && self.budget?.failureUs(self, failed)) || 0
+  const complete = (): unknown => {
+    try {
+      if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind}`)
+      if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
+      if (isOnDisk && !isSpared) disk.check(call.kind)
+      const result = call.run(self, ...(given as never[]))
+      endSync?.()
+      if (call.kind === 'sync') pass('after-sync')
+      return result
+    } catch (error) {
+      if (error instanceof FileError) throw systemError(error, call, given)
+      if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.
+      self.failInternally(inspect(error))
+      throw exited
+    }
+  }
+  if (!isOnDisk) return { us: 0, complete }
   return {
-    us: isOnDisk ? disk.latencyUs(call.kind, path, isBlocking) + retryUs : 0,
-    complete() {
-      try {
-        if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind}`)
-        if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
-        if (isOnDisk && !isSpared) disk.check(call.kind)
-        const result = call.run(self, ...(given as never[]))
-        endSync?.()
-        if (call.kind === 'sync') pass('after-sync')
-        return result
-      } catch (error) {
-        if (error instanceof FileError) throw systemError(error, call, given)
-        if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.
-        self.failInternally(inspect(error))
-        throw exited
-      }
-    },
+    us: disk.latencyUs(call.kind, path, isBlocking) + retryUs,
+    complete:
+      StackTaker.active?.calling(self, { syscall: call.syscall ?? '', kind: call.kind, path }, complete) ?? complete,
   }
 }
 

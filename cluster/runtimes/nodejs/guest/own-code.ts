@@ -1,6 +1,6 @@
 /** Tells the code of the simulator from that of the programs. */
 import { fileURLToPath } from 'node:url'
-import type { SourceLine } from '../../../system/runtime.ts'
+import { type SourceLine, sourceText } from '../../../system/stacks.ts'
 
 /** This file is in `cluster/runtimes/nodejs/guest`, or in a chunk of the bundle. */
 const root = import.meta.dirname.replace(/\/cluster\/runtimes\/nodejs\/guest$|\/dist\/chunks$/, '')
@@ -30,16 +30,22 @@ function allFrames(): Frame[] {
   const { stack = '' } = new Error()
   Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   const [callback = ''] = stack.split(/^ +at (?:Process\.)?#run /m)
-  const pattern = /^ +at (?:async )?(?:(.*?) \()?((?:node:|file:|\/).*?):(\d+):\d+\)?$/gm
-  return Array.from(callback.matchAll(pattern), ([, name, file = '', line]) => ({
+  return positionsIn(callback).map(({ name, file, line }) => ({ name, file, line }))
+}
+
+/** The frames in the text of a stack trace. */
+export function positionsIn(trace: string): (Frame & { readonly column: number })[] {
+  const pattern = /^ +at (?:async )?(?:(.*?) \()?((?:node:|file:|\/).*?):(\d+):(\d+)\)?$/gm
+  return Array.from(trace.matchAll(pattern), ([, name, file = '', line, column]) => ({
     name: functionName(name),
     file: pathOfUrl(file),
     line: Number(line),
+    column: Number(column),
   }))
 }
 
 /** V8 adds the receiver and the property under which a function was called. Those of Node.js say nothing about the program. */
-function functionName(shown = ''): string | undefined {
+export function functionName(shown = ''): string | undefined {
   const name = shown.replace(/^(Timeout|Immediate|Object)\.| \[as .*\]$/g, '')
   return /^$|<anonymous>|^_on(Timeout|Immediate)$/.test(name) ? undefined : name
 }
@@ -61,9 +67,12 @@ export function stack(): Frame[] {
 }
 
 /** `save (src/store.js:12)`. */
-export function frameText({ name, file, line }: Frame): string {
-  const place = `${file.startsWith(`${project}/`) ? file.slice(project.length + 1) : file}:${line}`
-  return name === undefined ? place : `${name} (${place})`
+export function frameText(frame: Frame): string {
+  return sourceText({ ...frame, file: shownPath(frame.file) })
+}
+
+export function shownPath(file: string): string {
+  return file.startsWith(`${project}/`) ? file.slice(project.length + 1) : file
 }
 
 /** The innermost line of the program's own code, after a space and the preposition. Empty if that is not on the stack. */

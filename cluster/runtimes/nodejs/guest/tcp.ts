@@ -8,6 +8,7 @@ import { binding, builtin, errno, type Request, unload } from './internals.ts'
 import { exited, Process, type Resource } from './process.ts'
 import { refuse } from './refusals.ts'
 import { refuseStrayCall } from './replace.ts'
+import { StackTaker } from './stack-taker.ts'
 
 /** Native streams pass the results of reads and writes in a shared array. */
 interface StreamBinding {
@@ -160,6 +161,7 @@ class TcpHandle implements Resource {
   #emitBytes(bytes: Buffer): void {
     this.bytesRead += bytes.length
     if (this.#socket) this.owner.budget?.onRead(this.owner, this.#socket, bytes.length)
+    if (this.#socket) StackTaker.active?.reading(this.owner, this.#socket, bytes)
     if (this.#userBuffer === undefined) return this.#emitRead(bytes.length, bytes)
     for (let at = 0; at < bytes.length && !this.#isClosed; ) {
       const length = bytes.copy(this.#userBuffer, 0, at)
@@ -215,7 +217,8 @@ class TcpHandle implements Resource {
     const { machine } = this.owner
     if (socket.isBetweenNodes) machine.pass('before-send')
     const delayUs = this.owner.isDead ? 0 : this.owner.budget?.onWrite(this.owner, socket, bytes)
-    this.owner.act(() => socket.send(bytes, delayUs))
+    const send = (): void => socket.send(bytes, delayUs)
+    this.owner.act(StackTaker.active?.sending(this.owner, { handle: this, socket, bytes: bytes.length }, send) ?? send)
     if (socket.isBetweenNodes) machine.pass('after-send')
     this.bytesWritten += bytes.length
     streams.streamBaseState[streams.kBytesWritten] = bytes.length

@@ -51,6 +51,11 @@ export function compileTypeScript(): void {
   })
 }
 
+/** The code that runs in the place of a file, if a launcher has compiled it. */
+export function compiledCode(path: string): string | undefined {
+  return compiled.get(path)
+}
+
 function currentCompiler(): Compiler | undefined {
   const self = Process.current
   const { launcher, script = '' } = self?.options.program ?? {}

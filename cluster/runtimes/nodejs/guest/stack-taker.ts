@@ -1,0 +1,238 @@
+/**
+ * Takes the stacks of the programs at their writes to sockets and files, and at their deaths. It only looks, so the run
+ * stays the same. Only the repetition of a failed run has it, because each stack takes some 30 µs.
+ */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import type Net from 'node:net'
+import { basename } from 'node:path'
+import type { Clock } from '../../../base/clock.ts'
+import { readable } from '../../../processes/program-output.ts'
+import type { DiskWrite, Input, LastWork, Stack, Stacks } from '../../../system/stacks.ts'
+import type { DiskCall } from '../machine/disk.ts'
+import type { Machine } from '../machine/machine.ts'
+import type { Socket } from '../machine/network.ts'
+import { binding, builtin } from './internals.ts'
+import { Process } from './process.ts'
+import { UserFrames } from './user-frames.ts'
+
+/** A write to a socket that its receiver has not read completely. */
+interface Write {
+  unreadBytes: number
+  readonly stack: Stack | undefined
+  readonly messageIds: number[]
+}
+
+interface FileCall extends Omit<DiskWrite, 'isInterrupted'> {
+  readonly timeUs: number
+}
+
+interface Sending {
+  /** The handle below a socket of `node:net`, with the number of bytes that it has written before. */
+  readonly handle: { readonly bytesWritten: number }
+  readonly socket: Socket
+  readonly bytes: number
+}
+
+interface Calling {
+  readonly syscall: string
+  readonly kind: DiskCall
+  readonly path: string
+}
+
+export class StackTaker implements Stacks {
+  /** Absent in a run that takes no stacks. */
+  static active: StackTaker | undefined
+
+  readonly #clock: Clock
+  readonly #frames = new UserFrames()
+  /** By the receiving end. */
+  readonly #writes = new WeakMap<Socket, Write[]>()
+  #sending: Write | undefined
+  /** The stacks that began HTTP requests, by the request and by the socket of `undici` that carries it. */
+  readonly #requests = new WeakMap<object, Stack | undefined>()
+  /** By socket: the writes before it was connected, each with the number of bytes before it. */
+  readonly #early = new WeakMap<object, { readonly from: number; readonly to: number; stack: Stack | undefined }[]>()
+  /** By node and time. */
+  readonly #responses = new Map<string, Stack | undefined>()
+  readonly #deaths = new Map<string, LastWork>()
+  readonly #lastInputs = new WeakMap<Process, Input & Pick<Process, 'causes'>>()
+  /** By machine: the calls that have not returned. The one that takes effect now comes last. */
+  readonly #fileCalls = new Map<Machine, Set<FileCall>>()
+  /** By path: the stack that opened it. */
+  readonly #openers = new Map<string, Stack | undefined>()
+  /** By file: the last call that changed it. */
+  readonly #lastChanges = new WeakMap<object, FileCall>()
+  readonly #cleanups: (() => void)[] = []
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    StackTaker.active = this
+    // Clients of HTTP write their requests in later callbacks, which have no frame of the program.
+    for (const channel of ['http.client.request.created', 'undici:request:create'])
+      this.#listen(channel, ({ request }) => this.#requests.set(request, this.#frames.current()))
+    this.#listen('undici:client:sendHeaders', ({ request, socket }) =>
+      this.#requests.set(socket, this.#requests.get(request)),
+    )
+    this.#watchEarlyWrites()
+  }
+
+  close(): void {
+    StackTaker.active = undefined
+    for (const cleanup of this.#cleanups.splice(0)) cleanup()
+  }
+
+  ofMessage(id: number): Stack | undefined {
+    this.#sending?.messageIds.push(id)
+    return this.#sending?.stack
+  }
+
+  ofResponse(node: string, timeUs: number): Stack | undefined {
+    return this.#responses.get(`${node} ${timeUs}`)
+  }
+
+  ofDeath(node: string, timeUs: number): LastWork | undefined {
+    return this.#deaths.get(`${node} ${timeUs}`)
+  }
+
+  /** Must be called within the write. Returns `send` in a form that may run later. */
+  sending(self: Process, sending: Sending, send: () => void): () => void {
+    if (self.options.program === undefined) return send
+    const { socket, bytes } = sending
+    const write = { unreadBytes: bytes, stack: this.#frames.current() ?? this.#earlierStack(sending), messageIds: [] }
+    return () => {
+      this.#writes.set(socket.peer, this.#writes.get(socket.peer) ?? [])
+      this.#writes.get(socket.peer)?.push(write)
+      this.#sending = write
+      send()
+      this.#sending = undefined
+    }
+  }
+
+  reading(self: Process, socket: Socket, bytes: Buffer): void {
+    const writes = completedBy(bytes.length, this.#writes.get(socket))
+    if (self.options.program) {
+      const request = socket.link.to === 'clients' ? requestLineIn(bytes) : undefined
+      const messageIds = writes.flatMap((write) => write.messageIds)
+      return void this.#lastInputs.set(self, { messageIds, request, causes: self.causes })
+    }
+    // Two different responses at one instant cannot be told apart.
+    const key = `${socket.link.to} ${this.#clock.monotonicUs()}`
+    const stacks = writes.map(({ stack }) => stack)
+    if (this.#responses.has(key)) stacks.push(this.#responses.get(key))
+    this.#responses.set(key, sameIn(stacks))
+  }
+
+  /** Must be called when a call on the node's disk begins. Returns `complete` in a form that may run later. */
+  calling<Result>({ machine }: Process, { syscall, kind, path }: Calling, complete: () => Result): () => Result {
+    if (kind === 'read' || (kind === 'name' && !/^(open|unlink|rm)/.test(syscall))) return complete
+    const call = kind !== 'name' ? kind : syscall === 'open' ? 'open' : 'removal'
+    // The later steps of `fs.writeFile` have no frame of the program.
+    const stack = this.#frames.current() ?? this.#openers.get(path)
+    if (call === 'open') this.#openers.set(path, stack)
+    if (stack === undefined) return complete
+    const own: FileCall = { call, file: basename(path), stack, timeUs: this.#clock.monotonicUs() }
+    const calls = this.#fileCalls.get(machine) ?? new Set()
+    this.#fileCalls.set(machine, calls)
+    if (kind !== 'name') calls.add(own)
+    return () => {
+      calls.delete(own)
+      calls.add(own)
+      try {
+        const result = complete()
+        const file = kind === 'write' ? machine.files.find(path) : undefined
+        if (file) this.#lastChanges.set(file, own)
+        return result
+      } finally {
+        calls.delete(own)
+      }
+    }
+  }
+
+  /** Must be called within the callback in which a program exits by itself. */
+  exiting(self: Process, error: unknown): void {
+    const last = this.#lastInputs.get(self)
+    // Immediates and file operations share the causes of the callback that began them. A timer does not.
+    const input = last?.causes === self.causes ? { messageIds: last.messageIds, request: last.request } : undefined
+    this.#note(self.machine, { crash: error instanceof Error ? this.#frames.of(error) : this.#frames.current(), input })
+  }
+
+  /** Must be called when a machine is killed, and before it loses its unsynced data. */
+  dying(machine: Machine, { isPowerCut }: { isPowerCut: boolean }): void {
+    const interrupted = [...(this.#fileCalls.get(machine) ?? [])].at(-1)
+    this.#fileCalls.delete(machine)
+    const unsynced = (isPowerCut ? machine.disk.unsyncedFiles() : [])
+      .flatMap((file) => this.#lastChanges.get(file) ?? [])
+      .sort((a, b) => a.timeUs - b.timeUs)
+    const last = interrupted ?? unsynced.at(-1)
+    if (last === undefined) return
+    const { call, file, stack } = last
+    this.#note(machine, { write: { call, file, stack, isInterrupted: last === interrupted } })
+  }
+
+  #note({ id }: Machine, work: LastWork): void {
+    const key = `${id} ${this.#clock.monotonicUs()}`
+    this.#deaths.set(key, { ...work, ...this.#deaths.get(key) })
+  }
+
+  /** The stack of the call that asked for a write which Node.js performs later. */
+  #earlierStack({ handle, bytes }: Sending): Stack | undefined {
+    const owner: Net.Socket & { _httpMessage?: object } = Reflect.get(handle, ownerSymbol())
+    const early = (this.#early.get(owner) ?? []).filter(
+      ({ from, to }) => from < handle.bytesWritten + bytes && to > handle.bytesWritten,
+    )
+    return this.#requests.get(owner?._httpMessage ?? owner) ?? sameIn(early.map(({ stack }) => stack))
+  }
+
+  #listen(channel: string, onMessage: (message: { request: object; socket: object }) => void): void {
+    const listener = (message: unknown): void => {
+      if (Process.current?.options.program) onMessage(message as Parameters<typeof onMessage>[0])
+    }
+    subscribe(channel, listener)
+    this.#cleanups.push(() => unsubscribe(channel, listener))
+  }
+
+  /** A socket keeps what it is given before it is connected. */
+  #watchEarlyWrites(): void {
+    const { prototype } = builtin<typeof Net>('node:net').Socket
+    const { write } = prototype
+    const taker = this
+    const value = function (this: Net.Socket, ...given: Parameters<typeof write>): boolean {
+      if (!this.connecting || !Process.current?.options.program) return write.apply(this, given)
+      const from = this.bytesWritten
+      const result = write.apply(this, given)
+      const own = { from, to: this.bytesWritten, stack: taker.#frames.current() }
+      taker.#early.set(this, [...(taker.#early.get(this) ?? []), own].slice(0, earlyWritesAtMost))
+      return result
+    }
+    Object.defineProperty(prototype, 'write', { value, writable: true, configurable: true })
+    this.#cleanups.push(() => prototype.write === value && Reflect.deleteProperty(prototype, 'write'))
+  }
+}
+
+const earlyWritesAtMost = 100
+
+function ownerSymbol(): symbol {
+  return binding<{ owner_symbol: symbol }>('symbols').owner_symbol
+}
+
+/** Removes the writes whose last byte is among the next bytes, and returns them. */
+function completedBy(bytes: number, writes: Write[] = []): Write[] {
+  const completed: Write[] = []
+  for (let left = bytes, [next] = writes; left > 0 && next; [next] = writes) {
+    const taken = Math.min(left, next.unreadBytes)
+    left -= taken
+    next.unreadBytes -= taken
+    if (next.unreadBytes === 0) completed.push(...writes.splice(0, 1))
+  }
+  return completed
+}
+
+function sameIn(stacks: readonly (Stack | undefined)[]): Stack | undefined {
+  return stacks.every((stack) => stack === stacks[0]) ? stacks[0] : undefined
+}
+
+/** The query, the headers and the body may hold secrets. */
+function requestLineIn(bytes: Buffer): string | undefined {
+  const [, line] = /^([A-Z]+ \/[^\s?]*)\S* HTTP\//.exec(bytes.toString('latin1', 0, 1000)) ?? []
+  return line && readable(line, 100)
+}

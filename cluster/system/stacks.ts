@@ -1,0 +1,54 @@
+/** Where the user's code was when a simulated node sent, wrote or died. Times are on the simulation's clock. */
+
+export interface SourceLine {
+  /** That of its function. Absent if the function is anonymous. */
+  readonly name?: string | undefined
+  readonly file: string
+  readonly line: number
+}
+
+/** The innermost frames of the user's own files, through source maps. It is never empty. */
+export type Stack = readonly SourceLine[]
+
+export interface Stacks {
+  /** Must be called while the wire reports this message as sent. */
+  ofMessage(id: number): Stack | undefined
+  /** The response of a node that reached a client at this time. */
+  ofResponse(node: string, timeUs: number): Stack | undefined
+  ofDeath(node: string, timeUs: number): LastWork | undefined
+}
+
+/** What a node was doing when it died. Each part is absent if it is not known. */
+export interface LastWork {
+  /** Where its uncaught error was made, or where it exited. */
+  readonly crash?: Stack | undefined
+  readonly input?: Input | undefined
+  readonly write?: DiskWrite | undefined
+}
+
+/** The bytes that the crashing callback had read, or the callback that began its work. */
+export interface Input {
+  /** The messages of another node that they completed. */
+  readonly messageIds: readonly number[]
+  /** The method and path of a client's request over HTTP. */
+  readonly request?: string | undefined
+}
+
+export interface DiskWrite {
+  readonly call: 'open' | 'write' | 'sync' | 'rename' | 'removal'
+  /** The last part of its path. */
+  readonly file: string
+  /** Otherwise the call had returned, but its file was not synced when the power failed. */
+  readonly isInterrupted: boolean
+  readonly stack: Stack
+}
+
+/** `save (src/store.js:12)`. */
+export function sourceText({ name, file, line }: SourceLine): string {
+  return name === undefined ? `${file}:${line}` : `${name} (${file}:${line})`
+}
+
+/** `reply (src/http.js:8) ← onRead (src/store.js:40)`. Each function was called by the next. */
+export function stackText(stack: Stack): string {
+  return stack.map(sourceText).join(' ← ')
+}

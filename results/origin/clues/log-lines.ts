@@ -1,0 +1,55 @@
+/** Finds the line that the nodes kept logging during a stall. */
+import { stripVTControlCharacters } from 'node:util'
+import { readable } from '../../../cluster/processes/program-output.ts'
+import type { QuotedLine } from '../../../cluster/system/system.ts'
+import type { Clues } from '../../store/clues.ts'
+import type { Period } from '../../timeline/timeline.ts'
+
+/** These errors only report the fault itself. */
+export const ofFaults =
+  /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|closed network|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
+/** The tester's own lines, and the frames of a stack trace. */
+export const noMessage = /^(\$ |faultline: |\s+at )/
+
+const maxLength = 200
+const maxPatterns = 1000
+const repeatsAtLeast = 3
+
+interface Sought extends Period {
+  readonly nodes: readonly string[]
+  /** The time before the first fault. A line that the nodes then logged about as often says nothing. */
+  readonly healthy: Period
+}
+
+export function repeatedLine(lines: Iterable<QuotedLine>, { nodes, healthy, fromUs, toUs }: Sought): Clues['logged'] {
+  const usual = new Map<string, number>()
+  const repeated = new Map<string, QuotedLine & { count: number; pattern: string }>()
+  for (const line of lines) {
+    const isHealthy = line.timeUs >= healthy.fromUs && line.timeUs < healthy.toUs
+    const isStalled = nodes.includes(line.node) && fromUs <= line.timeUs && line.timeUs <= toUs
+    const text = isHealthy || isStalled ? stripVTControlCharacters(line.text) : ''
+    if (!/[a-z]{3}/i.test(text) || noMessage.test(text)) continue
+    const pattern = patternOf(text.slice(0, 2 * maxLength))
+    if (isHealthy && (usual.has(pattern) || usual.size < maxPatterns)) usual.set(pattern, (usual.get(pattern) ?? 0) + 1)
+    const known = isStalled ? repeated.get(`${line.node} ${pattern}`) : undefined
+    if (known) known.count++
+    else if (isStalled && repeated.size < maxPatterns)
+      repeated.set(`${line.node} ${pattern}`, { ...line, text, pattern, count: 1 })
+  }
+  const isUnusual = ({ count, pattern }: { count: number; pattern: string }): boolean =>
+    count * (healthy.toUs - healthy.fromUs) >= 2 * (usual.get(pattern) ?? 0) * (toUs - fromUs)
+  const [best] = [...repeated.values()]
+    .filter((each) => each.count >= repeatsAtLeast && isUnusual(each))
+    .sort((a, b) => Number(ofFaults.test(a.text)) - Number(ofFaults.test(b.text)) || b.count - a.count)
+  return (
+    best && { node: best.node, timeUs: best.timeUs, count: best.count, text: readable(best.text.trim(), maxLength) }
+  )
+}
+
+/** Times, ids, indexes and paths differ between the occurrences of one line. */
+export function patternOf(text: string): string {
+  return text
+    .replace(/[\w./-]+/g, (word) => (/[\d/]/.test(word) ? '#' : word))
+    .replace(/#(\W*#)+/g, '#')
+    .slice(0, 120)
+}

@@ -1,0 +1,44 @@
+/** Finds the period in which a failure lacked progress, and the nodes that should have made it. */
+import { hasFailed } from '../../../nemesis/plan/examination.ts'
+import { lastChanges } from '../../timeline/isolations.ts'
+import type { Period } from '../../timeline/timeline.ts'
+import type { Records } from '../records.ts'
+
+export interface Stall extends Period {
+  /** The nodes that were running and connected. */
+  readonly nodes: readonly string[]
+  /** Those that were behind or hung. Empty if all of `nodes` failed to serve. */
+  readonly lagging: readonly string[]
+}
+
+/** Returns `undefined` for a failure that is no stall. */
+export function stallOf(records: Records): Stall | undefined {
+  const { type, kind, examinations = [], recovery, faults, lastUs } = records
+  if (kind === 'no progress') {
+    const absence = examinations.flatMap(({ absences }) => absences).find(hasFailed)
+    return absence && { fromUs: absence.fromUs, toUs: absence.toUs, nodes: absence.nodes, lagging: [] }
+  }
+  if (kind === 'idle lag') {
+    const idle = examinations.find(({ idle }) => idle?.toUs === records.timesUs[0])?.idle
+    const nodes = idle && runningAt(idle.toUs, records)
+    return nodes && { fromUs: idle.fromUs, toUs: idle.toUs, nodes, lagging: namedIn(idle.behind, nodes) }
+  }
+  if (type !== 'recovery' || recovery === undefined) return undefined
+  const nodes = runningAt(lastUs, records)
+  const healedUs = Math.max(0, ...faults.map(({ endedUs = 0 }) => endedUs))
+  const period = { fromUs: Math.max(healedUs, lastUs - recovery.boundMs * 1000), toUs: lastUs }
+  if (recovery.servedMs === undefined) return { ...period, nodes, lagging: [] }
+  const lagging = [...new Set([...namedIn(recovery.behind, nodes), ...(recovery.hung?.nodes ?? [])])]
+  return lagging.length === 0 ? undefined : { ...period, nodes, lagging }
+}
+
+function runningAt(timeUs: number, records: Records): string[] {
+  const removed = lastChanges(records, timeUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
+  const down = records.down.flatMap(({ node, fromUs, toUs }) => (fromUs < timeUs && timeUs <= toUs ? node : []))
+  return records.nodes.filter((node) => !removed.includes(node) && !down.includes(node))
+}
+
+/** Each line about a node that is behind begins with its name. */
+function namedIn(behind: readonly string[], nodes: readonly string[]): string[] {
+  return nodes.filter((node) => behind.some((line) => line.startsWith(`${node}: `)))
+}

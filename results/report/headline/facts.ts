@@ -1,0 +1,246 @@
+/** Writes the sentences for each fact about the origin of a failure. */
+
+import type { Recovery } from '../../../nemesis/plan/plan.ts'
+import {
+  type Cut,
+  type Deaths,
+  decisiveDeaths,
+  type Election,
+  type Fact,
+  type Loss,
+  type NearEvent,
+  type Response,
+} from '../../store/origin.ts'
+import type { Outcome } from '../../store/outcome.ts'
+import { isMembershipRule } from '../../store/problems.ts'
+import { upgradeText, versionsText } from '../panels/versions.ts'
+import { count, duration, moment } from '../wording/figures.ts'
+import { deathText, lostText, memberTexts, ofTerm, operationName } from './incidents.ts'
+import { reportSentences } from './last-reports.ts'
+
+/** The first response that a fact is about, or the event that most likely lost a value. */
+export function explainedIn(facts: readonly Fact[]): Outcome['explained'] {
+  const [first] = facts.flatMap((fact) => {
+    if (fact.type === 'loss') return turningPoint(fact)
+    return 'response' in fact ? { timeUs: fact.response.timeUs, what: responseText(fact.response) } : []
+  })
+  const loss = facts.find((fact) => fact.type === 'loss')
+  return first && { ...first, ...(loss && { period: { fromUs: loss.had.callUs, toUs: loss.lacked.timeUs } }) }
+}
+
+function turningPoint(loss: Loss): { timeUs: number; what: string } {
+  const { lacked, elections } = loss
+  const deaths = decisiveDeaths(loss)
+  const election = deaths?.hadUnsyncedData ? undefined : elections.at(-1)
+  if (election !== undefined) return { timeUs: election.timeUs, what: `${election.node} became leader` }
+  // Nodes that die together do so one after another, and this is the time of the first.
+  if (deaths !== undefined)
+    return { timeUs: deaths.timeUs, what: `${deaths.nodes.length > 1 ? 'the first of ' : ''}${deathsText(deaths)}` }
+  return { timeUs: lacked.timeUs, what: `the value was first missing on ${lacked.node}` }
+}
+
+export function sentencesOf(fact: Fact): string[] {
+  switch (fact.type) {
+    case 'isolation-level':
+      return [`The isolation level was set to '${fact.level}'`]
+    case 'other-key':
+      return [`The value ${fact.value} had been sent to another key, ${fact.key}, at ${moment(fact.timeUs)}`]
+    case 'two-leaders': {
+      const [first, second] = [fact.first, fact.second].map(({ node, timeUs }) => `${node} from ${moment(timeUs)}`)
+      return [`Term ${fact.first.term} had two leaders, ${first} and ${second}`]
+    }
+    case 'outdated':
+      return outdatedSentences(fact)
+    case 'loss':
+      return lossSentences(fact)
+    case 'returned':
+      return [`The newer value was seen again on ${fact.shown.node} at ${moment(fact.shown.timeUs)}`]
+    case 'stopped':
+      return [`${subjectOf(fact.response)} had been ${fact.state} for ${duration(fact.response.timeUs - fact.sinceUs)}`]
+    case 'follower':
+      return [
+        `${subjectOf(fact.response)} was not the leader`,
+        `${fact.leader.node} had been leader for ${duration(fact.response.timeUs - fact.leader.timeUs)}`,
+      ]
+    case 'near': {
+      const { response, event } = fact
+      const comma = response.transaction === undefined && !response.isOnlyOfFunction && !response.isMissed ? ',' : ''
+      const seenUs = event.timeUs - response.timeUs
+      if (response.isRead && seenUs > 0)
+        return [`${responseText(response)}${comma} ${away(seenUs)} before it was first seen as leader`]
+      const when = `${away(Math.abs(seenUs))} ${response.isRead ? 'after' : 'before'}`
+      return [`${responseText(response)}${comma} ${when} ${eventText(event)}`]
+    }
+    case 'fault':
+      return [faultSentence(fact)]
+    case 'member-change': {
+      const { node, what, timeUs } = fact.change
+      const change = what === 'leaving' ? `The removal of ${node} had been requested` : `${node} had been ${what}`
+      return [`${change} ${duration(fact.atUs - timeUs)} earlier`]
+    }
+    case 'claims':
+      return [`${list.format(fact.nodes)} ${fact.nodes.length > 2 ? 'all' : 'both'} claimed to lead`]
+    case 'changes-before-stall': {
+      const changes = fact.changes.map(
+        ({ node, state, timeUs }) => `${node} ${memberTexts[state]} at ${moment(timeUs)}`,
+      )
+      return [`The members were changing when the writes stopped: ${changes.join(', ')}`]
+    }
+    case 'versions': {
+      const { upgrade, atUs, crashed } = fact
+      if (atUs === undefined) return [`Nodes had been upgraded ${upgradeText(upgrade)}`]
+      const event = crashed === undefined ? 'the anomaly showed' : `${crashed} crashed`
+      return [`When ${event}, ${versionsText(upgrade, atUs)}`]
+    }
+    case 'invariant': {
+      const { name, sentence, timeUs } = fact.invariant
+      const which = isMembershipRule(name) ? 'A membership' : 'The first Raft'
+      return [`${which} invariant broke at ${moment(timeUs)}: ${sentence}`]
+    }
+    case 'no-fault':
+      return [fact.hasLaterFaults ? 'No fault had begun yet' : 'The run had no faults']
+    case 'outage': {
+      const { lastOkUs, endUs } = fact
+      if (lastOkUs === undefined) return ['No operation ever succeeded']
+      // The final reads follow the check of the recovery, which may also write.
+      if (endUs - lastOkUs < 100_000) return [`Some other requests still succeeded at ${moment(lastOkUs)}`]
+      return [`No operation succeeded after ${moment(lastOkUs)}, for the last ${duration(endUs - lastOkUs)} of the run`]
+    }
+    case 'last-reports':
+      return reportSentences(fact)
+    default:
+      return fact satisfies never
+  }
+}
+
+const list = new Intl.ListFormat('en-GB')
+
+function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
+  const { response, isLeader, successor, cutWithHolds: cut = fact.cut } = fact
+  const before = (us: number): string => duration(response.timeUs - us)
+  const cutText = ({ sinceUs, healedUs, ...each }: Cut): string => {
+    const isInstant = response.timeUs - (healedUs ?? sinceUs) < 1000
+    if (healedUs !== undefined)
+      return `was ${cutState(each)} until ${isInstant ? 'just before' : `${before(healedUs)} earlier`}`
+    return isInstant
+      ? `was ${cutState(each)} just as it responded`
+      : `had been ${cutState(each)} for ${before(sinceUs)}`
+  }
+  const states = [...(cut === undefined ? [] : [cutText(cut)]), ...(isLeader ? ['still acted as leader'] : [])]
+  const state = `${subjectOf(response)} ${states.join(' and ')}`
+  if (successor === undefined) return [state]
+  const { node, timeUs } = successor
+  if (states.length === 0) return [`${responseText(response)} ${before(timeUs)} after ${node} had taken over as leader`]
+  return [state, `${node} had taken over ${before(timeUs)} earlier`]
+}
+
+/** The deaths and the election that most likely lost a value. */
+export function namedInLoss(loss: Loss): { deaths: Deaths | undefined; election: Election | undefined } {
+  return { deaths: decisiveDeaths(loss), election: loss.elections.at(-1) }
+}
+
+/** The second sentence names the most likely events, and counts the others. */
+function lossSentences(loss: Loss): string[] {
+  const { had, lacked, outages, elections, faults } = loss
+  const at = ({ node, timeUs }: Response): string => `on ${node} at ${moment(timeUs)}`
+  const last = had.isRead ? 'last read' : had.f === 'cas' || had.transaction ? 'last seen' : 'acknowledged'
+  const period = `The value was ${last} ${at(had)}, and first missing ${at(lacked)}`
+  const { deaths, election } = namedInLoss(loss)
+  const among = (all: readonly unknown[], what: string): string =>
+    all.length > 1 ? ` (${what.replace('#', count(all.length))})` : ''
+  // No incident shows what the faults of the user did.
+  const own = faults.flatMap(({ fault, target, effect }) =>
+    effect === undefined ? [] : `${fault} on ${target} (${effect})`,
+  )
+  const distinct = [...new Set(own)].slice(0, namedAtMost)
+  const events = [
+    ...(deaths ? [`${outageText(deaths)}${among(outages, 'one of # outages')}`] : []),
+    ...(election ? [`${electionText(election, loss)}${among(elections, 'the last of # elections')}`] : []),
+    ...(distinct.length === 1 ? [`the fault ${distinct[0]} was active`] : []),
+    ...(distinct.length > 1 ? [`these faults were active: ${distinct.join(', ')}`] : []),
+  ]
+  return events.length === 0 ? [period] : [period, `In that time, ${events.join(', and ')}`]
+}
+
+/** Of each list in the period of a loss, this many entries are named. */
+const namedAtMost = 3
+const listedAtMost = 10
+
+/** Any event of the period may have lost the value, so the page lists those that `lossSentences` has only counted. */
+export function otherLossSentences(loss: Loss): string[] {
+  const { deaths, election } = namedInLoss(loss)
+  return [
+    ...loss.outages.filter((each) => each !== deaths).map((each) => ({ ...each, text: outageText(each) })),
+    ...loss.elections.filter((each) => each !== election).map((each) => ({ ...each, text: electionText(each, loss) })),
+  ]
+    .sort((a, b) => a.timeUs - b.timeUs)
+    .slice(-listedAtMost)
+    .map(({ text }) => text)
+}
+
+function outageText(deaths: Deaths): string {
+  return `${deathsText(deaths)} at ${moment(deaths.timeUs)}${lostText(deaths)}`
+}
+
+function electionText({ node, term, timeUs }: Election, { lacked }: Loss): string {
+  return timeUs > lacked.timeUs
+    ? `${node} was first seen as leader${ofTerm(term)} just afterwards, at ${moment(timeUs)}`
+    : `${node} became leader${ofTerm(term)} at ${moment(timeUs)}`
+}
+
+export function calmSentences(fact: Fact): string[] {
+  const isCalm = fact.type === 'loss' && fact.elections.length + fact.faults.length + fact.outages.length === 0
+  return isCalm ? ['In that time, no election was seen and no fault took effect'] : []
+}
+
+function deathsText(deaths: Deaths, subject = deaths.nodes.join(', ')): string {
+  return `${deaths.areAll ? 'all nodes' : subject} ${deathText(deaths)}`
+}
+
+function eventText(event: NearEvent): string {
+  if (event.type === 'cut') return `it was ${cutState(event.cut)}`
+  return event.type === 'died' ? `${deathsText(event.deaths, 'it')}${lostText(event.deaths)}` : nearTexts[event.type]
+}
+
+const nearTexts = {
+  started: 'it had started',
+  resumed: 'it had been resumed from a pause',
+  elected: 'it had become the leader',
+  paused: 'it was paused',
+} as const
+
+function faultSentence({ response, fault: named, isOwn }: Extract<Fact, { type: 'fault' }>): string {
+  const { fault, target, beganUs, endedUs = Number.POSITIVE_INFINITY, effect = 'unconfirmed' } = named
+  const { timeUs } = response
+  if (!isOwn) return `${responseText(response)} during the fault ${fault} (${target})`
+  const earlier = endedUs < timeUs ? `had ended ${away(timeUs - endedUs)} before` : 'was active when'
+  const when = beganUs > timeUs ? `began ${away(beganUs - timeUs)} after` : earlier
+  return `The fault ${fault} on ${target} ${when} ${responseText(response)} (${effect})`
+}
+
+export function stillServedText({ functions, nodes, others = [] }: NonNullable<Recovery['stillServed']>): string {
+  const rest = others.length === 0 ? '' : `, but ${others.join(', ')} served nothing`
+  return `${nodes.join(', ')} still served other operations (${functions.join(', ')})${rest}`
+}
+
+/** `n3 served this read` */
+function responseText({ node, timeUs, f, isRead, transaction, isOnlyOfFunction, isMissed }: Response): string {
+  if (isMissed) return `${node} missed this add`
+  const name = operationName(f)
+  const which = transaction ?? (isOnlyOfFunction ? `this ${name}` : `the ${name} at ${moment(timeUs)}`)
+  return `${node} ${isRead ? 'served' : 'acknowledged'} ${which}`
+}
+
+/** The subject of a sentence about the state of a node at its response. The example names no nodes of transactions. */
+function subjectOf(response: Response): string {
+  const { node, isOnlyOfNode, isMissed, transaction } = response
+  return isOnlyOfNode && !isMissed && transaction === undefined ? node : `When ${responseText(response)}, it`
+}
+
+function cutState({ isIsolated, peers }: Pick<Cut, 'isIsolated' | 'peers'>): string {
+  return isIsolated ? 'isolated' : `partitioned from ${peers.join(', ')}`
+}
+
+function away(us: number): string {
+  return us < 1000 ? 'just' : duration(us)
+}

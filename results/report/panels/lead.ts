@@ -1,0 +1,16 @@
+/** What follows the title on the page of a run or a finding. */
+import type { Headline } from '../headline/headline.ts'
+import { type Html, html } from '../wording/html.ts'
+
+/** `report` is the address of the page with the diagram. Without it, the quoted messages have no links. */
+export function leadOf({ example, cause, clues, output }: Omit<Headline, 'title'>, report: string | undefined): Html {
+  const items = clues.map(({ text, messageId }) =>
+    messageId === undefined || report === undefined
+      ? html`<li>${text}</li>`
+      : html`<li><a href="${report}#message-${messageId}">${text}</a></li>`,
+  )
+  return html`<p class="lead">${example}</p>
+${cause === '' ? undefined : html`<p class="lead" id="cause"><b>Cause.</b> ${cause}</p>`}
+${items.length === 0 ? undefined : html`<ul class="output clues" id="clues">${items}</ul>`}
+${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}`
+}

@@ -1,0 +1,87 @@
+/** What the messages, logs and stacks of the nodes add to the cause of a failure. None of it names or groups a finding. */
+import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
+import type { DiskWrite, Stack } from '../../cluster/system/stacks.ts'
+import type { QuotedLine } from '../../cluster/system/system.ts'
+
+export interface Clues {
+  readonly standstill?: Standstill
+  readonly votes?: Votes
+  readonly handling?: Handling
+  /** The messages that show these three. */
+  readonly quoted: readonly QuotedLine[]
+  /** The line that a node kept logging during the standstill. */
+  readonly logged?: QuotedLine & { readonly count: number }
+  /** The most telling comes first. */
+  readonly sources: readonly Source[]
+}
+
+/** What the nodes did instead of making progress. */
+export type Standstill = Loop | Silence | Replication
+
+interface Between {
+  readonly senders: readonly string[]
+  readonly receivers: readonly string[]
+  readonly fromUs: number
+}
+
+/** The same kind of request, again and again. */
+export interface Loop extends Between {
+  readonly type: 'loop'
+  readonly toUs: number
+  /** See `Flow`. */
+  readonly name: string
+  readonly isRaft: boolean
+  readonly count: number
+  /** What became of most of them. `none`: they arrived, but got no reply. */
+  readonly answer: Answer | 'none' | 'lost'
+  /** The entries that appends followed, or at which snapshots ended. */
+  readonly index?: Range
+  /** The terms of elections whose leaders did not last. */
+  readonly terms?: Range
+  /** The absent leader whose requests still reached a node that refused its vote. */
+  readonly oldLeader?: string
+  /** The nodes that refused their votes, and asked for none. */
+  readonly passive?: readonly string[]
+}
+
+export interface Silence extends Between {
+  readonly type: 'silence'
+  /** `name` is the type of a message that is not one of Raft. */
+  readonly missing: 'entries' | 'elections' | { readonly name: string }
+  readonly heartbeats: number
+  readonly areRefused?: true
+  /** The last request before the silence. */
+  readonly last?: Pick<Loop, 'name' | 'answer'>
+  /** The last entry that the receiver had acknowledged, and the last that the sender had sent to any node. */
+  readonly behind?: Range
+}
+
+/** The followers accepted all entries that the leader sent. */
+export interface Replication extends Between {
+  readonly type: 'replication'
+  readonly accepted: number
+  /** The last commit index that the leader sent. */
+  readonly commit: number
+  /** It has been below `accepted` since `fromUs`. */
+  readonly isStuck: boolean
+}
+
+/** The recorded votes for the leaders of one term. */
+export interface Votes {
+  readonly term: number
+  readonly leaders: readonly { readonly node: string; readonly voters: readonly string[] }[]
+}
+
+/** What a node had read when it crashed: the request of a client, or messages, of which it was handling one. */
+export type Handling = { readonly node: string } & (
+  | { readonly request: string }
+  | { readonly from: string; readonly texts: readonly string[] }
+)
+
+/** A place in the user's code. The mistake may be earlier. */
+export type Source = { readonly node: string; readonly timeUs: number; readonly stack: Stack } & (
+  | { readonly type: 'message'; readonly to: string }
+  | { readonly type: 'response'; readonly f: string }
+  | { readonly type: 'crash' }
+  | ({ readonly type: 'write' } & DiskWrite)
+)
