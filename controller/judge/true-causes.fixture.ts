@@ -41,7 +41,18 @@ interface Reader {
 }
 
 function isTrue(sentence: string, reader: Reader): boolean {
-  const plain = sentence.replace(/^In that time, /, '')
+  // The counts in parentheses have their own tests.
+  const plain = sentence.replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
+  const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
+  const [, events] = /^In that time, (.+)$/.exec(plain) ?? []
+  const clauses =
+    act && story
+      ? [act, ...story.split(/, and (?=then )/)]
+      : (events?.split(/, and (?=n\d)/) ?? plain.split(/, and (?=then )/))
+  return clauses.every((clause) => isTrueClause(clause.replace(/^then /, 'it '), reader))
+}
+
+function isTrueClause(plain: string, reader: Reader): boolean {
   return forms.some(([form, check]) => {
     const found = new RegExp(`^${expanded(form)}$`, 'i').exec(plain)
     return found !== null && check(found.slice(1), reader)
@@ -192,18 +203,6 @@ const forms: readonly (readonly [string, Check])[] = [
       activeFaults(run, fromUs, toUs).length === 0 && elections(run).every(({ us }) => us < fromUs || us > toUs),
   ],
   [
-    'there were (\\d+) elections(?:, first)?: (.+)',
-    ([all, list], { run, fromUs, toUs }) => {
-      const held = elections(run).filter(({ us }) => us >= fromUs && us <= toUs)
-      const texts = held.map(({ node, term, us }) => `${node} at ${(us / 1e6).toFixed(3)} s (term ${term})`)
-      return held.length === Number(all) && list === texts.slice(0, 10).join(', ')
-    },
-  ],
-  [
-    'another (\\d+) faults? took effect',
-    ([more], { run, fromUs, toUs }) => Number(more) <= activeFaults(run, fromUs, toUs).length,
-  ],
-  [
     'NODE was first seen as leader of term (\\d+) just afterwards, at TIME',
     (parts, { run, toUs }) => isElection(run, parts) && usOf(parts[2]) >= toUs - 500 && usOf(parts[2]) <= toUs + pollUs,
   ],
@@ -288,10 +287,8 @@ const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp]
 ]
 
 function isIncident([subject = '', words = '', time, until, restart]: readonly string[], reader: Reader): boolean {
-  // Only the story of a stuck run begins without a moment.
-  const isNewStory = /\d/.test(subject) && subject !== reader.story?.node
-  if (isNewStory && reader.failedUs < Infinity) return false
-  if (isNewStory) reader.story = { node: subject, us: Infinity }
+  // A sentence that names its node may be about any time before the failure.
+  if (/\d/.test(subject) && subject !== reader.story?.node) reader.story = { node: subject, us: reader.failedUs + 500 }
   const { run, story } = reader
   const end = until ?? restart
   if (story === undefined || usOf(end ?? time) > story.us) return false

@@ -54,7 +54,13 @@ test.each(cases)(
     expect(failuresOf('raft-kv', run.outcome).map(({ signature }) => signature)).toMatchSnapshot()
     expect(problems.map(({ origin }) => origin?.kind).join(' ')).toMatchSnapshot()
     if (problems[0]?.type === 'anomaly') expect(why).toBeDefined()
-    for (const problem of problems) expect(falseSentences(explain(problem).why ?? '', problem, run)).toEqual([])
+    for (const problem of problems) {
+      const { why = '', circumstances = [] } = explain(problem)
+      expect(falseSentences([why, ...circumstances].join(' '), problem, run)).toEqual([])
+      expect(
+        why.replace(run.outcome.invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/).length,
+      ).toBeLessThanOrEqual(3)
+    }
   },
 )
 

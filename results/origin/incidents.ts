@@ -7,7 +7,7 @@ import { type Deaths, type Incident, togetherUs } from '../store/origin.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { electionsOf } from '../timeline/reigns.ts'
 import { ofNode, type Period, type Span } from '../timeline/timeline.ts'
-import type { Records } from './records.ts'
+import type { Records } from './records/records.ts'
 
 /** In order of time. Faults react to the other incidents, so they come last within one instant. */
 export function incidentsOf(node: NodeId, records: Records): Incident[] {
@@ -53,10 +53,19 @@ function deathsOf(all: readonly [Death, ...Death[]], nodes: readonly NodeId[]): 
   }
 }
 
-function machineFaults(node: NodeId, { clocks, dead, disks, down, nodes, paused }: Records): Incident[] {
+function machineFaults(node: NodeId, { clocks, dead, disks, down, events, nodes, paused }: Records): Incident[] {
+  const readiesUs = events.flatMap((event) => (event.type === 'node-ready' && event.node === node ? event.timeUs : []))
+  const wasReady = (fromUs: number, toUs: number): boolean => readiesUs.some((us) => fromUs <= us && us <= toUs)
   const died = (span: Death): Incident => {
     const readyUs = ofNode(down, node).find(({ fromUs }) => fromUs === span.fromUs)?.toUs ?? Infinity
-    return { type: 'died', deaths: deathsOf([span], nodes), ...timesOf(span), ...(readyUs < Infinity && { readyUs }) }
+    const wasStarting = ofNode(dead, node).some(({ toUs }) => toUs <= span.fromUs && !wasReady(toUs, span.fromUs))
+    return {
+      type: 'died',
+      deaths: deathsOf([span], nodes),
+      ...timesOf(span),
+      ...(readyUs < Infinity && { readyUs }),
+      ...(wasStarting && { wasStarting }),
+    }
   }
   return [
     ...ofNode(dead, node).map(died),

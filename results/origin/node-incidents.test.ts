@@ -7,7 +7,7 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { originOf } from './origin.ts'
-import type { Observed, Symptom } from './records.ts'
+import type { Observed, Symptom } from './records/records.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const node = 'n1'
@@ -31,7 +31,7 @@ const hold: FaultEvidence = {
 
 test.each<[string, Partial<Observed>]>([
   ['was paused from 10.000 s to 19.000 s', { events: pause(10, 19) }],
-  ['was paused from 19.000 s to 19.500 s', { events: [...pause(18, 18.5), ...pause(19, 19.5)] }],
+  ['was paused from 19.000 s to 19.500 s (the last of 2 times)', { events: [...pause(18, 18.5), ...pause(19, 19.5)] }],
   [
     'had its clock set back by 3 s from 5.000 s on',
     {
@@ -60,12 +60,12 @@ test.each<[string, Partial<Observed>]>([
     { sightings: [snapshot], events: [report(19.1, { type: 'snapshot-installed', index: 5 })] },
   ],
   [
-    'became leader of term 3 at 18.500 s. It received a reply of the old term 1 from n2 at 19.000 s',
+    'became leader of term 3 at 18.500 s, and then received a reply of the old term 1 from n2 at 19.000 s',
     { sightings: [lateReply], events: [role(18.5, 'leader')] },
   ],
   ['logged "TypeError: x" at 15.000 s', { logErrors: [{ node, timeUs: 15e6, text: 'TypeError: x' }] }],
 ])('before a node broke a rule, it %s', (text, observed) => {
-  expect(ruleCause(observed)).toBe(`n1 broke the invariant at 20.000 s. Before that, it ${text}.`)
+  expect(ruleCause(observed)).toBe(`Before n1 broke the invariant at 20.000 s, it ${text}.`)
 })
 
 test.each<[string, Partial<Observed>]>([
@@ -83,19 +83,19 @@ test('a node that crashes at each start shows the incidents before its first cra
   const crash = (s: number) => [at(s, { type: 'node-started', node }), at(s + 1, { ...killed, wanted: false })]
   expect(
     explained({ type: 'crash', timesUs: [4e6, 6e6] }, { events: [at(2, killed), ...crash(3), ...crash(5)] }).why,
-  ).toBe('n1 crashed at 4.000 s. Before that, it died (SIGKILL) at 2.000 s, and restarted at 3.000 s.')
+  ).toBe('Before n1 crashed at 4.000 s, it died (SIGKILL) at 2.000 s, and restarted at 3.000 s.')
 })
 
 test.each([
-  [4.999, 'Before that, it stepped down at 4.999 s.'],
-  [5.1, 'It was first seen as a follower just afterwards, at 5.100 s.'],
+  [4.999, 'Before n1 refused the write at 5.000 s, it stepped down at 4.999 s.'],
+  [5.1, 'n1 refused the write at 5.000 s, and was first seen as a follower just afterwards, at 5.100 s.'],
 ])('the read of a failed write points to the node that refused, which stepped down at %d s', (s, text) => {
   const operations = [op(5, 'write', node, 'fail'), op(9, 'read', 'n2')]
   const { why } = explained(anomaly('value of a failed write', operations.slice(1)), {
     operations,
     events: [role(1, 'leader'), role(s, 'follower')],
   })
-  expect(why).toBe(`n1 refused the write at 5.000 s. ${text}`)
+  expect(why).toBe(text)
 })
 
 test.each([
@@ -114,7 +114,7 @@ test('a leader that steps down during a write is a suspect, although another nod
   const operations = [op(5, 'write', node), op(9, 'read', 'n2')]
   const events = [role(1, 'leader'), role(5, 'follower')]
   expect(explained(anomaly('no order', operations), { operations, events }).why).toBe(
-    'n1 acknowledged the write at 5.000 s. Before that, it stepped down at 5.000 s.',
+    'Before n1 acknowledged the write at 5.000 s, it stepped down at 5.000 s.',
   )
 })
 
@@ -124,7 +124,7 @@ test('diverged replicas point to the node of an indeterminate write', () => {
   const operations = [op(12.5, 'write', node, 'info'), op(40, 'read', 'n2'), absent]
   expect(
     explained(anomaly('replicas that differ', operations.slice(1)), { operations, events: fullDisk(1) }).why,
-  ).toContain('n1 gave no result for the write at 12.500 s. Before that, it had a full disk from 12.000 s on.')
+  ).toContain('Before n1 gave no result for the write at 12.500 s, it had a full disk from 12.000 s on.')
 })
 
 test('a stuck run without a leader says so, and quotes no refusal', () => {
@@ -153,7 +153,7 @@ test.each<[string, EventWithoutTime]>([
 ])('the cause says that a node %s', (text, event) => {
   const operations = [op(20, 'read', node)]
   const { why } = explained(anomaly('stale read', operations), { operations, events: [at(19, event)] })
-  expect(why).toContain(`n1 served the read at 20.000 s. Before that, it ${text} at 19.000 s.`)
+  expect(why).toContain(`Before n1 served the read at 20.000 s, it ${text} at 19.000 s.`)
 })
 
 test('a late message of a deposed leader points to the partition that ended its reign, and to no logged error', () => {
@@ -167,7 +167,7 @@ test('a late message of a deposed leader points to the partition that ended its 
     logErrors: [{ node, timeUs: 19.9e6, text: 'http: request failed' }],
   })
   expect(why).toBe(
-    'n1 broke the invariant at 20.000 s. Before that, it was isolated from 4.000 s to 9.000 s. It stepped down at 9.200 s. It was isolated from 19.000 s to 19.500 s.',
+    'Before n1 broke the invariant at 20.000 s, it was isolated from 4.000 s to 9.000 s, and then stepped down at 9.200 s.',
   )
 })
 
@@ -209,6 +209,53 @@ test('a stall names the changes of members just before it, and no earlier ones',
   expect(why).toContain(
     'The members were changing when the writes stopped: n2 was removed at 19.300 s, n2 became a voter at 19.500 s.',
   )
+})
+
+test('the cause names the damage and the latest incident, counts repetitions, and leaves the others to the page', () => {
+  const cut = { ...killed, how: 'power cut', cause: 'power-cut', lostBytes: 9 } as const
+  const cuts = [11, 12, 13].flatMap((s) => [
+    at(s, cut),
+    at(s + 0.1, { type: 'node-started', node }),
+    at(s + 0.2, { type: 'node-ready', node }),
+  ])
+  const invariant = { name: 'log-matching', node, timeUs: 20e6, term: 1, sentence: '' }
+  const events = [...cuts, ...pause(18.2, 18.5), role(19, 'leader')]
+  expect(explained({ type: 'rule', timesUs: [20e6] }, { invariant, events })).toMatchObject({
+    why: 'Before n1 broke the invariant at 20.000 s, it lost power at 13.000 s and lost 9 unsynced bytes (the last of 3 times), and then became leader of term 3 at 19.000 s.',
+    circumstances: ['n1 was paused from 18.200 s to 18.500 s.'],
+  })
+})
+
+test('a death during a start does not hide the death that ended the work before it', () => {
+  const start = (s: number) => at(s, { type: 'node-started', node })
+  const point = (how: string) => ({ ...killed, how })
+  const events = [at(2, point('first')), start(2.1), at(2.2, point('second')), start(2.3), at(2.4, point('third'))]
+  const crash = [start(2.5), at(3, { ...killed, wanted: false })]
+  expect(explained({ type: 'crash', timesUs: [3e6] }, { events: [...events, ...crash] }).why).toBe(
+    'Before n1 crashed at 3.000 s, it died (first) at 2.000 s, and then died (third) at 2.400 s (the last of 2 times).',
+  )
+})
+
+test.each([
+  ['n1', 'Before n1 served the read at 40.000 s, it died (SIGKILL) at 2.000 s, and restarted at 3.000 s.'],
+  ['n2', 'n1 died (SIGKILL) at 2.000 s, and restarted at 3.000 s.'],
+])(
+  'a wrong response of %s that nothing recent explains names the last restart of that node, or of the leader',
+  (to, why) => {
+    const operations = [op(40, to === node ? 'read' : 'write', to)]
+    const events = [at(2, killed), at(3, { type: 'node-started', node }), role(4, 'leader')]
+    expect(explained(anomaly('stale read', operations), { operations, events }).why).toBe(why)
+  },
+)
+
+test('after a broken rule, the cause leaves the later incidents of other nodes to the page', () => {
+  const operations = [op(20, 'read', 'n2')]
+  const invariant = { name: 'log-matching', node, timeUs: 5e6, term: 1, sentence: 'n1 forgot' }
+  const events = [at(4, killed), at(4.5, { type: 'node-started', node }), at(19, { type: 'node-wiped', node: 'n2' })]
+  expect(explained(anomaly('stale read', operations), { operations, events, invariant })).toMatchObject({
+    why: 'The first Raft invariant broke at 5.000 s: n1 forgot. Before n1 broke the invariant at 5.000 s, it died (SIGKILL) at 4.000 s, and restarted at 4.500 s.',
+    circumstances: ['Before n2 served the read at 20.000 s, it lost all its data at 19.000 s.'],
+  })
 })
 
 function explained(symptom: Symptom, { events = [], ...observed }: Partial<Observed>) {

@@ -9,15 +9,7 @@
 import { type Incident, lateUs, type NodeIncidents } from '../store/origin.ts'
 import { spansAt } from '../timeline/timeline.ts'
 import { incidentsOf } from './incidents.ts'
-import { nearUs, type Records } from './records.ts'
-
-/** A node, and the moment up to which its incidents are listed. */
-export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
-  /** When its trouble may have begun. Default: at `timeUs`. */
-  readonly sinceUs?: number
-  /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
-  readonly deposedUs?: number
-}
+import { nearUs, type Records, type Suspect } from './records/records.ts'
 
 const nodesAtMost = 2
 const incidentsAtMost = 5
@@ -89,7 +81,11 @@ function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
     each.timeUs <= deposedUs &&
     deposedUs <= endOf(each) + nearUs
   const ranked = [...chosen, ...all.filter(endsReign)]
-  const main = ranked.filter((each) => each === ranked.findLast(({ type }) => type === each.type)).slice(-mainAtMost)
+  // A node that dies in its start may not have come as far as the damage of the death before.
+  const groupOf = (each: Incident): string => `${each.type} ${each.type === 'died' && each.wasStarting}`
+  const main = ranked
+    .filter((each) => each === ranked.findLast((other) => groupOf(other) === groupOf(each)))
+    .slice(-mainAtMost)
   return all
     .filter((each) => chosen.includes(each) || endsReign(each))
     .map((each) => {
@@ -110,7 +106,7 @@ function kindOf(incident: Incident): string {
   if (incident.type === 'disk') return incident.how
   if (incident.type !== 'died') return incident.type
   const { hadUnsyncedData, isPowerCut, undoneNames } = incident.deaths
-  if (!isPowerCut) return 'died'
+  if (!isPowerCut) return incident.wasStarting ? 'died in its start' : 'died'
   return hadUnsyncedData || undoneNames ? 'lost data' : 'lost power'
 }
 

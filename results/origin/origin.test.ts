@@ -7,7 +7,7 @@ import { anomalyTitle } from '../report/headline/headline.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { originOf } from './origin.ts'
-import type { Observed } from './records.ts'
+import type { Observed } from './records/records.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const started = nodes.map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
@@ -44,7 +44,8 @@ test.each([lost, 'non-monotonic read'])('a power cut that removed data comes fir
   ]
   expect(explained(kind, register, [3, 5], { events })).toMatchObject({
     kind: 'power-cut',
-    why: `${period} In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes. n2 died (SIGKILL) at 3.500 s. n1 became leader of term 2 at 5.500 s.`,
+    why: `${period} In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes (one of 2 outages), and n1 became leader of term 2 at 5.500 s.`,
+    circumstances: ['n2 died (SIGKILL) at 3.500 s.'],
   })
 })
 
@@ -58,7 +59,7 @@ test('if only a follower lacks a value, its snapshot is named and the elections 
   const events = [leader(4, 'n2', 2), leader(5, 'n3', 3), installed]
   expect(explained(lost, register, [1, 5], { events })).toMatchObject({
     kind: 'election',
-    why: `${period} n1 served the read at 6.000 s. Before that, it installed a snapshot at 5.900 s.`,
+    why: `${period} Before n1 served the read at 6.000 s, it installed a snapshot at 5.900 s.`,
   })
 })
 
@@ -196,7 +197,9 @@ test('a stuck run says since when nothing succeeded, and what each node last rep
   const statuses = [{ node: 'n1', role: 'candidate', term: 8, leader: undefined, commit: 5, applied: 4, counters: {} }]
   const observed = { operations: [read(2, 1), refused], events, faults: [], statuses }
   const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
-  expect(explain({ type: 'recovery', origin }).why?.split(/(?<=\.) /)).toEqual([
+  const { why = '', circumstances = [] } = explain({ type: 'recovery', origin })
+  expect(circumstances).toHaveLength(3)
+  expect([...why.split(/(?<=\.) /), ...circumstances]).toEqual([
     'No operation succeeded after 2.000 s, for the last 7 s of the run.',
     'n1 reported candidate in term 8, with 4 of 5 committed entries applied.',
     'n2 had been paused since 4.000 s, and last reported leader in term 1 at 1.000 s.',

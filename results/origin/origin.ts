@@ -12,11 +12,11 @@ import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
 import { sourcesOf } from './clues/sources.ts'
 import { earlierIncidentsOf, nodeIncidentsOf } from './node-incidents.ts'
-import { type Observed, type Records, recordsOf, responsesOf, type Symptom } from './records.ts'
+import { type Observed, type Records, recordsOf, responsesOf, type Symptom } from './records/records.ts'
+import { fateOf, otherKeyOf } from './records/values.ts'
 import { activeFault, claims, follower, lossBetween, memberChange, near, outdated, ownFault } from './responses.ts'
 import { changesBefore, recoveryFacts } from './stuck.ts'
 import { suspectsIn, suspectsOf } from './suspects.ts'
-import { fateOf, otherKeyOf } from './values.ts'
 
 export function originOf(symptom: Symptom, observed: Observed): Origin {
   const records = recordsOf(symptom, observed)

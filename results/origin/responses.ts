@@ -6,7 +6,7 @@ import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
 import { claimantsAt, electionsOf, leadersAt, shareTerm } from '../timeline/reigns.ts'
 import { byBeginning, ofNode } from '../timeline/timeline.ts'
 import { deathsIn, incidentsOf } from './incidents.ts'
-import { nearUs, type Records } from './records.ts'
+import { nearUs, type Records } from './records/records.ts'
 
 /** A wrong change of members shows only after the next election. */
 export const changeNearUs = 5_000_000

@@ -6,7 +6,7 @@ import { shownOperation } from '../store/operations.ts'
 import type { Fact, LastReport } from '../store/origin.ts'
 import { endOf } from '../store/statistics.ts'
 import { lastChanges } from '../timeline/isolations.ts'
-import { nearUs, type Records } from './records.ts'
+import { nearUs, type Records } from './records/records.ts'
 import { changeNearUs, stoppedAt } from './responses.ts'
 
 export function recoveryFacts(records: Records): (Fact | undefined)[] {

@@ -1,13 +1,12 @@
 /** The nodes that a failure points to, the most likely first. */
 import { isKind } from '../store/anomaly-kinds.ts'
-import { type Fact, isReadAtWrongNode, type Response } from '../store/origin.ts'
+import { type Fact, isAtWrongNode, type Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { joined, ofNode, spansAt } from '../timeline/timeline.ts'
 import type { Seen } from './clues/clues.ts'
-import type { Suspect } from './node-incidents.ts'
-import { nearUs, type Records } from './records.ts'
-import { unacknowledgedWriteOf } from './values.ts'
+import { nearUs, type Records, type Suspect } from './records/records.ts'
+import { unacknowledgedWriteOf } from './records/values.ts'
 
 export function suspectsOf(facts: readonly Fact[], records: Records): Suspect[] {
   const { type, kind, example, timesUs, crashed, invariant, invariants = [] } = records
@@ -45,7 +44,7 @@ export function suspectsOf(facts: readonly Fact[], records: Records): Suspect[] 
 
 /** The follower of a standstill or else its leader, and a node that voted for two leaders. */
 export function suspectsIn({ standstill, votes, messages }: Seen, { lastUs }: Records): Suspect[] {
-  const voters = votes?.leaders.flatMap((leader) => leader.voters) ?? []
+  const voters = votes?.leaders.flatMap((leader) => (leader.isLate ? [] : leader.voters)) ?? []
   const twice = messages.findLast(({ from }) => voters.indexOf(from) !== voters.lastIndexOf(from))
   if (twice) return [{ node: twice.from, timeUs: Math.min(twice.sentUs, lastUs), act: 'broke-rule' }]
   if (standstill === undefined) return []
@@ -69,7 +68,7 @@ function writerOf({ example, operations }: Records, type: 'fail' | 'info'): Susp
 /** A leader that was deposed during its request, and the nodes that the facts blame, or else the last one to respond. */
 function respondersOf(facts: readonly Fact[], records: Records): Suspect[] {
   const responses = records.responses.toSorted((a, b) => b.timeUs - a.timeUs)
-  const blamed = [...facts.filter(isReadAtWrongNode), ...facts].flatMap((fact) => {
+  const blamed = [...facts.filter(isAtWrongNode), ...facts].flatMap((fact) => {
     if (fact.type === 'loss') return { ...responder(fact.lacked), sinceUs: fact.had.timeUs }
     return 'response' in fact ? responder(fact.response) : []
   })

@@ -13,7 +13,7 @@ import {
   symptomsText,
   titleOf,
 } from '../findings/rows.ts'
-import { leadOf } from '../report/panels/lead.ts'
+import { leadOf } from '../report/headline/lead.ts'
 import { experimentsHeading } from '../report/wording/experiments.ts'
 import { count, plural, shortened } from '../report/wording/figures.ts'
 import { type Html, html } from '../report/wording/html.ts'

@@ -69,7 +69,8 @@ export interface Replication extends Between {
 /** The recorded votes for the leaders of one term. */
 export interface Votes {
   readonly term: number
-  readonly leaders: readonly { readonly node: string; readonly voters: readonly string[] }[]
+  /** `isLate`: the leader had no vote of this term, but had just received these of earlier terms. */
+  readonly leaders: readonly { readonly node: string; readonly voters: readonly string[]; readonly isLate?: true }[]
 }
 
 /** What a node had read when it crashed: the request of a client, or messages, of which it was handling one. */

@@ -41,8 +41,8 @@ interface Occurrence {
 export type Incident = Occurrence &
   (
     | Sighting
-    /** `readyUs`: when it accepted requests again. */
-    | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number }
+    /** `readyUs`: when it accepted requests again. `wasStarting`: it had not accepted any since its previous death. */
+    | { readonly type: 'died'; readonly deaths: Deaths; readonly readyUs?: number; readonly wasStarting?: true }
     | { readonly type: 'member'; readonly state: MemberState }
     | { readonly type: 'transferred'; readonly to: string }
     | { readonly type: 'paused' | 'weather' }
@@ -162,9 +162,11 @@ export function isOnlyStale(origin: Origin | undefined): boolean {
   return origin?.facts.some((fact) => fact.type === 'outdated' && fact.isOnlyWitness) ?? false
 }
 
-/** Whether a fact alone explains a wrong read, whatever else went wrong in the run. */
-export function isReadAtWrongNode(fact: Fact): boolean {
-  return (fact.type === 'follower' || fact.type === 'outdated') && fact.response.isRead
+/** Whether a fact alone explains a wrong response: a read away from the leader, or a write that no majority can have seen. */
+export function isAtWrongNode(fact: Fact): boolean {
+  if (fact.type !== 'outdated') return fact.type === 'follower'
+  const { cut, response } = fact
+  return response.isRead || (cut !== undefined && cut.healedUs === undefined && cut.sinceUs < response.callUs)
 }
 
 /** Cut links that left no majority on the side of a node. */

@@ -43,7 +43,7 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
   ],
   [
     'leader-without-majority',
-    'n2 became leader of term 2 with 1 of 3 votes; it needed 2',
+    'n2 sent an append as leader of term 2 with 1 of 3 votes; it needed 2',
     (s, isBroken) => {
       const vote = s.reply(s.ask('n2', 'n3', 2, '12/1'))
       if (!isBroken) s.deliver(vote)
@@ -52,7 +52,7 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
   ],
   [
     'leader-without-majority',
-    'n2 became leader of term 3 with 1 of 3 votes; it needed 2. It never asked for votes in that term',
+    'n2 sent an append as leader of term 3 with 1 of 3 votes; it needed 2. It never asked for votes in that term',
     (s, isBroken) => {
       elect(s, 'n2', 'n3', 2, '12/1')
       s.append('n2', 'n3', { term: isBroken ? 3 : 2, prev: '12/1' })

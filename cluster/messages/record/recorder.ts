@@ -22,13 +22,16 @@ export interface RecorderLimits {
 
 /** What the cause of a failure can ask about the messages of a run. The messages that it gets are stored with the run. */
 export interface RecordedTraffic {
+  /** Whether all traffic was captured and decoded, so that the lack of a message means something. */
+  isComplete(): boolean
   /** All flows. Their examples are made only on demand. */
   flows(): Flow<() => NodeMessage>[]
   /** The messages that the recorder still has, in order. */
   find(isWanted: (message: Heading) => boolean): NodeMessage[]
 }
 
-type Heading = Pick<WireMessage, 'id' | 'from' | 'to'> & Pick<Summary, 'raft' | 'term'>
+type Heading = Pick<WireMessage, 'id' | 'from' | 'to'> &
+  Pick<Summary, 'raft' | 'term'> & { readonly receivedUs: number | undefined }
 
 const usualLimits: RecorderLimits = { memoryBytes: 16 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
 const bytesPerMessage = 260
@@ -189,10 +192,13 @@ export class MessageRecorder implements WireListener {
         })),
       }))
     return {
+      isComplete: () => this.gaps.length === 0,
       flows,
       find: (isWanted) =>
         this.#entries
-          .filter(({ id, from, to, summary }) => isWanted({ id, from, to, ...summary }))
+          .filter(({ id, from, to, summary, receivedUs }) =>
+            isWanted({ id, from, to, ...summary, receivedUs: receivedUs && receivedUs - startUs }),
+          )
           .sort((a, b) => a.id - b.id)
           .map(quote),
     }

@@ -3,10 +3,10 @@ import { quoteOf } from '../../../cluster/audit/messages/quote.ts'
 import type { NodeMessage, QuotedLine } from '../../../cluster/system/system.ts'
 import type { Clues } from '../../store/clues.ts'
 import type { Fact } from '../../store/origin.ts'
-import { brokenBefore, type Records } from '../records.ts'
+import { brokenBefore, nearUs, type Records } from '../records/records.ts'
 import { repeatedLine } from './log-lines.ts'
 import { stallOf } from './stalls.ts'
-import { standstillOf } from './standstill.ts'
+import { floodOf, standstillOf } from './standstill.ts'
 
 /** The clues before they are stored, with whole messages. */
 export interface Seen extends Omit<Clues, 'quoted' | 'sources'> {
@@ -16,7 +16,7 @@ export interface Seen extends Omit<Clues, 'quoted' | 'sources'> {
 const quotedAtMost = 4
 
 export function seenIn(facts: readonly Fact[], records: Records): Seen {
-  return stalled(records) ?? handled(records) ?? voted(facts, records) ?? { messages: [] }
+  return stalled(records) ?? flooded(records) ?? handled(records) ?? voted(facts, records) ?? { messages: [] }
 }
 
 export function quotesOf({ messages }: Seen): QuotedLine[] {
@@ -26,15 +26,25 @@ export function quotesOf({ messages }: Seen): QuotedLine[] {
 function stalled(records: Records): Seen | undefined {
   const { traffic, logLines, faults } = records
   const stall = traffic && stallOf(records)
-  if (stall === undefined) return undefined
+  // The terms and indexes of several shards cannot be compared.
+  if (stall === undefined || records.reigns.some(({ shard }) => shard !== undefined)) return undefined
   const healthy = { fromUs: 0, toUs: Math.min(stall.fromUs, ...faults.map(({ beganUs = Infinity }) => beganUs)) }
   const shown = standstillOf(traffic?.flows() ?? [], stall, healthy)
   if (shown === undefined) return undefined
   const { standstill, exchange } = shown
+  const isSeen = standstill.type === 'loop' && standstill.answer !== 'none' && standstill.answer !== 'lost'
+  if (!isSeen && !traffic?.isComplete()) return undefined
   const nodes = [...standstill.senders, ...standstill.receivers]
   const fromUs = Math.max(stall.fromUs, standstill.fromUs)
   const logged = repeatedLine(logLines?.() ?? [], { nodes, healthy, fromUs, toUs: stall.toUs })
   return { standstill, messages: exchange, ...(logged && { logged }) }
+}
+
+function flooded({ crashed, dead, lastUs, traffic }: Records): Seen | undefined {
+  const death = dead.find(({ node, timeUs }) => node === crashed && timeUs === lastUs)
+  if (traffic === undefined || death?.cause !== 'runaway' || death.error !== 'message flood') return undefined
+  const shown = floodOf(traffic.flows(), death.node, lastUs)
+  return shown && { standstill: shown.standstill, messages: shown.exchange }
 }
 
 function handled({ crashed: node, lastUs, stacks, traffic }: Records): Seen | undefined {
@@ -50,7 +60,7 @@ function handled({ crashed: node, lastUs, stacks, traffic }: Records): Seen | un
 
 /** Two leaders of one term are explained by their votes, unless a broken rule has named those. */
 function voted(facts: readonly Fact[], records: Records): Seen | undefined {
-  const { reigns, traffic } = records
+  const { lastUs, reigns, traffic } = records
   const broken = brokenBefore(records)
   if (broken?.lines !== undefined && broken.rule !== 'two-leaders') return undefined
   const term =
@@ -60,14 +70,29 @@ function voted(facts: readonly Fact[], records: Records): Seen | undefined {
     ...reigns.flatMap(({ node, election }) => (election.term === term ? node : [])),
     ...(broken?.lines ?? []).map(({ node }) => node),
   ])
+  // A candidate may count a vote of an earlier election that reaches it late.
+  const timeUs = broken?.timeUs ?? lastUs
   const grants = traffic?.find(
-    (each) =>
-      each.term === term && each.raft?.kind === 'vote-reply' && each.raft.isYes === true && leaders.has(each.to),
+    ({ raft, receivedUs = Infinity, term: own = Infinity, to }) =>
+      raft?.kind === 'vote-reply' &&
+      raft.isYes === true &&
+      leaders.has(to) &&
+      receivedUs <= timeUs &&
+      (own === term || (own < term && receivedUs > timeUs - nearUs)),
   )
-  const messages = [...Map.groupBy(grants ?? [], ({ from, to }) => `${from} ${to}`).values()].flatMap(
-    (same) => same.find(({ receivedUs }) => receivedUs !== undefined) ?? [],
-  )
-  if (messages.length === 0) return undefined
-  const votersOf = (node: string): string[] => messages.flatMap(({ from, to }) => (to === node ? from : [])).sort()
-  return { votes: { term, leaders: [...leaders].map((node) => ({ node, voters: votersOf(node) })) }, messages }
+  const shown = [...leaders].map((node) => {
+    const own = (grants ?? []).filter(({ to }) => to === node)
+    const isLate = !own.some((each) => each.term === term)
+    const messages = [
+      ...new Map(own.filter((each) => isLate || each.term === term).map((each) => [each.from, each])).values(),
+    ]
+    return { node, voters: messages.map(({ from }) => from).sort(), isLate, messages }
+  })
+  const messages = shown.flatMap((each) => each.messages).sort((a, b) => a.sentUs - b.sentUs)
+  const votes = shown.map(({ node, voters, isLate }) => ({
+    node,
+    voters,
+    ...(isLate && voters.length > 0 && { isLate }),
+  }))
+  return messages.length === 0 ? undefined : { votes: { term, leaders: votes }, messages }
 }

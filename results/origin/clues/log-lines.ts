@@ -8,8 +8,8 @@ import type { Period } from '../../timeline/timeline.ts'
 /** These errors only report the fault itself. */
 export const ofFaults =
   /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|closed network|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
-/** The tester's own lines, and the frames of a stack trace. */
-export const noMessage = /^(\$ |faultline: |\s+at )/
+/** The tester's own lines, the frames of a stack trace, and the fields of a printed object. */
+export const noMessage = /^(\$ |faultline: |\s+at |\s{2,}\S+: .*[,{[]$)/
 
 const maxLength = 200
 const maxPatterns = 1000

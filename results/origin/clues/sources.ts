@@ -5,9 +5,8 @@
 import type { NodeMessage } from '../../../cluster/system/system.ts'
 import { isKind, lostWrites } from '../../store/anomaly-kinds.ts'
 import type { Source } from '../../store/clues.ts'
-import { decisiveDeaths, type Fact, isReadAtWrongNode, type NodeIncidents } from '../../store/origin.ts'
-import type { Suspect } from '../node-incidents.ts'
-import { brokenBefore, type Records } from '../records.ts'
+import { decisiveDeaths, type Fact, isAtWrongNode, type NodeIncidents } from '../../store/origin.ts'
+import { brokenBefore, type Records, type Suspect } from '../records/records.ts'
 import type { Seen } from './clues.ts'
 
 interface Explained {
@@ -22,15 +21,17 @@ const sourcesAtMost = 3
 /** In the order in which the cause names their events. */
 export function sourcesOf(explained: Explained, records: Records): Source[] {
   const { crashed: node, lastUs: timeUs, stacks } = records
-  const { facts, seen } = explained
+  const { facts, seen, suspects } = explained
   if (stacks === undefined) return []
   const stack = node === undefined ? undefined : stacks.ofDeath(node, timeUs)?.crash
   const crash: Source[] = node === undefined || stack === undefined ? [] : [{ type: 'crash', node, timeUs, stack }]
-  const looping = seen.standstill?.type === 'loop' ? ofMessage(seen.messages.at(-1)) : []
-  const [rule, responses] = [ofRule(records), ofResponses(explained, records)]
-  const direct = facts.some(isReadAtWrongNode) ? responses : []
-  const writes = seen.standstill || facts.some(isReadAtWrongNode) ? [] : ofWrites(explained, records)
-  return [...new Set([...crash, ...looping, ...direct, ...rule, ...writes, ...responses])].slice(0, sourcesAtMost)
+  const looping = seen.standstill?.type === 'loop' ? seen.messages.flatMap(ofMessage) : []
+  // Any node would have shown a write that was wrongly refused.
+  const direct = suspects.some(({ act }) => act === 'refused') ? [] : facts.filter(isAtWrongNode)
+  const [rule, responses] = [ofRule(records), ofResponse(suspects, direct, records)]
+  const writes = seen.standstill || direct.length > 0 ? [] : ofWrites(explained, records)
+  const all = [...crash, ...looping, ...(direct.length > 0 ? responses : []), ...rule, ...responses, ...writes]
+  return [...new Set(all)].slice(0, sourcesAtMost)
 }
 
 function ofMessage(message: NodeMessage | undefined): Source[] {
@@ -46,34 +47,36 @@ function ofRule(records: Records): Source[] {
 }
 
 /** If a write was lost, its acknowledgement was the wrong response, and not the read that shows the loss. */
-function ofResponses({ facts, suspects }: Explained, { kind, stacks }: Records): Source[] {
-  const isLost = isKind(kind, ...lostWrites) && !facts.some(isReadAtWrongNode)
-  const direct = facts.flatMap((fact) => (isReadAtWrongNode(fact) && 'response' in fact ? fact.response.timeUs : []))
-  const responses = suspects
-    .filter(({ timeUs }) => direct.length === 0 || direct.includes(timeUs))
-    .sort((a, b) => b.timeUs - a.timeUs)
+function ofResponse(suspects: readonly Suspect[], direct: readonly Fact[], { kind, stacks }: Records): Source[] {
+  const blamedUs = direct.flatMap((fact) => ('response' in fact ? fact.response.timeUs : []))
+  const rankOf = ({ act }: Suspect): number => Number((act === 'served') === isKind(kind, ...lostWrites))
+  const [first] = suspects
     .filter(({ act }) => act === 'served' || act === 'acknowledged' || act === 'refused')
-    .sort((a, b) => Number((a.act === 'served') === isLost) - Number((b.act === 'served') === isLost))
-  return responses
-    .flatMap(({ node, timeUs, f = '' }): Source[] => {
-      const stack = stacks?.ofResponse(node, timeUs)
-      return stack ? [{ type: 'response', node, timeUs, f, stack }] : []
-    })
-    .slice(0, 1)
+    .filter(({ timeUs }) => blamedUs.length === 0 || blamedUs.includes(timeUs))
+    .sort((a, b) => rankOf(a) - rankOf(b) || b.timeUs - a.timeUs)
+  const stack = first && stacks?.ofResponse(first.node, first.timeUs)
+  return stack ? [{ type: 'response', node: first.node, timeUs: first.timeUs, f: first.f ?? '', stack }] : []
 }
 
-/** The write at the last of the deaths that the cause names. */
-function ofWrites({ facts, stories }: Explained, { stacks }: Records): Source[] {
-  const ofStory = (stories[0]?.incidents ?? []).flatMap((each) =>
-    each.type === 'died' && !each.isMinor ? each.deaths : [],
-  )
+/**
+ * The writes at the deaths that the cause names. Under disk faults nearly each death interrupts some write, so it is shown only
+ * if the failure began at the node's next start, or if a power cut may have removed the missing value.
+ */
+function ofWrites({ facts, stories }: Explained, records: Records): Source[] {
+  const [story] = stories.filter(({ act }) => act === 'crashed' || act === 'broke-rule')
+  const ofStory = (story?.incidents ?? []).flatMap((each) => (each.type === 'died' && !each.isMinor ? each.deaths : []))
   const ofLoss = facts.flatMap((fact) => (fact.type === 'loss' && decisiveDeaths(fact)) || [])
-  return [...ofStory.toReversed(), ...ofLoss]
-    .flatMap(({ nodes, timeUs, hadUnsyncedData }) =>
-      nodes.flatMap((node): Source[] => {
-        const { write } = stacks?.ofDeath(node, timeUs) ?? {}
-        return write && (write.isInterrupted || hadUnsyncedData) ? [{ type: 'write', node, timeUs, ...write }] : []
-      }),
-    )
-    .slice(0, 1)
+  const deaths = story || brokenBefore(records) ? ofStory : ofLoss.filter(({ hadUnsyncedData }) => hadUnsyncedData)
+  return deaths.flatMap(({ nodes, timeUs, hadUnsyncedData, undoneNames }) =>
+    nodes
+      .flatMap((node): Source[] => {
+        const { write } = records.stacks?.ofDeath(node, timeUs) ?? {}
+        // A sync changes nothing that a node sees, unless the power fails.
+        const isHarmless = write?.isInterrupted
+          ? write.call === 'sync' && !hadUnsyncedData && !undoneNames
+          : !hadUnsyncedData
+        return write && !isHarmless ? [{ type: 'write', node, timeUs, ...write }] : []
+      })
+      .slice(0, 1),
+  )
 }

@@ -2,7 +2,7 @@
 import { hasFailed } from '../../../nemesis/plan/examination.ts'
 import { lastChanges } from '../../timeline/isolations.ts'
 import type { Period } from '../../timeline/timeline.ts'
-import type { Records } from '../records.ts'
+import type { Records } from '../records/records.ts'
 
 export interface Stall extends Period {
   /** The nodes that were running and connected. */

@@ -34,6 +34,7 @@ export interface Shown {
 interface Scene extends Stall {
   readonly flows: readonly RecordedFlow[]
   readonly tail: Period
+  readonly healthy: Period
 }
 
 /** Fewer requests are no loop. */
@@ -44,8 +45,9 @@ const unusualFactor = 5
 
 /** The cluster was `healthy` before its first fault. */
 export function standstillOf(flows: readonly RecordedFlow[], stall: Stall, healthy: Period): Shown | undefined {
-  const scene = { ...stall, flows, tail: { fromUs: (stall.fromUs + stall.toUs) / 2, toUs: stall.toUs } }
-  if (!flows.some(({ isRaft }) => isRaft)) return unusualLoop(scene, healthy) ?? unusualSilence(scene, healthy)
+  const scene = { ...stall, flows, healthy, tail: { fromUs: (stall.fromUs + stall.toUs) / 2, toUs: stall.toUs } }
+  if (!flows.some(({ isRaft, name }) => isRaft && name === 'append'))
+    return electionLoop(scene) ?? unusualLoop(concerned(scene), scene) ?? unusualSilence(scene)
   const leading = active(scene, ofLeaders).filter(({ from }) => stall.nodes.includes(from))
   const [first = 0, last = 0] = rangeIn(inTail(scene, leading), 'term') ?? []
   if (last - first >= repeatsAtLeast) {
@@ -55,6 +57,18 @@ export function standstillOf(flows: readonly RecordedFlow[], stall: Stall, healt
   const leader = leading.find((flow) => (rangeIn(inTail(scene, [flow]), 'term')?.[1] ?? 0) === last)?.from
   if (leader !== undefined) return underLeader({ ...scene, leader, term: last })
   return electionLoop(scene) ?? noElection(scene)
+}
+
+/** The most frequent request of a node whose messages have run away, in the last seconds of the run. */
+export function floodOf(flows: readonly RecordedFlow[], node: string, toUs: number): Shown | undefined {
+  const tail = { fromUs: toUs - 2e6, toUs }
+  const scene = { flows, tail, healthy: tail, fromUs: 0, toUs, nodes: [node], lagging: [] }
+  const [flow] = flows.filter(({ from }) => from === node).sort((a, b) => busiestFirst(a, b, scene))
+  return flow && inTail(scene, [flow]).length > 0 ? loopOf([flow], scene) : undefined
+}
+
+function busiestFirst(a: RecordedFlow, b: RecordedFlow, scene: Scene): number {
+  return requestsIn(inTail(scene, [b])) - requestsIn(inTail(scene, [a]))
 }
 
 function active({ flows, tail }: Scene, names: readonly string[]): RecordedFlow[] {
@@ -81,6 +95,11 @@ function underLeader(reign: Reign): Shown | undefined {
   // If a follower refuses heartbeats and gets nothing else, the leader has not reacted.
   const [loop] = loops.filter((flow) => isSupplied(flow.to) || !isRefusal(usualAnswer(inTail(reign, [flow]))))
   if (loop) return loopOf([loop], reign)
+  // Its snapshots may not be understood as such.
+  const unread = reign.flows.filter(({ from, to, isRaft }) => !isRaft && from === leader && followers.includes(to))
+  const unusual = unusualLoop(unread, reign)
+  if (unusual) return unusual
+  if (!reign.flows.some(({ seconds }) => rangeIn(seconds, 'accepted'))) return undefined
   const starved =
     loops[0]?.to ??
     followers.find((node) => !isSupplied(node) && (acceptedBy(node) < end || !flows.some(({ to }) => to === node)))
@@ -123,7 +142,7 @@ function silenceOf(receivers: readonly string[], reign: Reign, behind?: Range): 
   const exchange = second && (isRefusal(second.example.answer) && !second.last.reply ? second.example : second.last)
   const messages = messagesOf(exchange)
   const fromUs = second?.lastUs ?? heartbeats[0]?.firstUs ?? reign.fromUs
-  const areRefused = isRefusal(usualAnswer(beating))
+  const areRefused = beating.length > 0 && isRefusal(usualAnswer(beating))
   const name = messages[0]?.raft?.kind === 'snapshot' ? 'snapshot' : second === supply ? 'append' : 'heartbeat'
   const standstill: Silence = {
     type: 'silence',
@@ -205,7 +224,7 @@ function loopOf(flows: readonly RecordedFlow[], scene: Scene): Shown & { standst
   const answer = usualAnswer(inTail(scene, flows))
   const [least = 0] = rangeIn(inTail(scene, flows), 'index') ?? []
   const isSame = (second: RecordedSecond): boolean =>
-    usualAnswer([second]) === answer && (name !== 'append' || answer !== 'yes' || second.ranges.index?.[0] === least)
+    usualAnswer([second]) === answer && (name !== 'append' || answer !== 'yes' || second.ranges.index?.[1] === least)
   const seconds = flows
     .flatMap((flow) => {
       const all = secondsIn(flow, { fromUs: ofLeaders.includes(name) ? 0 : scene.fromUs, toUs: scene.toUs })
@@ -245,7 +264,8 @@ function perSecond(seconds: readonly RecordedSecond[], { fromUs, toUs }: Period)
 }
 
 /** The roles of the nodes may have changed, so the usual rate is that of the busiest link. */
-function unusualLoop(scene: Scene, healthy: Period): Shown | undefined {
+function unusualLoop(flows: readonly RecordedFlow[], scene: Scene): Shown | undefined {
+  const { healthy } = scene
   const isUnusual = (flow: RecordedFlow): boolean => {
     const seconds = inTail(scene, [flow])
     const alike = scene.flows
@@ -255,15 +275,13 @@ function unusualLoop(scene: Scene, healthy: Period): Shown | undefined {
     const usual = Math.max(0, ...alike.map((before) => perSecond(before, healthy)))
     return requestsIn(seconds) >= repeatsAtLeast && perSecond(seconds, scene.tail) > unusualFactor * usual
   }
-  const [flow] = concerned(scene)
-    .filter(isUnusual)
-    .sort((a, b) => requestsIn(inTail(scene, [b])) - requestsIn(inTail(scene, [a])))
+  const [flow] = flows.filter(isUnusual).sort((a, b) => busiestFirst(a, b, scene))
   return flow && loopOf([flow], scene)
 }
 
 /** The most frequent message of the healthy cluster that the stalled nodes no longer get. */
-function unusualSilence(scene: Scene, healthy: Period): Shown | undefined {
-  const { flows, lagging, nodes, toUs } = scene
+function unusualSilence(scene: Scene): Shown | undefined {
+  const { flows, healthy, lagging, nodes, toUs } = scene
   const receivers = lagging.length > 0 ? lagging : nodes
   const incoming = (name: string): RecordedFlow[] =>
     concerned(scene).filter((flow) => flow.name === name && receivers.includes(flow.to))

@@ -15,11 +15,10 @@ export function standstillSentence(standstill: Standstill): string {
 
 /** `In term 5, n1 had a vote from n2, and n3 had votes from n2 and n4` */
 export function votesSentence({ term, leaders }: Votes): string {
-  const parts = leaders.map(({ node, voters }) =>
-    voters.length === 0
-      ? `${node} had no recorded vote`
-      : `${node} had ${voters.length > 1 ? 'votes' : 'a vote'} from ${list.format(voters)}`,
-  )
+  const parts = leaders.map(({ node, voters, isLate }) => {
+    const votes = `${voters.length > 1 ? 'votes' : 'a vote'}${isLate ? ' of an earlier term' : ''}`
+    return `${node} had ${isLate ? 'only ' : ''}${voters.length === 0 ? 'no recorded vote' : `${votes} from ${list.format(voters)}`}`
+  })
   return `In term ${term}, ${parts.join(', and ')}`
 }
 

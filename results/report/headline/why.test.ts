@@ -4,7 +4,7 @@ import type { MemberState } from '../../../cluster/system/members.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { originOf } from '../../origin/origin.ts'
-import type { Observed } from '../../origin/records.ts'
+import type { Observed } from '../../origin/records/records.ts'
 import type { ShownOperation } from '../../store/operations.ts'
 import type { Trait } from '../../store/traits.ts'
 import { type Explanation, explain } from './why.ts'
@@ -77,7 +77,7 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'a node dies after a write, and a follower answers a read',
     { events: [...role('n2', 1, 7), ...death('n3', 9.2)], operations: [op('write', 'n3', 9), read] },
-    'n3 acknowledged this write 200 ms before it died (power cut). n1 was not the leader. n2 had been leader for 3 s.',
+    'n1 was not the leader. n2 had been leader for 3 s. n3 acknowledged this write 200 ms before it died (power cut).',
   ],
   [
     'a follower acknowledges a write, which it may have forwarded',

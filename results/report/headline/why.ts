@@ -2,18 +2,19 @@
  * Writes the cause in the headline of a run. It has at most three sentences, in this order:
  *
  * 1. What the nodes did during a stall, or what a node was handling when it crashed.
- * 2. The state of a node that served a read although it did not lead. That needs no other explanation.
+ * 2. The state of a node that responded without a majority behind it. That needs no other explanation.
  * 3. A broken rule, the votes of two leaders, and what had happened to the node that broke the rule or crashed.
  * 4. The other facts about the responses, what had happened to their nodes, and the state of the cluster.
  *
- * All further sentences are the circumstances, which only the page shows.
+ * After a stall or a broken rule, the fourth group would only distract. It is then among the circumstances, which only the
+ * page shows, together with all further sentences.
  */
 import type { Clues } from '../../store/clues.ts'
 import {
   type Deaths,
   type Fact,
   type Incident,
-  isReadAtWrongNode,
+  isAtWrongNode,
   type NodeIncidents,
   togetherUs,
 } from '../../store/origin.ts'
@@ -41,16 +42,15 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
     ...story,
     incidents: story.incidents.filter((incident) => !told.some((fact) => tells(fact, story.node, incident))),
   }))
-  const ranked = [...(isUnknown ? ['The cause is unknown'] : []), ...rankedSentences(told, untold, clues)]
+  const { decisive, others } = rankedSentences(told, untold, clues)
+  const ranked = [...new Set([...(isUnknown ? ['The cause is unknown'] : []), ...decisive, ...others])]
   const minor = [
     ...told.flatMap((fact) => (fact.type === 'loss' ? otherLossSentences(fact) : [])),
     ...untold.flatMap(minorSentences),
   ]
   const all = [...new Set([...ranked, ...minor].map(asSentence))]
-  const length = Math.min(
-    sentencesAtMost,
-    clues?.standstill ? stallSentences(clues, untold).length : ranked.length || 1,
-  )
+  const isExplained = clues?.standstill !== undefined || told.some(({ type }) => type === 'invariant')
+  const length = Math.min(sentencesAtMost, isExplained ? decisive.length : ranked.length || 1)
   const explained = openingOf(clues) ?? explainedIn(facts)
   return {
     ...(all.length > 0 && { why: all.slice(0, length).join(' ') }),
@@ -61,7 +61,9 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   }
 }
 
-function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents[], clues?: Clues): string[] {
+/** A sentence counts at its first place. */
+function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents[], clues: Partial<Clues> = {}) {
+  const { standstill, handling, votes } = clues
   const ofFacts = (isWanted: (fact: Fact) => boolean): string[] =>
     facts
       .filter(isWanted)
@@ -69,43 +71,37 @@ function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents
   const ofStories = (...acts: NodeIncidents['act'][]): string[] =>
     stories.filter(({ act }) => acts.includes(act)).flatMap(storySentences)
   const isOfCluster = ({ type }: Fact): boolean =>
-    ['member-change', 'returned', 'versions', 'last-reports'].includes(type)
-  // A sentence counts at its first place.
-  return [
-    ...new Set([
-      ...stallSentences(clues, stories),
-      ...(clues?.handling ? [handlingSentence(clues.handling)] : []),
-      ...ofFacts(({ type }) => type === 'two-leaders'),
-      ...ofFacts(isReadAtWrongNode),
-      ...ofFacts(({ type }) => type === 'invariant'),
-      ...(clues?.votes ? [votesSentence(clues.votes)] : []),
-      ...ofStories('broke-rule', 'crashed', 'ran-wild', 'refused'),
-      ...(facts.some(isReadAtWrongNode) ? ofStories('served').slice(0, 1) : []),
-      ...ofFacts((fact) => !isOfCluster(fact)),
-      ...ofStories('served', 'acknowledged', 'left-open'),
-      ...ofFacts(isOfCluster),
-      ...ofStories(undefined),
-    ]),
+    ['member-change', 'returned', 'versions', 'no-fault', 'last-reports'].includes(type)
+  const broken = facts.find((fact) => fact.type === 'invariant')?.invariant
+  const decisive = [
+    ...(standstill ? [standstillSentence(standstill), ...ofStories('stalled')] : []),
+    ...(handling ? [handlingSentence(handling)] : []),
+    ...ofFacts(({ type }) => type === 'two-leaders' && broken === undefined),
+    ...ofFacts(isAtWrongNode),
+    ...ofFacts(({ type }) => type === 'invariant'),
+    ...(votes ? [votesSentence(votes)] : []),
+    ...ofStories('broke-rule', 'crashed', 'ran-wild', 'refused'),
   ]
-}
-
-/** What merely happened around a stall would only distract from its loop. */
-function stallSentences({ standstill }: Partial<Clues> = {}, stories: readonly NodeIncidents[]): string[] {
-  if (standstill === undefined) return []
-  return [standstillSentence(standstill), ...stories.filter(({ act }) => act === 'stalled').flatMap(storySentences)]
+  const others = [
+    ...(facts.some(isAtWrongNode) ? ofStories('served').slice(0, 1) : []),
+    ...ofFacts((fact) => !isOfCluster(fact)),
+    ...ofStories('served', 'acknowledged', 'left-open'),
+    ...ofFacts(isOfCluster),
+    ...ofStories(undefined),
+  ]
+  return { decisive: [...new Set(decisive)], others }
 }
 
 function openingOf({ standstill, quoted: [first] = [] }: Partial<Clues> = {}): Outcome['explained'] {
   if (standstill === undefined) return undefined
   if (first === undefined) return { timeUs: standstill.fromUs, what: 'the nodes fell silent' }
-  const what = { loop: 'a request of the loop', silence: 'the quoted request', replication: 'the quoted request' }
-  return { timeUs: first.timeUs, what: `${first.node} sent ${first.to} ${what[standstill.type]}` }
+  return { timeUs: first.timeUs, what: `${first.node} sent ${first.to} the quoted request` }
 }
 
 /** Leaves out what merely happened at the same time. */
 function beside(suspects: readonly NodeIncidents[], fact: Fact): Fact[] {
   // Any node would have shown a write that was wrongly refused.
-  if (['follower', 'near'].includes(fact.type) && suspects.some(({ act }) => act === 'refused')) return []
+  if (['follower', 'near', 'outdated'].includes(fact.type) && suspects.some(({ act }) => act === 'refused')) return []
   if (fact.type === 'fault' && !fact.isOwn) return []
   if (fact.type !== 'loss' || !fact.isUnconfirmed) return [fact]
   // A read that may be stale depends on the other nodes only if its own node had taken over.

@@ -163,7 +163,8 @@ export class StackTaker implements Stacks {
     const unsynced = (isPowerCut ? machine.disk.unsyncedFiles() : [])
       .flatMap((file) => this.#lastChanges.get(file) ?? [])
       .sort((a, b) => a.timeUs - b.timeUs)
-    const last = interrupted ?? unsynced.at(-1)
+    // A file whose sync is under way is in order. One that has waited longer for it is not.
+    const last = unsynced.find(({ file }) => file !== interrupted?.file) ?? interrupted
     if (last === undefined) return
     const { call, file, stack } = last
     this.#note(machine, { write: { call, file, stack, isInterrupted: last === interrupted } })

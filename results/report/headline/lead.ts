@@ -1,6 +1,7 @@
 /** What follows the title on the page of a run or a finding. */
-import type { Headline } from '../headline/headline.ts'
+
 import { type Html, html } from '../wording/html.ts'
+import type { Headline } from './headline.ts'
 
 /** `report` is the address of the page with the diagram. Without it, the quoted messages have no links. */
 export function leadOf({ example, cause, clues, output }: Omit<Headline, 'title'>, report: string | undefined): Html {

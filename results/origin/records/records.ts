@@ -1,18 +1,18 @@
 /** What a cause is derived from: the records of a run on one timeline, and the responses that show its failure. */
 import type { Matched } from 'porcupine-ts/formats'
-import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
-import type { RecordedTraffic } from '../../cluster/messages/record/recorder.ts'
-import type { Stacks } from '../../cluster/system/stacks.ts'
-import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { Examined } from '../../nemesis/plan/examination.ts'
-import type { FaultEvidence, Recovery } from '../../nemesis/plan/plan.ts'
-import type { ShownOperation } from '../store/operations.ts'
-import type { Response } from '../store/origin.ts'
-import type { Anomaly, Problem } from '../store/outcome.ts'
-import { endOf } from '../store/statistics.ts'
-import { lagOf } from '../timeline/reigns.ts'
-import { hasLink, type Timeline, timelineOf } from '../timeline/timeline.ts'
+import type { Sighting } from '../../../cluster/audit/messages/sightings.ts'
+import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
+import type { Stacks } from '../../../cluster/system/stacks.ts'
+import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { Examined } from '../../../nemesis/plan/examination.ts'
+import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
+import type { ShownOperation } from '../../store/operations.ts'
+import type { NodeIncidents, Response } from '../../store/origin.ts'
+import type { Anomaly, Problem } from '../../store/outcome.ts'
+import { endOf } from '../../store/statistics.ts'
+import { lagOf } from '../../timeline/reigns.ts'
+import { hasLink, type Timeline, timelineOf } from '../../timeline/timeline.ts'
 import { withoutFailed } from './values.ts'
 
 /** Only events within this time before or after a response are related to it. */
@@ -63,6 +63,14 @@ export interface Records extends Omit<Symptom, 'anomaly'>, Observed, Timeline {
   readonly lastUs: number
   /** A change of role is recorded up to this much later. */
   readonly lagUs: number
+}
+
+/** A node, and the moment up to which its incidents are listed. */
+export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
+  /** When its trouble may have begun. Default: at `timeUs`. */
+  readonly sinceUs?: number
+  /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
+  readonly deposedUs?: number
 }
 
 export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: Observed): Records {

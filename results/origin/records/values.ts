@@ -1,8 +1,8 @@
 /** Follows the value of an anomaly through the history: where it vanished, or where else it was written. */
 import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
-import { isFields } from '../store/fields.ts'
-import { isTransaction, type ShownOperation } from '../store/operations.ts'
-import type { Fact } from '../store/origin.ts'
+import { isFields } from '../../store/fields.ts'
+import { isTransaction, type ShownOperation } from '../../store/operations.ts'
+import type { Fact } from '../../store/origin.ts'
 
 /** What became of the value that one operation of an example showed and a later one lacked. */
 export type Fate = Vanished | Returned
