@@ -39,7 +39,7 @@ describe.skipIf(browserPath === undefined)(`the first screen of a report${missin
       await page.click('#clues a >> nth=1')
       await page.waitForSelector('.message-details section:first-child[data-type=append-reply]')
       expect(await page.textContent('.message-details section')).toMatch(
-        /"success": false.*Sent from transmit \(calibration\/streaming\/store\/transport.ts:\d+\) ← /s,
+        /Sent from transmit \(calibration\/streaming\/store\/transport.ts:\d+\) ← .*"success": false/s,
       )
       expect(complaints).toEqual([])
     } finally {

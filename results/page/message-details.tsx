@@ -82,13 +82,13 @@ function MessageCard({ message, children }: { message: Message; children?: preac
         Sent at {exact(sentUs)}, {fate}
         {duplicatesUs?.map((timeUs) => `, and again after ${duration(timeUs - sentUs)}`)}.
       </p>
+      {message.stack && <p class="stack">Sent from {stackText(message.stack)}.</p>}
       <pre>
         {path !== undefined && <b>{`${path}\n`}</b>}
         {status !== undefined && <b>{`HTTP ${status}\n`}</b>}
         {body !== undefined ? indented(body) : (path ?? status) === undefined && text}
       </pre>
       {isAbridged && <p>Long lists and strings were cut.</p>}
-      {message.stack && <p class="stack">Sent from {stackText(message.stack)}.</p>}
     </section>
   )
 }
