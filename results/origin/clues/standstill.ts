@@ -63,8 +63,11 @@ export function standstillOf(flows: readonly RecordedFlow[], stall: Stall, healt
 export function floodOf(flows: readonly RecordedFlow[], node: string, toUs: number): Shown | undefined {
   const tail = { fromUs: toUs - 2e6, toUs }
   const scene = { flows, tail, healthy: tail, fromUs: 0, toUs, nodes: [node], lagging: [] }
-  const [flow] = flows.filter(({ from }) => from === node).sort((a, b) => busiestFirst(a, b, scene))
-  return flow && inTail(scene, [flow]).length > 0 ? loopOf([flow], scene) : undefined
+  const own = flows.filter(({ from }) => from === node).sort((a, b) => busiestFirst(a, b, scene))
+  const most = requestsIn(inTail(scene, own.slice(0, 1)))
+  // A leader may alternate between a heartbeat and the request that fails.
+  const flow = own.find((each) => each.name !== 'heartbeat' && 3 * requestsIn(inTail(scene, [each])) > most) ?? own[0]
+  return flow && most > 0 ? loopOf([flow], scene) : undefined
 }
 
 function busiestFirst(a: RecordedFlow, b: RecordedFlow, scene: Scene): number {
