@@ -1,0 +1,35 @@
+/** Plants hidden bugs in a copy of a store. This file reveals no bug, and its errors give only a bug's number. */
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { bugs, definitions, type Store } from './bugs.ts'
+
+export type { Store }
+
+export const stores: readonly Store[] = ['library', 'streaming', 'pipelined']
+
+export function namesOf(store: Store): string[] {
+  return bugs.filter((bug) => bug.store === store).map(({ name }) => name)
+}
+
+/** Copies the store into a new folder in `parentDir`, and applies the bugs. Returns the absolute path of its definition. */
+export function plant(store: Store, names: readonly string[], parentDir: string): string {
+  const unknown = names.find((name) => !namesOf(store).includes(name))
+  if (unknown !== undefined) throw new Error(`${unknown} is not a hidden bug of ${store}; expected a name from namesOf`)
+  mkdirSync(parentDir, { recursive: true })
+  const copy = mkdtempSync(resolve(parentDir, `${store}-`))
+  for (const part of ['store', 'bugs.ts', definitions[store]])
+    cpSync(join(import.meta.dirname, '..', store, part), join(copy, part), { recursive: true })
+  writeFileSync(join(copy, 'package.json'), '{ "type": "module" }\n')
+  for (const [number, { name, edits }] of bugs.entries()) {
+    if (!names.includes(name)) continue
+    for (const { file, from, to } of edits) {
+      const parts = readFileSync(join(copy, file), 'utf8').split(from)
+      if (parts.length !== 2)
+        throw new Error(
+          `an edit of hidden bug ${number} matches ${store}/${file} ${parts.length - 1} times; expected once`,
+        )
+      writeFileSync(join(copy, file), parts.join(to))
+    }
+  }
+  return join(copy, definitions[store])
+}
