@@ -3,13 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { Command, Option } from 'commander'
-import { execaNode } from 'execa'
 import * as beginner from '../../calibration/beginner/bugs.ts'
 import * as library from '../../calibration/library/bugs.ts'
 import * as pipelined from '../../calibration/pipelined/bugs.ts'
 import * as streaming from '../../calibration/streaming/bugs.ts'
-import { compileCache } from '../../cluster/processes/children.ts'
 import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
+import { blindCampaign } from './blind-campaign.ts'
 import { wholeNumber } from './contenders.ts'
 import type { Job, Result } from './library-campaign.ts'
 
@@ -143,34 +142,19 @@ async function runCorrect(first: string, total: number): Promise<void> {
   if (all.filter(({ outcome }) => outcome === 'valid').length < total) process.exitCode = 1
 }
 
-/** A campaign that crashes prints its error and sets the exit code. The other campaigns still run. */
-async function campaign(
+function campaign(
   seed: string,
   settings: readonly string[],
   end: Job['end'],
   onResult?: (result: Result) => void,
 ): Promise<Result[]> {
-  const root = options.root ?? mkdtempSync(join(tmpdir(), 'faultline-bench-'))
   const words = [
     `--system=${system}`,
     `--first-seed=${seed}`,
     ...settings.map((each) => `--set=${each}`),
     ...(options.flags?.match(/\S+/g) ?? []),
   ]
-  const job: Job = { isReal: options.real, words, root, jobs: options.jobs, end }
-  const child = execaNode(join(import.meta.dirname, 'library-campaign.ts'), [JSON.stringify(job)], {
-    env: compileCache(),
-    stdio: 'inherit',
-    reject: false,
-  })
-  const results: Result[] = []
-  child.on('message', (result: Result) => {
-    results.push(result)
-    onResult?.(result)
-  })
-  if ((await child).failed) process.exitCode = 1
-  if (options.root === undefined) rmSync(root, { recursive: true })
-  return results
+  return blindCampaign({ isReal: options.real, words, root: options.root, jobs: options.jobs, end, onResult })
 }
 
 function printRow([name, seed, runs, seconds, text]: readonly [string, string, string, string, string]): void {
