@@ -2,6 +2,7 @@
 
 import { relative } from 'node:path'
 import pc from 'picocolors'
+import { sourceLine } from '../../results/report/headline/clues.ts'
 import { explanationOf, type Judged } from '../../results/report/headline/headline.ts'
 import type { Clues } from '../../results/store/clues.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
@@ -103,7 +104,9 @@ export function annotate(level: 'error' | 'warning' | 'notice', title: string, m
   const properties = Object.entries({ title, ...placeOf(clues) }).map(
     ([name, value]) => `${name}=${escaped(String(value)).replaceAll(':', '%3A').replaceAll(',', '%2C')}`,
   )
-  printWorkflowCommand(`${level} ${properties.join(',')}`, escaped(message))
+  // The annotated line is often in a helper, so the text names its callers.
+  const text = [message, ...(clues?.sources.slice(0, 1).map(sourceLine) ?? [])].join('\n')
+  printWorkflowCommand(`${level} ${properties.join(',')}`, escaped(text))
 }
 
 /** GitHub counts paths from the root of the checkout. */

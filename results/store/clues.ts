@@ -38,6 +38,8 @@ export interface Loop extends Between {
   readonly index?: Range
   /** The terms of elections whose leaders did not last. */
   readonly terms?: Range
+  /** The candidates that reported a victory, but sent no append. */
+  readonly winners?: readonly string[]
   /** The absent leader whose requests still reached a node that refused its vote. */
   readonly oldLeader?: string
   /** The nodes that refused their votes, and asked for none. */
@@ -46,8 +48,8 @@ export interface Loop extends Between {
 
 export interface Silence extends Between {
   readonly type: 'silence'
-  /** `name` is the type of a message that is not one of Raft. */
-  readonly missing: 'entries' | 'elections' | { readonly name: string }
+  /** `new entries`: the followers had all. `name` is the type of a message that is not one of Raft. */
+  readonly missing: 'entries' | 'new entries' | 'elections' | { readonly name: string }
   readonly heartbeats: number
   readonly areRefused?: true
   /** The last request before the silence. */

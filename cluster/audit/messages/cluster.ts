@@ -74,6 +74,8 @@ export class Part {
   readonly grants = new Map<NodeId, RaftMessage>()
   /** The vote requests that it received, by candidate: the one with the most complete log. */
   readonly voteRequests = new Map<NodeId, RaftMessage>()
+  /** The last refusal of its vote that reached it as a candidate. */
+  refusal: RaftMessage | undefined
   /** The highest index that a request of this term's leader has reached, of those that it received. */
   covered = none
   /** The same without the requests that it cannot have accepted. */

@@ -185,7 +185,8 @@ export class Followers {
 
   /**
    * `acknowledged-too-much`. A follower knows that its log equals the leader's only as far as a request has confirmed, or
-   * as it holds committed entries. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
+   * as it holds committed entries. Below the end of a refused request, it may know that in other ways, so any entry of the
+   * leader that it may hold is excused there. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
    */
   #checkIndex(reply: RaftMessage, term: Term, index: number): void {
     const cluster = this.#cluster
@@ -196,7 +197,7 @@ export class Followers {
     if (index <= end) return
     const entryTerm = cluster.termAt(number, index)
     const mayHaveIt = entryTerm === undefined || reach.mayHaveHad({ index, term: entryTerm }, holds)
-    if (mayHaveIt && index <= cluster.node(from).knownCommit) return
+    if (mayHaveIt && index <= Math.max(covered, cluster.node(from).knownCommit)) return
     const fitting = end === covered ? '' : ' that fit its log'
     const reached =
       end === none

@@ -55,6 +55,15 @@ test.each([
   expect(sightings.filter(({ type }) => type === 'overstated')).toMatchObject(incidents)
 })
 
+test('a follower may acknowledge a prefix that it shares with the leader, also if no commit index shows that', () => {
+  const s = new Script(false).begin()
+  s.answer(s.append('n1', 'n2', { term: 1, prev: '12/1', entries: Array(3).fill(1), commit: 12 }))
+  s.answer(s.append('n1', 'n3', { term: 1, prev: '12/1', entries: Array(8).fill(1), commit: 12 }))
+  s.answer(s.ask('n3', 'n2', 2, '20/1'))
+  s.answer(s.append('n3', 'n2', { term: 2, prev: '20/1', commit: 12 }), true, { match: 15 })
+  expect(s.audit.result().broken).toEqual([])
+})
+
 test('a correct follower is never accused, in whichever order it gets and handles the requests of two leaders', () => {
   const logs = { 1: Array<number>(20).fill(1), 2: [...Array<number>(12).fill(1), ...Array<number>(18).fill(2)] }
   for (let seed = 0; seed < 300; seed++) {

@@ -48,6 +48,7 @@ export class Reach {
     if (index < this.#index) return
     this.#index = index
     this.#request = request
+    if (this.#open.length > 0) this.#open = this.#open.filter((append) => endOf(append) > index)
   }
 
   /** Another node has sent entries or a snapshot, which may be the same as those of this leader. */
@@ -57,12 +58,9 @@ export class Reach {
 
   /** The highest index that may be confirmed, and the request that ends there. */
   bound(mayHold: MayHold): { readonly index: number; readonly request: RaftMessage | undefined } {
-    if (this.#open.length > 0) {
-      for (const append of this.#open.toSorted((a, b) => (a.fields.prevIndex ?? 0) - (b.fields.prevIndex ?? 0)))
-        if (this.#fits(append, mayHold)) this.confirm(endOf(append), append)
-      this.#open = this.#open.filter((append) => endOf(append) > this.#index)
-      if (this.#open.length === 0) this.#introduced.clear()
-    }
+    for (const append of this.#open.toSorted((a, b) => (a.fields.prevIndex ?? 0) - (b.fields.prevIndex ?? 0)))
+      if (this.#fits(append, mayHold)) this.confirm(endOf(append), append)
+    if (this.#open.length === 0) this.#introduced.clear()
     return { index: this.#index, request: this.#request }
   }
 

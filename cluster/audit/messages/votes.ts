@@ -155,6 +155,12 @@ export function grantDelivered(cluster: Cluster, reply: RaftMessage): void {
   term?.of(to).grants.set(from, reply)
 }
 
+export function refusalDelivered(cluster: Cluster, reply: RaftMessage): void {
+  const { to } = reply.wire
+  const part = cluster.terms.get(termOf(reply) ?? cluster.node(to).campaigned)?.parts.get(to)
+  if (part) part.refusal = reply
+}
+
 /**
  * `leader-without-majority` and `two-votes`, at the first message of a leader. It can have counted only the votes that
  * reached it, and its own.
@@ -162,7 +168,7 @@ export function grantDelivered(cluster: Cluster, reply: RaftMessage): void {
 export function elected(cluster: Cluster, first: RaftMessage, term: Term): void {
   const { from } = first.wire
   const number = term.election.term
-  const { candidacy, grants, hasAskedAgain } = term.of(from)
+  const { candidacy, grants, hasAskedAgain, refusal } = term.of(from)
   const before = cluster.terms.get(number - 1)
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
   const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]
@@ -176,7 +182,8 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
     const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []
     cluster.suspect({ ...broken, sentence }, [...stale, first])
   } else if (candidacy !== undefined) {
-    cluster.suspect(broken, [candidacy, ...grants.values(), first])
+    const refused = broken && refusal && { ...broken, sentence: `${broken.sentence}. ${refusal.wire.from} had refused` }
+    cluster.suspect(refused ?? broken, [candidacy, ...grants.values(), ...(refusal ? [refusal] : []), first])
     const hadMajority = before && earlier?.candidacy && mayHaveWon(cluster, from, before)
     cluster.habits[hasAskedAgain || hadMajority ? 'doubleRounds' : 'singleRounds']++
   }

@@ -17,7 +17,7 @@ export interface Flow<Message> {
   /** The kind of a request of Raft, or else the type of the message. An append without entries is a `heartbeat`. */
   readonly name: string
   readonly isRaft: boolean
-  /** Its latest seconds that had a request, in order. */
+  /** Its first and latest seconds that had a request, in order. */
   readonly seconds: Second<Message>[]
 }
 
@@ -50,8 +50,8 @@ interface Sent<Message> {
 }
 
 const flowsAtMost = 2000
-/** A stall that fails a run is near its end. */
-const secondsAtMost = 400
+/** A stall that fails a run is near its end, and the first seconds show the healthy traffic. */
+const secondsKept = { first: 40, all: 400 }
 
 export class Flows<Message> {
   readonly #flows = new Map<string, Flow<Message>>()
@@ -110,7 +110,7 @@ export class Flows<Message> {
         example: exchange,
         last: exchange,
       }
-      if (flow.seconds.push(second) > secondsAtMost) flow.seconds.shift()
+      if (flow.seconds.push(second) > secondsKept.all) flow.seconds.splice(secondsKept.first, 1)
     }
     second.requests++
     second.lastUs = sentUs

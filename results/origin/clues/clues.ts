@@ -1,11 +1,11 @@
 /** Looks for the cause of a failure in the messages and logs of the nodes. */
 import { quoteOf } from '../../../cluster/audit/messages/quote.ts'
 import type { NodeMessage, QuotedLine } from '../../../cluster/system/system.ts'
-import type { Clues } from '../../store/clues.ts'
+import type { Clues, Loop } from '../../store/clues.ts'
 import type { Fact } from '../../store/origin.ts'
 import { brokenBefore, nearUs, type Records } from '../records/records.ts'
 import { repeatedLine } from './log-lines.ts'
-import { stallOf } from './stalls.ts'
+import { type Stall, stallOf } from './stalls.ts'
 import { floodOf, standstillOf } from './standstill.ts'
 
 /** The clues before they are stored, with whole messages. */
@@ -37,7 +37,18 @@ function stalled(records: Records): Seen | undefined {
   const nodes = [...standstill.senders, ...standstill.receivers]
   const fromUs = Math.max(stall.fromUs, standstill.fromUs)
   const logged = repeatedLine(logLines?.() ?? [], { nodes, healthy, fromUs, toUs: stall.toUs })
+  const winners = standstill.type === 'loop' ? silentWinnersOf(standstill, stall, records) : []
+  // The votes are not at fault then, so they are not quoted.
+  if (standstill.type === 'loop' && winners.length > 0)
+    return { standstill: { ...standstill, winners }, messages: [], ...(logged && { logged }) }
   return { standstill, messages: exchange, ...(logged && { logged }) }
+}
+
+/** A loop of votes is found only if no node has sent an append in the second half of the stall. */
+function silentWinnersOf({ isRaft, name, terms }: Loop, { fromUs, toUs, nodes }: Stall, { reigns }: Records): string[] {
+  if (!isRaft || !name.endsWith('vote') || terms) return []
+  const late = reigns.filter(({ election }) => (fromUs + toUs) / 2 < election.timeUs && election.timeUs < toUs - nearUs)
+  return nodes.filter((node) => late.some((reign) => reign.node === node))
 }
 
 function flooded({ crashed, dead, lastUs, traffic }: Records): Seen | undefined {

@@ -7,9 +7,9 @@ import type { Period } from '../../timeline/timeline.ts'
 export type RecordedFlow = Flow<() => NodeMessage>
 export type RecordedSecond = Second<() => NodeMessage>
 
-/** The seconds that begin in the period. */
+/** The seconds whose requests are all in the period. Later ones may show the end of a stall. */
 export function secondsIn({ seconds }: RecordedFlow, { fromUs, toUs }: Period): RecordedSecond[] {
-  return seconds.filter(({ firstUs }) => fromUs <= firstUs && firstUs < toUs)
+  return seconds.filter(({ firstUs, lastUs }) => fromUs <= firstUs && lastUs <= toUs)
 }
 
 export function requestsIn(seconds: readonly RecordedSecond[]): number {

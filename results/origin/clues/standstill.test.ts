@@ -7,6 +7,7 @@ import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { clueLines } from '../../report/headline/clues.ts'
 import { explain } from '../../report/headline/why.ts'
 import { originOf } from '../origin.ts'
+import { standstillOf } from './standstill.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 
@@ -57,10 +58,12 @@ const healthyRaft: Play = (t, round) => {
 }
 const onlyToN2: Play = (t, round) => t.call('n1', 'n2', append(round, 1, round), yes)
 
-function explained(lagging: string | undefined, play: Play, healthy = healthyRaft) {
+function explained(lagging: string | undefined, play: Play, healthy = healthyRaft, more: SystemEvent[] = []) {
   const traffic = new Traffic()
   traffic.rounds(0, 10, (round) => healthy(traffic, round))
   traffic.rounds(10, 30, (round) => play(traffic, round))
+  // The cluster recovers after the stall.
+  traffic.rounds(30.5, 31, (round) => healthy(traffic, round))
   const events = [...nodes, 'n1'].map(
     (node, at): SystemEvent => ({ type: 'node-ready', node, timeUs: at < 3 ? -1 : 30e6 }),
   )
@@ -71,7 +74,7 @@ function explained(lagging: string | undefined, play: Play, healthy = healthyRaf
     { type: 'recovery', timesUs: [] },
     {
       operations: [],
-      events: [...started, ...events],
+      events: [...started, ...events.slice(0, -1), ...more, ...events.slice(-1)],
       faults: [{ planned, beganUs: 10e6, endedUs: 10e6 }],
       recovery: { ...behind, boundMs: 20_000 },
       traffic: traffic.recorder.traffic(0),
@@ -145,7 +148,7 @@ test.each<[string, Play]>([
     (t) => t.call('n2', 'n3', ballot(2, { preVote: true }), granted(2)),
   ],
   [
-    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, which were granted, but no node began to lead.',
+    'From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, which were granted, but no append followed.',
     (t, round) => {
       t.call('n2', 'n3', ballot(round), granted(round))
       t.call('n2', 'n1', ballot(round), granted(round, false))
@@ -171,19 +174,53 @@ test.each<[string, Play]>([
   ],
   ['After 10.000 s, none of n1, n2 and n3 asked for votes or acted as leader.', () => undefined],
   [
-    'n2 and n3 accepted the entries of n1 up to 300, but the commit index of n1 stayed at 100 from 10.900 s on.',
+    'n2 and n3 accepted the entries of n1 up to 300, but the commit index that n1 sent stayed at 100 from 10.900 s on.',
     (t, round) => {
       for (const to of ['n2', 'n3']) t.call('n1', to, append(round, 1, 100), yes)
     },
   ],
   [
-    'After an append at 9.900 s, the leader n1 sent n2 and n3 400 heartbeats but no entry or snapshot.',
+    'n2 and n3 had accepted all entries of the leader n1, which sent no new one after 9.900 s.',
     (t) => {
       for (const to of ['n2', 'n3']) t.call('n1', to, append(100, 0, 100), yes)
     },
   ],
 ])('the cluster does not serve: %s', (why, play) => {
   expect(explained(undefined, play).why).toBe(why)
+})
+
+test('a candidate that reports its victories is not said to lose its elections', () => {
+  const won: SystemEvent = {
+    type: 'trace',
+    node: 'n2',
+    timeUs: 25e6,
+    event: { type: 'role', role: 'leader', term: 250 },
+  }
+  const campaigns: Play = (t, round) => t.call('n2', 'n3', ballot(round), granted(round))
+  expect(explained(undefined, campaigns, healthyRaft, [won]).why).toMatch(
+    /^From 10.000 s to 29.900 s, n2 sent n3 200 vote requests, and n2 won elections, but then sent no append\./,
+  )
+})
+
+test('the requests of the second in which a stall ends do not count', () => {
+  const traffic = new Traffic()
+  traffic.rounds(0, 21, (round) =>
+    traffic.call('n1', 'n3', append(100, round < 205 ? 0 : 1, round < 205 ? 99 : 100), yes),
+  )
+  traffic.call('n1', 'n3', append(101, 0, 101), yes)
+  const stall = { fromUs: 10e6, toUs: 20.4e6, nodes, lagging: ['n3'] }
+  const shown = standstillOf(traffic.recorder.traffic(0).flows(), stall, { fromUs: 0, toUs: 10e6 })
+  expect(shown?.standstill).toMatchObject({ type: 'replication', accepted: 100, commit: 99 })
+})
+
+test.each([
+  [500, 5],
+  [100, 0],
+])('steady traffic is no loop after %d s, with a first fault at %d s', (endS, faultS) => {
+  const traffic = new Traffic()
+  traffic.rounds(0, endS, (round) => traffic.call('n1', 'n3', { round }, { ok: true }, '/ping'))
+  const stall = { fromUs: (endS - 30) * 1e6, toUs: endS * 1e6, nodes, lagging: [] }
+  expect(standstillOf(traffic.recorder.traffic(0).flows(), stall, { fromUs: 0, toUs: faultS * 1e6 })).toBeUndefined()
 })
 
 const healthyBackups: Play = (t, round) => {

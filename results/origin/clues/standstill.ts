@@ -42,9 +42,12 @@ const repeatsAtLeast = 3
 const ofLeaders = ['snapshot', 'append', 'heartbeat']
 /** A message that is not one of Raft is a loop if it has become this much more frequent. */
 const unusualFactor = 5
+/** A long run keeps the counts of its first seconds. */
+const baselineUs = 20e6
 
-/** The cluster was `healthy` before its first fault. */
-export function standstillOf(flows: readonly RecordedFlow[], stall: Stall, healthy: Period): Shown | undefined {
+/** The cluster was `calm` before its first fault. */
+export function standstillOf(flows: readonly RecordedFlow[], stall: Stall, calm: Period): Shown | undefined {
+  const healthy = { fromUs: calm.fromUs, toUs: Math.min(calm.toUs, baselineUs) }
   const scene = { ...stall, flows, healthy, tail: { fromUs: (stall.fromUs + stall.toUs) / 2, toUs: stall.toUs } }
   if (!flows.some(({ isRaft, name }) => isRaft && name === 'append'))
     return electionLoop(scene) ?? unusualLoop(concerned(scene), scene) ?? unusualSilence(scene)
@@ -110,7 +113,9 @@ function underLeader(reign: Reign): Shown | undefined {
   if (followers.length === 0) return undefined
   const replication = replicationOf(followers, reign, Math.min(...followers.map(acceptedBy)))
   const isIdle = lagging.length === 0 && !followers.some(isSupplied) && !replication?.standstill.isStuck
-  return isIdle ? silenceOf(followers, reign) : replication
+  if (!isIdle) return replication
+  const { standstill, exchange } = silenceOf(followers, reign)
+  return { standstill: { ...standstill, missing: 'new entries' }, exchange }
 }
 
 function isLoop(flow: RecordedFlow, scene: Scene): boolean {
@@ -130,12 +135,12 @@ function sentTo(node: string | undefined, reign: Reign, names = ofLeaders): Reco
   return flows
     .filter(({ from, to, name }) => from === leader && to === (node ?? to) && names.includes(name))
     .flatMap(({ seconds }) =>
-      seconds.filter(({ firstUs, ranges }) => firstUs < toUs && (ranges.term?.[1] ?? 0) === term),
+      seconds.filter(({ lastUs, ranges }) => lastUs <= toUs && (ranges.term?.[1] ?? 0) === term),
     )
     .sort((a, b) => a.lastUs - b.lastUs)
 }
 
-function silenceOf(receivers: readonly string[], reign: Reign, behind?: Range): Shown {
+function silenceOf(receivers: readonly string[], reign: Reign, behind?: Range): Shown & { standstill: Silence } {
   const sent = (...names: string[]): RecordedSecond[] =>
     receivers.flatMap((node) => sentTo(node, reign, names)).sort((a, b) => a.lastUs - b.lastUs)
   const [supply, heartbeats] = [sent('append', 'snapshot').at(-1), sent('heartbeat')]
@@ -213,7 +218,7 @@ function electionLoop(scene: Scene): (Shown & { standstill: Loop }) | undefined 
 function noElection({ flows, nodes, fromUs, toUs }: Scene): Shown {
   const last = flows
     .filter(({ from, isRaft }) => isRaft && nodes.includes(from))
-    .flatMap(({ seconds }) => seconds.filter(({ firstUs }) => firstUs < toUs))
+    .flatMap(({ seconds }) => seconds.filter(({ lastUs }) => lastUs <= toUs))
     .reduce<RecordedSecond | undefined>((a, b) => (a && a.lastUs > b.lastUs ? a : b), undefined)
   const between = { senders: nodes, receivers: nodes, fromUs: Math.max(fromUs, last?.lastUs ?? 0) }
   // A request from long before the stall would only distract.
@@ -269,6 +274,7 @@ function perSecond(seconds: readonly RecordedSecond[], { fromUs, toUs }: Period)
 /** The roles of the nodes may have changed, so the usual rate is that of the busiest link. */
 function unusualLoop(flows: readonly RecordedFlow[], scene: Scene): Shown | undefined {
   const { healthy } = scene
+  if (!scene.flows.some((flow) => secondsIn(flow, healthy).length > 0)) return undefined
   const isUnusual = (flow: RecordedFlow): boolean => {
     const seconds = inTail(scene, [flow])
     const alike = scene.flows

@@ -41,8 +41,12 @@ export function clueLines({ quoted = [], logged, sources = [] }: Partial<Clues> 
   return [
     ...quoted.map((line) => ({ text: quotedText(line), messageId: line.messageId })),
     ...(logged ? [{ text: `${logged.node} logged this ${count(logged.count)} times: ${logged.text}` }] : []),
-    ...sources.map((source) => ({ text: `${sourceEvent(source)} ${stackText(source.stack)}` })),
+    ...sources.map((source) => ({ text: sourceLine(source) })),
   ]
+}
+
+export function sourceLine(source: Source): string {
+  return `${sourceEvent(source)} ${stackText(source.stack)}`
 }
 
 function quotedText({ timeUs, node, to, text }: QuotedLine): string {
@@ -86,12 +90,14 @@ function loopSentence(loop: Loop): string {
   return `From ${moment(loop.fromUs)} to ${moment(loop.toUs)}, ${sent}, ${resultText(loop, isMutual)}`
 }
 
-function resultText({ answer, name, isRaft, oldLeader, passive, receivers, terms }: Loop, isMutual: boolean): string {
+function resultText(loop: Loop, isMutual: boolean): string {
+  const { answer, name, isRaft, oldLeader, passive, receivers, terms, winners } = loop
   if (terms)
     return `and no leader lasted: the term rose from ${count(terms[0])} to ${count(terms[1])} in the second half`
   const isOfVotes = isRaft && name in requestNames
+  if (winners) return `and ${list.format(winners)} won elections, but then sent no append`
   if (isOfVotes && answer === 'yes')
-    return `which were granted, but no ${name === 'vote' ? 'node began to lead' : 'election followed'}`
+    return `which were granted, but no ${name === 'vote' ? 'append' : 'election'} followed`
   const and = `and ${isMutual ? '' : `${list.format(receivers)} `}kept`
   const result = {
     yes: `${and} accepting them`,
@@ -114,6 +120,8 @@ function silenceSentence(silence: Silence): string {
   const [from, to] = [list.format(senders), list.format(receivers)]
   const time = moment(fromUs)
   if (missing === 'elections') return `After ${time}, none of ${from} asked for votes or acted as leader`
+  if (missing === 'new entries')
+    return `${to} had accepted all entries of the leader ${from}, which sent no new one after ${time}`
   if (missing !== 'entries')
     return `After ${time}, ${to} got no \`${missing.name}\` message, which had been frequent before`
   const after = last
@@ -137,6 +145,6 @@ const lastAnswers: Readonly<Record<Loop['answer'], string>> = {
 function replicationSentence({ senders, receivers, fromUs, accepted, commit, isStuck }: Replication): string {
   const start = `${list.format(receivers)} accepted the entries of ${list.format(senders)} up to ${count(accepted)}`
   return isStuck
-    ? `${start}, but the commit index of ${list.format(senders)} stayed at ${count(commit)} from ${moment(fromUs)} on`
+    ? `${start}, but the commit index that ${list.format(senders)} sent stayed at ${count(commit)} from ${moment(fromUs)} on`
     : `${start}, and ${receivers.length > 1 ? 'were' : 'was'} told the commit index ${count(commit)}`
 }

@@ -17,8 +17,7 @@ export function storySentences(story: NodeIncidents): string[] {
   const happened = before
     .map((incident) => predicateOf(incident, story, { isBrief: before.length > 1 }))
     .join(', and then ')
-  if (act === undefined || act === 'stalled')
-    return happened === '' ? [] : [`${act ? 'Before that, ' : ''}${node} ${happened}`]
+  if (act === undefined || act === 'stalled') return happened === '' ? [] : [`${node} ${happened}`]
   const did = `${node} ${actTexts[act]}${f === undefined ? '' : ` the ${operationName(f)}`} at ${moment(timeUs)}`
   // A poll shows only later that a leader has stepped down.
   if (after) return [`${did}, and was first seen as a follower just afterwards, at ${moment(after.timeUs)}`]

@@ -83,6 +83,7 @@ function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents
     ...ofStories('broke-rule', 'crashed', 'ran-wild', 'refused'),
   ]
   const others = [
+    ...ofFacts((fact) => fact.type === 'loss' && !fact.isUnconfirmed),
     ...(facts.some(isAtWrongNode) ? ofStories('served').slice(0, 1) : []),
     ...ofFacts((fact) => !isOfCluster(fact)),
     ...ofStories('served', 'acknowledged', 'left-open'),
