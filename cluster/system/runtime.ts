@@ -8,6 +8,7 @@ import type { Random } from '../base/random.ts'
 import type { Options, Scalar } from '../base/settings.ts'
 import type { Wire } from '../messages/wire.ts'
 import type { Fault } from './fault.ts'
+import type { CoveredFile } from './functions.ts'
 import type { SourceLine, Stacks } from './stacks.ts'
 import type { NodeId, NodeMessage, System } from './system.ts'
 import type { WorkloadSpec } from './workload-spec.ts'
@@ -153,6 +154,8 @@ export interface Observers {
   readonly inspect?: Inspection | undefined
   /** Take the stacks of the user's programs, which makes the run slower. Default: false. */
   readonly takesStacks?: boolean | undefined
+  /** Record which functions of the user's programs run. Default: false. */
+  readonly coversFunctions?: boolean | undefined
 }
 
 /** Where a simulation of the user's programs stops for a debugger. */
@@ -182,6 +185,8 @@ export interface Simulation {
   sharedFile?(): SharedFile | undefined
   /** The real files that the programs have opened, such as their modules. */
   openedFiles?(): readonly string[]
+  /** Present if the setup has asked for it. It includes the earlier runs of this process. */
+  functions?(): readonly CoveredFile[]
   /** Frees what the simulation holds outside this process. The system is not stopped first. */
   close?(): Promise<void>
 }

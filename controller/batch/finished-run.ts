@@ -32,6 +32,7 @@ export interface FinishedRun {
   readonly responses?: ResponseCounts
   /** See `SimulatedRun`. */
   readonly branchFingerprint?: string
+  readonly functions?: SimulatedRun['functions']
   /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
   readonly recorded?: SimulatedRun
 }
@@ -48,7 +49,12 @@ export async function simulate(
   const signaturesOf = (outcome: Outcome): string[] =>
     kindsOf(failuresOf(plan.system.name, outcome)).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
-  const run = await runSimulated(plan, { ...options, repeats: isTry ? 'never' : repeats, isDiscarded: true })
+  const run = await runSimulated(plan, {
+    ...options,
+    repeats: isTry ? 'never' : repeats,
+    isDiscarded: true,
+    coversFunctions: !isTry,
+  })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {
@@ -56,12 +62,13 @@ export async function simulate(
     situations,
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
-  const { branchFingerprint } = run
+  const { branchFingerprint, functions } = run
   const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
   return {
     ...withFaults(finished, run),
     responses: responseCountsOf(run.history),
     ...(branchFingerprint && { branchFingerprint }),
+    ...(functions && { functions }),
     ...(isRecorded && { recorded: run }),
   }
 }

@@ -260,6 +260,7 @@ export class Campaign {
   #add(finished: FinishedRun): string | undefined {
     const { run } = finished
     this.results.add(run)
+    if (finished.functions) this.results.functions.add(finished.functions)
     this.#hintExamples.add(finished)
     if (run.mode === 'real') this.#list([run], appendFileSync)
     const isFirst = this.#queue.failedRuns.add(finished)

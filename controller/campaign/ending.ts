@@ -24,6 +24,7 @@ import { visible } from '../../results/report/wording/html.ts'
 import { siteFiles } from '../../results/site/files.ts'
 import { briefRows, missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
+import { neverRanTexts } from '../../results/summaries/functions.ts'
 import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
 import { unstoredText } from '../../results/summaries/notable-runs.ts'
 import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
@@ -51,6 +52,7 @@ interface Line {
 const maxLines = 25
 const maxHints = 3
 const maxBlindSpots = 3
+const maxFunctions = 4
 const maxClosed = 3
 const maxOthers = 3
 /** The width to which lists are shortened in a wide terminal. */
@@ -183,10 +185,16 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
  * that were off: they might have named the cause.
  */
 function testedLines(summary: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
-  const { hints = [], blindSpots } = summary
+  const { hints = [], blindSpots, functions } = summary
   const rows = briefRows(summary).map(([label, text], at) => ({
     text: layout.oneLine(labelled(label, text), at === 0 ? maxColumns : 0),
   }))
+  if (functions?.neverRanCount) {
+    const share = `${count(functions.neverRanCount)} of ${plural(functions.total, 'function')}`
+    rows.push({
+      text: layout.oneLine(labelled('never ran', `${share}: ${neverRanTexts(functions, maxFunctions).join(', ')}`)),
+    })
+  }
   const unaudited = firstOf('not audited', blindSpotLines(blindSpots), layout.isTerminal ? 1 : maxBlindSpots)
   const shown = hasOpen ? hints.filter(isAboutSetup) : hints
   const notes = [

@@ -9,6 +9,7 @@ import { SiteWriter } from '../../results/site/write.ts'
 import { isLocked, wrapStoreError } from '../../results/store/disk.ts'
 import { bytesOf } from '../../results/store/list/space.ts'
 import { writeAtomically } from '../../results/store/store.ts'
+import { lcovFile } from '../../results/summaries/functions.ts'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { definitionFile } from '../batch/planned-runs.ts'
@@ -22,7 +23,14 @@ export interface CampaignPlace {
 
 const markFile = 'limit.json'
 /** The mark is deleted last, so that a later campaign finishes an interrupted deletion. */
-const ownFiles = [...Object.values(siteFiles), ...Object.values(summaryFiles), definitionFile, finishedFile, markFile]
+const ownFiles = [
+  ...Object.values(siteFiles),
+  ...Object.values(summaryFiles),
+  definitionFile,
+  finishedFile,
+  lcovFile,
+  markFile,
+]
 
 /** Puts a campaign under the limit of its root. Throws a `StoreError`. */
 export function markAsLimited(place: CampaignPlace): void {

@@ -17,7 +17,9 @@ import { missingRows } from '../../results/situations/coverage.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
+import { writeAtomically } from '../../results/store/store.ts'
 import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
+import { FunctionTally, lcovFile } from '../../results/summaries/functions.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
 import {
   type CampaignFacts,
@@ -75,6 +77,7 @@ export class CampaignResults implements Results {
   readonly name: string
   readonly earlier: readonly Finding[]
   readonly hints = new HintTally()
+  readonly functions = new FunctionTally()
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
@@ -225,6 +228,8 @@ export class CampaignResults implements Results {
     // After an edit or a checkout, the results are no longer those of one commit.
     if (this.#revision?.dirty === false && !isDeepStrictEqual(this.#options.revision?.(), this.#revision))
       this.#revision = { ...this.#revision, dirty: true }
+    const lcov = this.functions.lcov()
+    if (lcov !== '') writeAtomically(this.#options.dir, lcovFile, lcov)
     return writeCampaignSummaries(this.#options.dir, this.#facts(options), this.#options.maxListed)
   }
 
@@ -272,6 +277,7 @@ export class CampaignResults implements Results {
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
     const hints = this.hints.rows()
+    const functions = this.functions.summary() ?? this.#before?.functions
     const lacksNamed = tested.coverage !== undefined && missingRows(tested.coverage).length > 0
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
     const missing = isOver || !Number.isFinite(this.left) ? 0 : this.left
@@ -294,6 +300,7 @@ export class CampaignResults implements Results {
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
+      ...(functions && { functions }),
       ...(blindSpots.length > 0 && { blindSpots }),
       ...(hints.length > 0 && { hints }),
       runs: runs.map((run) => withNamesOfFindings(run, findings)),

@@ -125,10 +125,7 @@ const forms: readonly (readonly [string, Check])[] = [
       about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, 'just') && (!leads || isSoleLeader(r.run, at))),
   ],
   ['NODE (served|acknowledged|refused|crashed|broke)(?: the \\S+)? at TIME', beginsStory],
-  [
-    '(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?',
-    isIncident,
-  ],
+  ['(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?', isIncident],
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
   ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
   [

@@ -11,6 +11,7 @@ import { findingFile } from '../site/files.ts'
 import { badge, linked, tableOf } from '../site/frame.ts'
 import { shownFindings } from '../site/shown.ts'
 import { isLocked } from '../store/disk.ts'
+import { lcovFile } from '../summaries/functions.ts'
 import { type CampaignSummary, readCampaign, timeText } from '../summaries/of-campaign.ts'
 import { summaryFiles } from '../summaries/of-run.ts'
 import { servedFindingPage } from './findings.ts'
@@ -65,7 +66,7 @@ export function servedCampaignPage(served: Served, name: string): string {
     const findings = shownFindings(summary, readFindingsIfWhole(root))
     const links = { ...servedLinks(served), finding: findingFile }
     const { title, body } = campaignPage({ summary, findings, state: isRunning ? 'running' : 'ended' }, { root, links })
-    const files = Object.values(summaryFiles).map((file) =>
+    const files = [...Object.values(summaryFiles), ...(summary.functions ? [lcovFile] : [])].map((file) =>
       linked(`/campaigns/${encodeURIComponent(name)}/${file}`, file),
     )
     return framed(title, html`${body}<p class="chips spaced">${files}</p>`, isRunning)

@@ -16,6 +16,7 @@ import { icon, siteStyle } from '../site/style.ts'
 import { listed, readRow, readRows, runsJson } from '../store/list/run-list.ts'
 import { DamagedRunError, readRun } from '../store/load.ts'
 import { files, olderCodeFile } from '../store/run.ts'
+import { lcovFile } from '../summaries/functions.ts'
 import { summaryFiles, summaryOf } from '../summaries/of-run.ts'
 import { campaignFindingPage, campaignsPage, servedCampaignPage } from './campaigns.ts'
 import { type Compared, comparePage } from './compare.ts'
@@ -174,6 +175,7 @@ function isOurHost(header = '', bound: string): boolean {
 const shownNames: readonly string[] = [
   ...Object.values(files),
   ...Object.values(summaryFiles),
+  lcovFile,
   'campaign.json',
   'finished.jsonl',
   'regression.json',

@@ -7,6 +7,7 @@ import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
 import { revisionText } from '../store/run.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
+import { functionsHeading, lcovFile, neverRanTexts } from '../summaries/functions.ts'
 import { hintText } from '../summaries/hints.ts'
 import {
   type CampaignSummary,
@@ -53,6 +54,7 @@ ${others.map((finding) => briefCard(finding, place.links))}
 ${hintsPanel(summary, place.links)}
 ${inconclusivePanel(summary, place.links)}
 ${coveragePanel(summary, open.length === 0)}
+${functionsPanel(summary, open.length === 0)}
 ${originPanel(summary)}
 ${open.length === 0 ? undefined : commandsNote(place.root)}`
   return { title: `${name}: ${headline}`, body }
@@ -123,6 +125,14 @@ function coveragePanel(summary: CampaignSummary, isUnfolded: boolean): Part {
     html`${blindSpots}<div class="tested">${tableOf(tableHeads, rows)}</div>`,
     isUnfolded,
   )
+}
+
+function functionsPanel({ functions }: CampaignSummary, isUnfolded: boolean): Part {
+  if (functions === undefined) return undefined
+  const items = neverRanTexts(functions).map((text) => html`<li><code>${text}</code></li>`)
+  const note = `The campaign says nothing about code that never ran. Files that no node has loaded are not counted. ${lcovFile} has all functions.`
+  const content = html`<p class="note">${note}</p><ul class="functions">${items}</ul>`
+  return folded(functionsHeading(functions), content, isUnfolded && items.length > 0)
 }
 
 function originPanel({

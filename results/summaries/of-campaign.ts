@@ -31,6 +31,7 @@ import { isFailure, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { campaignIndex, files, type Revision, revisionText } from '../store/run.ts'
 import { defaultRoot } from '../store/store.ts'
 import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
+import { type FunctionSummary, functionsHeading, neverRanTexts } from './functions.ts'
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
@@ -88,6 +89,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly situations?: readonly SituationRow[]
   /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
   readonly coverage?: Coverage
+  /** Present if the user's programs were simulated. */
+  readonly functions?: FunctionSummary
   /** What the audit of messages did not check. Absent if there is nothing to say. */
   readonly blindSpots?: readonly BlindSpotRow[]
   /** What the valid runs showed without failing. Absent if there is nothing to say. */
@@ -313,6 +316,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       ]),
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
+    ...(summary.functions ? functionsMarkdown(summary.functions) : []),
     ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', blindSpotMarkdown(line)]),
     ...(summary.hints
       ? [
@@ -327,6 +331,11 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(rows.length === 0 ? [] : ['', ...table(['workload and faults', 'runs', 'mean time', 'outcomes'], rows)]),
     ...(onlyCounted === 0 ? [] : ['', `Not in this table: ${plural(onlyCounted, 'more valid run')}.`]),
   ].join('\n')}\n`
+}
+
+function functionsMarkdown(functions: FunctionSummary): string[] {
+  const items = neverRanTexts(functions, 20).map((text) => `- ${escapeMarkdown(text)}`)
+  return ['', `${functionsHeading(functions)}${items.length > 0 ? ':\n' : '.'}`, ...items]
 }
 
 function pageLink(name: string, artifacts?: string): string {

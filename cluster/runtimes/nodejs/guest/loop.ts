@@ -2,6 +2,7 @@
 import { SimulationRefused } from '../../../system/runtime.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { missedAddon } from './addons.ts'
+import { FunctionCoverage } from './coverage.ts'
 import type { Meter } from './meter.ts'
 import { runProgram } from './modules.ts'
 import { type Host, Process, type ProcessOptions } from './process.ts'
@@ -102,6 +103,7 @@ export class Loop implements Host {
       try {
         for (let left = eventsPerTurn; left > 0 && this.#waiting.length === 0; left--) {
           this.limits?.beforeEvent()
+          FunctionCoverage.active?.beforeEvent()
           if (this.#refusal !== undefined || isOver()) return end.resolve()
           if (!this.clock.step()) throw new Error('the simulation has no event left')
         }
