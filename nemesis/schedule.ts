@@ -149,9 +149,12 @@ export class Schedule {
   /** Whether all faults have been undone, and all members are ready. */
   isCalm(): boolean {
     const { system } = this.#options
-    const isBack = (node: NodeId): boolean => this.#shared.isReady(node) && !system.absentNodes?.().includes(node)
     const isOpen = this.active().length > 0 || this.hasOpenFaults() || system.hasOpenFaults?.()
-    return !isOpen && membersOf(system).every(isBack)
+    return !isOpen && membersOf(system).every((node) => this.isReady(node))
+  }
+
+  isReady(node: NodeId): boolean {
+    return this.#shared.isReady(node) && !this.#options.system.absentNodes?.().includes(node)
   }
 
   /** Must be called for every acknowledged write, because faults may wait for one. */

@@ -55,10 +55,16 @@ export interface PowerControl {
 /** The faults of a disk; `flip`: one of its bits was flipped; `truncate`: a file lost its end. */
 export type DiskFault = 'slow' | 'eio' | 'enospc' | 'flip' | 'truncate'
 
+/** Each sync takes a random time up to the latency. */
+export interface SlowSyncs {
+  /** The limit for a sync in the background of another file than the log. A real snapshot may take seconds. */
+  readonly otherFilesUs: number
+}
+
 /** Breaks disks. A node may stop because of it, but it must never continue with wrong data. */
 export interface DiskControl {
-  /** Every operation takes `latencyUs` longer. */
-  slow(node: NodeId, latencyUs: number): void
+  /** Every operation takes `latencyUs` longer. A runtime that can slow only the syncs does that if they are given. */
+  slow(node: NodeId, latencyUs: number, syncs?: SlowSyncs): void
   /** `eio`: every operation fails. `enospc`: operations that need space fail. */
   fail(node: NodeId, kind: 'eio' | 'enospc'): void
   /** Flips one bit in the synced part of a log. The last record is spared, as a node may drop it as torn by a crash. */

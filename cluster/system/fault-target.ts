@@ -38,6 +38,10 @@ export interface Target {
   readonly extent?: HoldExtent
   /** Only for `disk-step`: the only step with a death, counted from 1. Default: each distinct step. */
   readonly nth?: number
+  /** Only for `disk:slow` in the simulation of Node.js programs: it slows only syncs. Default: all operations. */
+  readonly isOfSyncs?: true
+  /** Only for `membership`: it may leave so few voters. One needs a system with learners. Default: 3 of five nodes, else 2. */
+  readonly fewestVoters?: 1 | 2
 }
 
 /** The nodes and links that a target stood for in a run. */

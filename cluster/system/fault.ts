@@ -4,7 +4,7 @@
  */
 
 import { type Random, seededRandom, weighted } from '../base/random.ts'
-import type { ClockError, CrashPoint, Link, LinkWeather } from './controls.ts'
+import type { ClockError, CrashPoint, Link, LinkWeather, SlowSyncs } from './controls.ts'
 import type { FaultCode } from './fault-code.ts'
 import type { Place, ResolvedTarget, Target } from './fault-target.ts'
 import type { Hold } from './hold.ts'
@@ -62,7 +62,11 @@ export type MemberChange =
 /** `power`: by kills and by power cuts. `names`: these cuts also undo changes of names in unsynced directories. */
 export type StepDeath = 'kill' | 'power' | 'names'
 
-export type DiskDamage = 'flip' | 'truncate' | { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
+export type DiskDamage =
+  | 'flip'
+  | 'truncate'
+  | { readonly slowUs: number; readonly syncs?: SlowSyncs }
+  | { readonly fails: 'eio' | 'enospc' }
 
 /** Made by `defineFault`. `Client` is what `connect` of the system's definition returns. */
 export type Fault<Client = unknown> = ControlFault | OwnFault<Client>

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto'
 import { UsageError } from '../../cluster/base/usage.ts'
 
 /** `controller/planner/versions.ts` has the planner of each. */
-const versions = [2, 3, 4] as const
+const versions = [2, 3, 4, 5] as const
 const newestVersion: SeedVersion = 4
 
 export type SeedVersion = (typeof versions)[number]

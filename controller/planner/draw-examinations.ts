@@ -10,7 +10,7 @@ export interface DrawExaminationsOptions {
   readonly random: Random
 }
 
-type Kind = FaultTask['task']
+type Kind = Exclude<FaultTask['task'], 'bare-restart'>
 
 /** The targets that allow a fault to hit any minority, any one node, the leader, or a follower. */
 const targets = {

@@ -22,6 +22,7 @@ import { drawNemesis, type NemesisOptions } from './scenarios/draw-nemesis.ts'
 /** The choices of one seed. Each has its own label, so fixing one value does not change the others. */
 interface Draw {
   readonly seed: string
+  readonly version: number
   readonly random: Random
   readonly pick: Picker
 }
@@ -31,7 +32,7 @@ const requestFaults = ['weather:reordering', 'weather:duplicating']
 /** Throws a `UsageError` if the drawn values are invalid. */
 export function drawPlan(ranges: Ranges, seed: Seed, pick = stratifiedPicker(seed.number)): Plan {
   const text = seedText(seed)
-  const draw = { seed: text, random: seededRandom(text), pick }
+  const draw = { seed: text, version: seed.version, random: seededRandom(text), pick }
   const hasChanges = draw.pick('changes', ranges.changes)
   const plan = drawSettings(ranges, draw, hasChanges)
   const world = ranges.drawWorld?.(draw.random, plan.system.nodes)
@@ -107,7 +108,7 @@ interface FaultMenu {
 
 function drawFaults(
   ranges: Ranges,
-  { pick, random }: Draw,
+  { pick, random, version }: Draw,
   { plan, hasChanges }: { readonly plan: Plan; readonly hasChanges: boolean },
 ): Pick<Plan, 'faults' | 'scenarios' | 'hasDrawnFaults' | 'leftOut' | 'sweep'> {
   const { given, subject } = ranges
@@ -134,6 +135,7 @@ function drawFaults(
     reportsLeaders: reportsLeaders(subject.kind),
     random,
     pick,
+    version,
   })
   // The sweep kills nodes.
   const maySweep = ranges.search !== undefined || supported(wanted.names, whyNot).includes('kill')

@@ -82,6 +82,11 @@ export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   lostDisks: { weight: 2, ...ofChanges(['lost-disk']) },
 }
 
+export const emphasesOfV5: Readonly<Record<string, Emphasis>> = {
+  ...emphasesOfV4,
+  smallClusters: { weight: 3, ...ofChanges(['dwindle']) },
+}
+
 function ofRounds(scenario: string): Row {
   return { scenarios: [scenario], adds: ['hold', 'disk-step:kill'], amend: withShortBreaks }
 }

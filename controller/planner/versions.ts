@@ -10,12 +10,14 @@ import { parseSeed, type Seed, type SeedVersion } from '../plan/seed.ts'
 import { needsRealProcesses, type Subject } from '../plan/subject.ts'
 import { withAskedScenarios } from './asked-scenarios.ts'
 import { drawPlan } from './draw-plan.ts'
-import { type Emphasis, emphasesOfV3, emphasesOfV4 } from './emphases.ts'
+import { type Emphasis, emphasesOfV3, emphasesOfV4, emphasesOfV5 } from './emphases.ts'
 import { drawEmphasizedPlan } from './emphasize.ts'
+import { withEndings } from './endings.ts'
 import { examined } from './examined.ts'
 import { refuseNamedScenarios } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
-import { allScenarios } from './scenarios/scenarios.ts'
+import { allScenarios, scenariosOfV4 } from './scenarios/scenarios.ts'
+import { withSlowSyncs } from './slow-syncs.ts'
 import { planOfV1 } from './v1/planner.ts'
 
 interface Planner {
@@ -32,7 +34,16 @@ interface Planner {
 const planners: Readonly<Record<SeedVersion, Planner>> = {
   2: { whyUndrawn: lackedUntilV3 },
   3: { emphases: Object.values(emphasesOfV3), whyUndrawn: lackedUntilV3 },
-  4: { emphases: Object.values(emphasesOfV4), prepare: withAskedScenarios, complete: examined },
+  4: {
+    emphases: Object.values(emphasesOfV4),
+    prepare: (ranges) => withAskedScenarios(ranges, scenariosOfV4),
+    complete: examined,
+  },
+  5: {
+    emphases: Object.values(emphasesOfV5),
+    prepare: (ranges) => withAskedScenarios(ranges, allScenarios),
+    complete: (plan, ranges, seed) => withEndings(examined(withSlowSyncs(plan, ranges, seed), ranges, seed), ranges),
+  },
 }
 
 /** Draws the plan with the planner that the seed names. Seeds without a version have their own, in `v1/`. */

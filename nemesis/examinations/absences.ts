@@ -49,6 +49,36 @@ export function* takeBeside(exam: ActiveExamination, task: FaultTask, faulted: N
   return yield* ended(exam, yield* without(exam, task, { absent: next, leader }))
 }
 
+/**
+ * Only the disks remember what the cluster has promised, and a bare majority cannot repair them from other nodes. The second
+ * majority has the last write only at `faulted`, which must therefore lead and serve its own state.
+ */
+export function* restartMajorities(exam: ActiveExamination, task: FaultTask, faulted: NodeId): Waiting<boolean> {
+  const { rotation, system } = exam.context
+  const count = absentCount(exam, task)
+  const others = seededRandom(task.draw).shuffle(votersOf(system, rotation).filter((node) => node !== faulted))
+  let absence: Absence | undefined
+  for (const absent of count === 0 ? [] : [others.slice(0, count), others.slice(-count)]) {
+    yield* exam.hit(task, membersOf(system))
+    yield* exam.hit(task, absent)
+    absence = yield* afterRestart(exam, task, absent)
+    if (absence?.servedBy === undefined) break
+  }
+  return yield* ended(exam, absence)
+}
+
+/** A system whose nodes become ready only together has not promised to serve without some of them. */
+function* afterRestart(exam: ActiveExamination, { fault }: FaultTask, absent: readonly NodeId[]) {
+  const { patience, schedule, system } = exam.context
+  const nodes = membersOf(system).filter((node) => !absent.includes(node))
+  const areReady = (): boolean => nodes.every((node) => schedule.isReady(node))
+  if (!(yield* polling(() => areReady() || !exam.canWork(), patience.stallMs)) || !exam.canWork()) return undefined
+  const faults = [{ fault, text: absent.toSorted().join(', ') }]
+  const absence = yield* awaitMajority(exam, { nodes, absent: absent.toSorted(), faults }, exam.nowUs)
+  if (absence?.servedBy !== undefined) yield* exam.read(nodes, absence.servedBy)
+  return absence
+}
+
 /** Keeps the faults that are active until their majority serves. */
 export function* prolong(exam: ActiveExamination, majority: Majority, fromUs: number): Waiting {
   const absence = yield* awaitMajority(exam, majority, fromUs)

@@ -27,7 +27,7 @@ export interface Context {
   readonly clock: Clock
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number
-  readonly schedule: Pick<Schedule, 'beginNow' | 'hold' | 'isCalm' | 'measured'>
+  readonly schedule: Pick<Schedule, 'beginNow' | 'hold' | 'isCalm' | 'isReady' | 'measured'>
   readonly cues: Cues
   readonly service: Service
   readonly patience: Patience
@@ -177,15 +177,19 @@ export class ActiveExamination {
    * because its members are changing, or a node cannot be expected to work.
    */
   *heal(): Waiting<boolean> {
-    const { health, patience, schedule, system, examinationDelayMs = 0 } = this.context
+    const { patience, schedule, examinationDelayMs = 0 } = this.context
     for (const fault of this.#faults) fault.end()
     this.#healedUs = this.nowUs
     this.servedBy = undefined
     yield { ms: settleMs + examinationDelayMs }
+    return (yield* polling(() => schedule.isCalm() || !this.canWork(), patience.briefMs(0))) && this.canWork()
+  }
+
+  /** Whether the members are not changing, and each of them can be expected to work. */
+  canWork(): boolean {
+    const { health, system } = this.context
     const isSettled = (node: NodeId): boolean =>
       ['member', 'removed', 'wiped'].includes(system.memberState?.(node) ?? 'member')
-    const canWork = (): boolean =>
-      system.nodes.every(isSettled) && membersOf(system).every((node) => health.isFit(node))
-    return (yield* polling(() => schedule.isCalm() || !canWork(), patience.briefMs(0))) && canWork()
+    return system.nodes.every(isSettled) && membersOf(system).every((node) => health.isFit(node))
   }
 }

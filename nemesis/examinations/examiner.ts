@@ -5,7 +5,7 @@ import { membersOf } from '../../cluster/system/system.ts'
 import { Coroutine, type Waiting } from '../coroutine.ts'
 import { type Examination, type Examined, type Majority, measuredFailoverUs, type Task } from '../plan/examination.ts'
 import type { Aftermath } from '../schedule.ts'
-import { prolong, takeBeside, takeFromCalm } from './absences.ts'
+import { prolong, restartMajorities, takeBeside, takeFromCalm } from './absences.ts'
 import { ActiveExamination, type Context } from './active.ts'
 import { catchUp, stayIdle } from './catch-up.ts'
 import { Health } from './health.ts'
@@ -72,7 +72,8 @@ export class Examiner {
 }
 
 function* performAll(exam: ActiveExamination, examination: Examination, occasion: Occasion): Waiting {
-  if (!(yield* exam.heal())) return
+  const isAtOnce = examination[0]?.task === 'bare-restart' && !occasion.wipe && exam.canWork()
+  if (!isAtOnce && !(yield* exam.heal())) return
   if (occasion.wipe && !(yield* wipeMember(exam, occasion.wipe))) return
   for (const task of examination) if (!(yield* perform(exam, task, occasion))) return
   const failoverUs = occasion.isCalm ? measuredFailoverUs(exam.absences) : undefined
@@ -85,6 +86,7 @@ function* perform(exam: ActiveExamination, task: Task, { isCalm, faulted }: Occa
   const members = membersOf(exam.context.system, exam.context.rotation)
   const hit = (exam.wiped ? [exam.wiped] : faulted).filter((node) => members.includes(node))
   const node = seededRandom(task.draw).pick(hit.length > 0 ? hit : members)
+  if (task.task === 'bare-restart') return yield* restartMajorities(exam, task, node)
   if (task.task !== 'restart') return yield* isCalm ? takeFromCalm(exam, task) : takeBeside(exam, task, node)
   yield* exam.hit(task, [node])
   return yield* exam.heal()

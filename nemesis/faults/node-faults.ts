@@ -188,7 +188,7 @@ export const disk = defineFault({
   resolve(target, view) {
     const { nodes, links, text } = resolveAt(target, view, diskPlaces)
     const what = {
-      slow: `each operation takes ${latencyUs(target) / 1000} ms longer`,
+      slow: slowText(target),
       full: 'no space left',
       error: 'every operation fails',
       flip: 'one bit flipped',
@@ -198,7 +198,7 @@ export const disk = defineFault({
   },
   action(target) {
     const damage = {
-      slow: { slowUs: latencyUs(target) },
+      slow: { slowUs: latencyUs(target), ...(target.isOfSyncs && { syncs: { otherFilesUs: otherFilesUs(target) } }) },
       full: { fails: 'enospc' },
       error: { fails: 'eio' },
       flip: 'flip',
@@ -222,6 +222,16 @@ export const disk = defineFault({
 
 function latencyUs({ draw }: Target): number {
   return seededRandom(draw).fork('disk').between(2, 120) * 1000
+}
+
+function otherFilesUs(target: Target): number {
+  return latencyUs(target) * seededRandom(target.draw).fork('other files').pick([1, 20, 20])
+}
+
+function slowText(target: Target): string {
+  const [ms, otherMs] = [latencyUs(target) / 1000, otherFilesUs(target) / 1000]
+  if (!target.isOfSyncs) return `each operation takes ${ms} ms longer`
+  return `each sync takes up to ${ms} ms longer${otherMs > ms ? `, and up to ${otherMs} ms outside the log` : ''}`
 }
 
 /** The proof that a node used its disk while that was broken. `events` are those of this node. */

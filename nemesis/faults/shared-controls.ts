@@ -275,7 +275,7 @@ export class SharedControls {
   #damageDisk(node: NodeId, damage: DiskDamage): void {
     const { crash, disk } = this.#controls
     if (typeof damage !== 'string') {
-      if ('slowUs' in damage) disk?.slow(node, damage.slowUs)
+      if ('slowUs' in damage) disk?.slow(node, damage.slowUs, ...(damage.syncs ? [damage.syncs] : []))
       else disk?.fail(node, damage.fails)
       return
     }

@@ -44,9 +44,12 @@ export class Membership {
   }
 
   /** `target.nodes` names the node that gets all requests, and `target.from` those that are removed or added first. */
-  begin(change: MemberChange, { draw, from = [], nodes = [] }: Target): Change {
+  begin(change: MemberChange, { draw, fewestVoters, from = [], nodes = [] }: Target): Change {
     const { clock, control, system } = this.#options
     const damaged = (): number => control.damagedNodes?.().length ?? 0
+    // Only with learners can a single voter get a second one without losing its quorum.
+    const fewest = (): number =>
+      fewestVoters === 1 && !this.#roster.hasLearners ? 2 : (fewestVoters ?? (system.nodes.length >= 5 ? 3 : 2))
     return new Change({
       change,
       clock,
@@ -56,7 +59,7 @@ export class Membership {
       receiver: () => nodes[0] ?? this.#receiver(),
       onFailure: (node) => nodes.length === 0 && this.#onFailure(node),
       // Damaged nodes must remain a minority.
-      fewestVoters: () => Math.max(system.nodes.length >= 5 ? 3 : 2, 2 * damaged() + 1),
+      fewestVoters: () => Math.max(fewest(), 2 * damaged() + 1),
       hasDamage: () => damaged() > 0,
     })
   }

@@ -24,9 +24,11 @@ export interface CalmTask {
  * - `followers-away`: the largest minority stays away, so the leader needs the node for its majority.
  * - `leader-away`: the same, but the leader is among the absent nodes.
  * - `lead`: the node gets the longest log of a majority, so that it becomes the leader.
+ * - `bare-restart`: all nodes die, and only the smallest majority with the node starts again. The same follows with those
+ *   that stayed down. As a first task it begins at once, before the cluster has recovered.
  */
 export interface FaultTask {
-  readonly task: 'restart' | 'followers-away' | 'leader-away' | 'lead'
+  readonly task: 'restart' | 'followers-away' | 'leader-away' | 'lead' | 'bare-restart'
   /** The name of the fault that takes nodes away. */
   readonly fault: string
   readonly draw: number

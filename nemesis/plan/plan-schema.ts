@@ -38,6 +38,8 @@ const target = object({
   isLossy: v.optional(v.literal(true)),
   extent: v.optional(oneOf(holdExtents)),
   nth: v.optional(wholeAbove0),
+  isOfSyncs: v.optional(v.literal(true)),
+  fewestVoters: v.optional(v.picklist([1, 2], '1 or 2')),
 })
 
 const triggers = ['leader-elected', 'write-acknowledged', 'snapshot-taken'] satisfies TriggerEvent[]
@@ -52,7 +54,7 @@ const afterEvent = v.object({
 
 const calmTask = object({ task: oneOf(['catch-up', 'idle']) })
 const faultTask = object({
-  task: oneOf(['restart', 'followers-away', 'leader-away', 'lead']),
+  task: oneOf(['restart', 'followers-away', 'leader-away', 'lead', 'bare-restart']),
   fault: oneOf(['partition', 'kill', 'pause', 'power']),
   draw: amount,
   most: v.optional(wholeAbove0),

@@ -15,6 +15,8 @@ import { drawScenarios } from './scenarios.ts'
 import { allows } from './script.ts'
 
 export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'lengthScale'> {
+  /** That of the seed. */
+  readonly version: number
   readonly without: readonly string[]
   /** Which of `faults` the run uses: all, as many as fit into its main phase, or a random subset. */
   readonly subset: 'all' | 'fitting' | 'random'

@@ -22,7 +22,8 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
       const leaders = [s.choose('leader', 1)]
       for (let left = s.random.between(2, 6); left > 0; left--) {
         const isBare = s.has('power') && s.mixes('bare quorums', 0.4) && s.random.chance(0.25)
-        leaders.unshift(isBare ? bareQuorum(chain) : shortReign(chain, leaders))
+        const isOutdated = s.version >= 5 && s.random.chance(0.12)
+        leaders.unshift(isBare ? bareQuorum(chain) : isOutdated ? outdatedCandidate(chain) : shortReign(chain, leaders))
       }
     },
   },
@@ -47,10 +48,15 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
 /** The messages at which a candidate is cut off. With `none`, it becomes an ordinary leader. */
 const stops = ['vote', 'voted', 'entries', 'entries', 'commit', 'none', 'none', 'none'] as const
 
+/** A client that waits so long gets the response of a deposed leader that has caught up. */
+const patientMs = 10_000
+
 /** What a reign leaves behind. */
 interface Legacy {
   /** The leader has so many uncommitted entries that a snapshot of its successor may end among them. */
   readonly hasLongTail?: boolean
+  /** Its last entries have reached the followers, and their clients still wait for a response. */
+  readonly hasWaitingClients?: boolean
   /** A follower that lacks committed entries. */
   readonly behind?: Label
 }
@@ -59,9 +65,9 @@ interface Legacy {
 function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[]): Label {
   const { s } = chain
   const { random } = s
-  const { behind, hasLongTail = false } = endReign(chain, old)
+  const { behind, hasLongTail = false, hasWaitingClients = false } = endReign(chain, old)
   // Such a legacy matters only under a successor that commits.
-  const isOrderly = (hasLongTail || behind !== undefined) && random.chance(0.75)
+  const isOrderly = (hasLongTail || hasWaitingClients || behind !== undefined) && random.chance(0.75)
   const restarts = !isOrderly && s.has('kill') && random.chance(0.3)
   const known = !isOrderly && random.chance(0.5) ? [...earlier, ...earlier.slice(0, 1)] : []
   const anyFollower = (): Label => s.choose('follower', 1, isOrderly && behind ? [old, behind] : [old])
@@ -91,7 +97,7 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
   if (barred) s.end(barred)
 
   const leader = stop === 'none' ? s.choose('leader', 1, absent) : heir
-  const replacesTail = isOrderly && hasLongTail
+  const replacesTail = isOrderly && (hasLongTail || (hasWaitingClients && random.chance(0.7)))
   const compacts = replacesTail || (stop === 'none' && s.mixes('snapshots', 0.5) && random.chance(0.4))
   // The first read may come before the leader has committed anything, and the second one comes before any new write.
   s.read(leader)
@@ -109,6 +115,12 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
 /** Leaves the last entries of a leader uncommitted, or committed without the knowledge of a follower, or settled. */
 function endReign(chain: Chain, leader: Label): Legacy {
   const { s } = chain
+  if (s.version >= 5 && s.has('partition:one-way') && s.random.chance(0.15)) {
+    chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: true }))
+    s.write(leader, s.random.pick([1, 3]), patientMs)
+    s.wait(0.03, 0.1)
+    return { hasWaitingClients: true }
+  }
   const ending = s.random.pick(['uncommitted', 'uncommitted', 'uncommitted', 'unannounced', 'settled', 'settled'])
   if (ending === 'uncommitted') {
     chain.keep(chain.cut(leader, s.choose('follower', s.random.between(s.nodes - s.minority, s.nodes - 1), [leader])))
@@ -150,6 +162,32 @@ function bareQuorum(chain: Chain): Label {
   chain.keep(outage)
   s.election([others], 3)
   const heir = s.choose('leader', 1, [others])
+  s.read(heir)
+  s.read(heir)
+  return heir
+}
+
+/** A deposed leader has missed a commit, and its log may be longer all the same. It campaigns first in a bare majority. */
+function outdatedCandidate(chain: Chain): Label {
+  const { s } = chain
+  chain.endRound()
+  s.election([], 1)
+  const outdated = s.choose('leader', 1)
+  const cut = chain.cut(outdated)
+  s.wait(0.02, 0.05)
+  chain.propose(outdated, [0, 10, 10, 25])
+  s.election([outdated], 3)
+  const leader = s.choose('leader', 1, [outdated])
+  s.write(leader, 1)
+  s.writes(1, [outdated], 1)
+  const absent = s.choose('leader', s.minority, [outdated])
+  const rivals = s.has('hold') ? s.hold('each', 'candidacy', s.choose('follower', s.nodes, [outdated])) : undefined
+  chain.keep(chain.remove(absent))
+  s.end(cut)
+  s.election([absent], 1.5)
+  if (rivals) s.end(rivals)
+  s.election([absent], 2)
+  const heir = s.choose('leader', 1, [absent])
   s.read(heir)
   s.read(heir)
   return heir

@@ -17,6 +17,7 @@ import { leaderScenarios } from './leader-scenarios.ts'
 import { lifeScenarios } from './life-scenarios.ts'
 import { roundScenarios } from './round-scenarios.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
+import { smallClusterScenarios } from './small-cluster-scenarios.ts'
 import { voteScenarios } from './vote-scenarios.ts'
 
 /** A long run repeats its scenarios. */
@@ -245,7 +246,7 @@ export const scenariosOfV4: Readonly<Record<string, Scenario>> = {
   ...roundScenarios,
 }
 
-export const allScenarios: Readonly<Record<string, Scenario>> = { ...scenariosOfV4 }
+export const allScenarios: Readonly<Record<string, Scenario>> = { ...scenariosOfV4, ...smallClusterScenarios }
 
 /** The scenarios of a run that names none, and has no emphasis. */
 export const generalScenarios: readonly string[] = Object.keys({ ...scenarios, ...changeScenarios })

@@ -28,8 +28,8 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly overlapping?: readonly string[]
   /** The names of the scenarios that may be drawn. Default: the general ones. */
   readonly among?: readonly string[] | undefined
-  /** Seeds of version 1 keep the steps that were released. Default: false. */
-  readonly isVersion1?: boolean
+  /** That of the seed. Each version keeps the steps that were released with it. Default: the newest. */
+  readonly version?: number
   /** The share of scenarios during which all links are slow. */
   readonly slowShare: number
   /** Faults of all links, one of which lasts through each of half of the other scenarios. Default: none. */
@@ -52,6 +52,11 @@ export interface Scenario {
   write(script: Script): void
 }
 
+interface ChangeOptions extends Pick<Target, 'fewestVoters'> {
+  readonly at?: Label
+  readonly of?: Label
+}
+
 /** `fault` is `NAME:TARGET`, or `NAME` for all its targets. */
 export function allows(faults: readonly string[], fault: string): boolean {
   return faults.includes(fault) || faults.includes(nameIn(fault))
@@ -62,7 +67,7 @@ export class Script {
   readonly steps: Step[] = []
   readonly random: Random
   readonly nodes: number
-  readonly isVersion1: boolean
+  readonly version: number
   readonly #options: DrawScenariosOptions
 
   /** `options.random` is the stream of the run, and `random` that of this scenario. */
@@ -70,7 +75,7 @@ export class Script {
     this.#options = options
     this.random = random
     this.nodes = options.nodes
-    this.isVersion1 = options.isVersion1 === true
+    this.version = options.version ?? Number.POSITIVE_INFINITY
   }
 
   /** The size of the largest minority, or 1 if partitions may only isolate the leader. */
@@ -132,10 +137,10 @@ export class Script {
   }
 
   /** Begins a change of members. `at` gets the requests, and `of` is removed or added. Default: the leader, and a follower. */
-  change(pick: MemberChange, { at, of }: { readonly at?: Label; readonly of?: Label } = {}): string {
+  change(pick: MemberChange, { at, of, fewestVoters }: ChangeOptions = {}): string {
     return this.#begin(
       'membership',
-      { pick, draw: this.random.uint32() },
+      { pick, draw: this.random.uint32(), ...(fewestVoters && { fewestVoters }) },
       { ...(at && { on: at }), ...(of && { from: of }) },
     )
   }

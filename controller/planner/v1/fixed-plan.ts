@@ -52,7 +52,7 @@ export function fixedPlan(subject: Subject, options: PlanOptions): Plan {
             faults: supported,
             only,
             among: scenarioNames,
-            isVersion1: true,
+            version: 1,
             slowShare: 0.3,
           }),
         }

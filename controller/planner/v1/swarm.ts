@@ -87,7 +87,7 @@ export function drawNemesis(
       ...common,
       faults: faults.length > 0 ? faults : ranges.faults,
       among: scenarioNames,
-      isVersion1: true,
+      version: 1,
       slowShare: 0.6,
     }
     return { faults: [], scenarios: drawScenarios({ ...drawn, random: random.fork('scenarios') }) }

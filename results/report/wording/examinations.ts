@@ -60,6 +60,8 @@ function taskText(task: Task): string {
       return `${verb} ${task.most === 1 ? 'the leader' : 'the largest minority with the leader'} ${awaitWrite}.`
     case 'lead':
       return `${verb} ${followers} ${awaitWrite}, and then the leader instead, so that a node which the faults have hit takes over.`
+    case 'bare-restart':
+      return `${verb} all nodes, and restart only the smallest majority until it serves a write and a read. Do the same with the nodes that stayed down.`
     default:
       return task satisfies never
   }

@@ -197,21 +197,29 @@ function simulate(owner: object, name: string, call: Call): void {
     const plain = isBlocking
       ? given
       : given.map((each) => (each === request || each === kUsePromises ? undefined : each))
-    const { us, complete } = begin(self, { ...call, syscall: call.syscall ?? name }, { real, given: plain, isBlocking })
+    const { us, complete, stall } = begin(
+      self,
+      { ...call, syscall: call.syscall ?? name },
+      { real, given: plain, isBlocking },
+    )
     if (isBlocking) {
       self.block(us)
       return complete()
     }
     const settle = (succeed: (result: unknown) => void, fail: (error: unknown) => void): void =>
-      self.inPool(() => {
-        let result: unknown
-        try {
-          result = complete()
-        } catch (error) {
-          return self.isDead ? undefined : fail(error)
-        }
-        succeed(result)
-      }, us)
+      self.inPool(
+        () => {
+          let result: unknown
+          try {
+            result = complete()
+          } catch (error) {
+            return self.isDead ? undefined : fail(error)
+          }
+          succeed(result)
+        },
+        us,
+        stall,
+      )
     if (request === undefined) return new Promise(settle)
     return settle(
       (result) => (result === undefined ? request.oncomplete(null) : request.oncomplete(null, result)),
@@ -239,7 +247,7 @@ function begin(
   self: Process,
   call: Call,
   { real, given, isBlocking }: Invocation,
-): { us: number; complete(): unknown } {
+): { us: number; complete(): unknown; stall?: (done: () => void) => void } {
   const { disk, files } = self.machine
   const [target] = given as [Path | number]
   if (target === '' && call.readsRealFiles) return { us: 0, complete: () => real(...given) }
@@ -278,6 +286,7 @@ function begin(
   if (!isOnDisk) return { us: 0, complete }
   return {
     us: disk.latencyUs(call.kind, path, isBlocking) + retryUs,
+    ...(endSync && { stall: (done: () => void) => disk.afterStall(path, done) }),
     complete:
       StackTaker.active?.calling(self, { syscall: call.syscall ?? '', kind: call.kind, path }, complete) ?? complete,
   }

@@ -218,8 +218,8 @@ export class Process {
     else if (Process.current !== this) this.#sleep()
   }
 
-  /** Work of the thread pool, which completes after `us`. Default: a short random time. */
-  inPool(complete: () => void, us = this.#timing.between(20, 300)): void {
+  /** Work of the thread pool, which completes after `us`. Default: a short random time. `stall` may delay it further. */
+  inPool(complete: () => void, us = this.#timing.between(20, 300), stall?: (done: () => void) => void): void {
     const context = new AsyncResource('SimulatedWork')
     const work = { hasRef: () => true }
     const { causes } = this
@@ -231,7 +231,7 @@ export class Process {
     this.resources.add(work)
     this.budget?.onScheduled(this)
     if (us === 0) deliver()
-    else this.machine.clock.after(this.uptimeUs - this.#machineUs + us, deliver)
+    else this.machine.clock.after(this.uptimeUs - this.#machineUs + us, stall ? () => stall(deliver) : deliver)
   }
 
   pause(): void {
