@@ -217,7 +217,7 @@ export function asWord(workload: string): string {
   return workload.replaceAll(' ', '%20')
 }
 
-/** `v4-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+/** `v5-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
 export function seedOfNow(): string {
   const now = new Date()
   const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))

@@ -45,6 +45,14 @@ test.each([
   expect(tallyOf(played(name, idle), allScenarios).scenarios).toEqual({ [name]: { tries: 1, effects: 1 } })
 })
 
+test('a scenario that the plan has cut short does not count', () => {
+  const { plan, ...run } = played('sleeper', [])
+  const list = plan.scenarios!.list.map((scenario) => ({ ...scenario, isCutShort: true as const }))
+  expect(
+    tallyOf({ ...run, plan: { ...plan, scenarios: { ...plan.scenarios!, list } } }, allScenarios).scenarios,
+  ).toEqual({})
+})
+
 test('a scenario needs no effect of its partition if the nodes send each other no messages', () => {
   const run = played('sleeper', ['partition1'])
   const outcome = { ...run.outcome, messages: { ...run.outcome.messages!, betweenNodes: 0 } }

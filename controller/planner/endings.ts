@@ -13,6 +13,8 @@ import type { Ranges } from './ranges.ts'
 import { allows } from './scenarios/script.ts'
 
 const share = 0.25
+/** The share of the other scenarios with slow syncs that end with the same restarts. Only a restart shows a race between writes. */
+const slowShare = 0.6
 
 export function withEndings(plan: Plan, ranges: Ranges): Plan {
   const { scenarios, system, workload } = plan
@@ -26,7 +28,13 @@ export function withEndings(plan: Plan, ranges: Ranges): Plan {
   const list = scenarios.list.map((scenario) => {
     const own = random.fork(scenario.id)
     const mayEnd = deaths.length > 0 && scenario.examination !== undefined && !scenario.steps.some(changesCluster)
-    return mayEnd && own.chance(share) ? cutShort(scenario, own.pick(deaths), own) : scenario
+    if (!mayEnd) return scenario
+    const examination = [
+      { task: 'bare-restart', fault: own.pick(deaths), draw: own.uint32() },
+      { task: 'catch-up' },
+    ] as const
+    if (own.chance(share)) return { ...cutShort(scenario, own), examination }
+    return scenario.steps.some(slowsSyncs) && own.chance(slowShare) ? { ...scenario, examination } : scenario
   })
   return { ...plan, scenarios: { ...scenarios, list } }
 }
@@ -36,8 +44,12 @@ function changesCluster(step: Step): boolean {
   return step.step === 'begin' && Object.hasOwn(changes, step.fault)
 }
 
+function slowsSyncs(step: Step): boolean {
+  return step.step === 'begin' && step.target.isOfSyncs === true
+}
+
 /** The cut follows a step that waits, after the first fault on chosen nodes. */
-function cutShort(scenario: PlannedScenario, fault: string, random: Random): PlannedScenario {
+function cutShort(scenario: PlannedScenario, random: Random): PlannedScenario {
   const { steps } = scenario
   const first = steps.findIndex((step) => step.step === 'begin' && step.on !== undefined)
   const ends = steps.flatMap(({ step }, at) =>
@@ -46,6 +58,6 @@ function cutShort(scenario: PlannedScenario, fault: string, random: Random): Pla
   return {
     ...scenario,
     steps: steps.slice(0, ends.length > 0 ? random.pick(ends) : steps.length),
-    examination: [{ task: 'bare-restart', fault, draw: random.uint32() }, { task: 'catch-up' }],
+    isCutShort: true,
   }
 }

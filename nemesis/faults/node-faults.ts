@@ -224,8 +224,9 @@ function latencyUs({ draw }: Target): number {
   return seededRandom(draw).fork('disk').between(2, 120) * 1000
 }
 
+/** The longest ones outlast an election. */
 function otherFilesUs(target: Target): number {
-  return latencyUs(target) * seededRandom(target.draw).fork('other files').pick([1, 20, 20])
+  return seededRandom(target.draw).fork('other files').pick([latencyUs(target), 1_000_000, 8_000_000])
 }
 
 function slowText(target: Target): string {

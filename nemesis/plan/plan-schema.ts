@@ -135,7 +135,15 @@ const plan = object({
       failoverMs: v.pipe(above0, within32Bits),
       calmMs: v.optional(amount),
       healthyWrites: v.optional(wholeAbove0),
-      list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step), examination })),
+      list: v.array(
+        object({
+          id: v.string(),
+          name: v.string(),
+          steps: v.array(step),
+          isCutShort: v.optional(v.literal(true)),
+          examination,
+        }),
+      ),
     }),
   ),
   hasDrawnFaults: v.optional(v.boolean()),

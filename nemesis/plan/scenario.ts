@@ -12,6 +12,8 @@ export interface PlannedScenario {
   readonly name: string
   /** All faults that are still active end after the last step. */
   readonly steps: readonly Step[]
+  /** It has only the first steps of what it was drawn from. Only reports use it. */
+  readonly isCutShort?: true
   /** Follows each play. Default: none. */
   readonly examination?: Examination
 }

@@ -141,13 +141,13 @@ function isNeedless({ beganUs, planned }: FaultEvidence, { outcome, plan }: Coun
   return beganUs !== undefined && isSilent && ['partition', 'weather'].includes(planned.fault)
 }
 
-/** Faults that belong to no scenario of the plan are left out. */
+/** Faults that belong to no scenario of the plan are left out, and so are scenarios that the plan has cut short. */
 function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
   const plays = Map.groupBy(run.evidence, ({ planned }) => parseFaultId(planned.id).play)
   const list = run.plan.scenarios?.list ?? []
   return [...plays].flatMap(([play, faults]): Named[] => {
     const scenario = scenarioOf(list, play)
-    if (scenario === undefined) return []
+    if (scenario === undefined || scenario.isCutShort) return []
     const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
     return [[scenario.name, oneTry(why === undefined, why)]]
   })

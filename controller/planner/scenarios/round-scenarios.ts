@@ -115,8 +115,10 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
 /** Leaves the last entries of a leader uncommitted, or committed without the knowledge of a follower, or settled. */
 function endReign(chain: Chain, leader: Label): Legacy {
   const { s } = chain
+  // The leader may then still be writing a snapshot when it is deposed.
+  if (s.version >= 5 && s.mixes('snapshots', 0.5) && s.random.chance(0.4)) s.manyWrites([], 1)
   if (s.version >= 5 && s.has('partition:one-way') && s.random.chance(0.15)) {
-    chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: true }))
+    chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: s.mixes('lossy heals', 0.5) }))
     s.write(leader, s.random.pick([1, 3]), patientMs)
     s.wait(0.03, 0.1)
     return { hasWaitingClients: true }

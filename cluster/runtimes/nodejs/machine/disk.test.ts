@@ -64,3 +64,22 @@ test('old data reaches the disk without a sync', () => {
   })
   expect(contents).toEqual(['abc'])
 })
+
+test('slow syncs spare other calls, and only files beside the log stall, until the disk is repaired', () => {
+  const clock = new Scheduler()
+  const disk = new Disk(clock, seededRandom(1))
+  const synced: string[] = []
+  const sync = (path: string) => disk.afterStall(path, () => synced.push(path))
+  for (const path of ['/d/log-1', '/d/log-1', '/d/log-17']) sync(path)
+  disk.fault = { slowUs: 50_000, syncs: { otherFilesUs: 1e12 } }
+  const longest = (call: 'write' | 'sync') =>
+    Math.max(...Array.from({ length: 50 }, () => disk.latencyUs(call, '/d/x', false)))
+  expect(longest('write')).toBeLessThan(1000)
+  expect(longest('sync')).toSatisfy((us) => us > 25_000 && us <= 52_000)
+  for (const path of ['/d/snapshot-40', '/d/log-33']) sync(path)
+  clock.runUntil(1e6)
+  expect(synced.slice(3)).toEqual(['/d/log-33'])
+  disk.repair()
+  clock.runUntil(2e12)
+  expect(synced.slice(3)).toEqual(['/d/log-33', '/d/snapshot-40'])
+})

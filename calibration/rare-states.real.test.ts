@@ -1,0 +1,61 @@
+/** Each draw of `v5` seeds finds a bug that needs it, and the correct store passes the same plan. The seed fixes each outcome. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { plansOfCommand } from '../controller/planner/commands.fixture.ts'
+import { runSimulated } from '../controller/simulate/simulate.ts'
+import { failuresOf } from '../results/findings/failures.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-rare-states-'))
+afterAll(() => rmSync(root, { recursive: true, force: true }))
+
+/** The name of the run's failure without its system, or else its outcome. */
+async function resultOf(system: string, words: string): Promise<string> {
+  const [plan] = plansOfCommand(['simulate', '--system', system, ...words.split(' ')])
+  const { outcome } = await runSimulated(plan!, { repeats: 'never', isDiscarded: true })
+  return failuresOf(system, outcome)[0]?.signature.replace(/^[^/]*\//, '') ?? outcome.outcome
+}
+
+test.for([
+  ['a slow sync of the log', 'pipelined', 'leader-counts-unsynced-entries', '--seed v5-206', 'illegal/missing-write'],
+  ['a slow sync of a snapshot', 'pipelined', 'truncation-lost-during-snapshot', '--seed v5-17', 'node-crash/'],
+  [
+    'a write that is replicated but not acknowledged',
+    'pipelined',
+    'removed-entry-says-not-leader',
+    '--seed v5-1029',
+    'illegal/value-of-a-failed-write',
+  ],
+  ['a restart of bare majorities', 'library', 'pre-vote-drops-lower-term', '--seed v5-203', 'illegal/no-progress'],
+])('%s shows the bug', { tags: ['long'] }, async ([_draw, store, bug, words, failure]) => {
+  const system = join(import.meta.dirname, store!, 'kv.yaml')
+  expect(await resultOf(system, `${words} --set bug=${bug}`)).toContain(failure)
+  expect(await resultOf(system, words!)).toBe('valid')
+})
+
+test.for([
+  [
+    'one of two voters is a majority',
+    'configuration.ts',
+    'voters.length / 2) + 1',
+    'voters.length / 2) + Number(configuration.voters.length !== 2)',
+    'v5-1',
+  ],
+  [
+    'a single voter waits for a reply',
+    'leader.ts',
+    'function advance(): void {',
+    'function advance(): void {\n  if (followers.length === 0) return',
+    'v5-1',
+  ],
+])('dwindle shows a store in which %s', { tags: ['long'] }, async ([_mistake, file, correct, wrong, seed]) => {
+  const copy = mkdtempSync(join(root, 'library-'))
+  cpSync(join(import.meta.dirname, 'library'), copy, { recursive: true })
+  writeFileSync(join(copy, 'package.json'), '{ "type": "module" }')
+  const source = join(copy, 'store', file!)
+  writeFileSync(source, readFileSync(source, 'utf8').replace(correct!, wrong!))
+  const words = `--scenario dwindle --nodes 3 --time 20 --with rate=2 --seed ${seed}`
+  expect(await resultOf(join(copy, 'members.yaml'), words)).toMatch(/^(illegal|invariant|stuck)\//)
+  expect(await resultOf(join(import.meta.dirname, 'library/members.yaml'), words)).toBe('valid')
+})
