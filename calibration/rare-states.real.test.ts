@@ -5,7 +5,9 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { plansOfCommand } from '../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../controller/simulate/simulate.ts'
+import { faultsOf } from '../nemesis/plan/plan.ts'
 import { failuresOf } from '../results/findings/failures.ts'
+import { writeStores } from './beginner/bugs.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-rare-states-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
@@ -27,7 +29,7 @@ test.for([
     '--seed v5-1029',
     'illegal/value-of-a-failed-write',
   ],
-  ['a restart of bare majorities', 'library', 'pre-vote-drops-lower-term', '--seed v5-203', 'illegal/no-progress'],
+  ['a restart of bare majorities', 'library', 'pre-vote-drops-lower-term', '--seed v5-201', 'illegal/no-progress'],
 ])('%s shows the bug', { tags: ['long'] }, async ([_draw, store, bug, words, failure]) => {
   const system = join(import.meta.dirname, store!, 'kv.yaml')
   expect(await resultOf(system, `${words} --set bug=${bug}`)).toContain(failure)
@@ -58,4 +60,13 @@ test.for([
   const words = `--scenario dwindle --nodes 3 --time 20 --with rate=2 --seed ${seed}`
   expect(await resultOf(join(copy, 'members.yaml'), words)).toMatch(/^(illegal|invariant|stuck)\//)
   expect(await resultOf(join(import.meta.dirname, 'library/members.yaml'), words)).toBe('valid')
+})
+
+test('slow syncs do not make the run of a store that never syncs vacuous', { tags: ['long'] }, async () => {
+  const system = writeStores(mkdtempSync(join(root, 'beginner-')))
+  const words = '--set bug=no-sync --faults partition,disk:slow --scenario handover --nodes 3 --with rate=2 --seed'
+  const planFor = (seed: string) => plansOfCommand(['simulate', '--system', system, ...words.split(' '), seed])[0]!
+  const seeds = Array.from({ length: 20 }, (_none, at) => `v5-${at}`)
+  const seed = seeds.find((each) => faultsOf(planFor(each)).some(({ target }) => target.isOfSyncs))
+  expect(await resultOf(system, `${words} ${seed}`)).toBe('valid')
 })

@@ -12,7 +12,9 @@ export interface CoveredFunction {
 /** A source file that a node has loaded. It lacks the functions within a function that has not run. */
 export interface CoveredFile {
   readonly file: string
-  /** The lengths of its code. There are several if the file was edited meanwhile, which may have moved its functions. */
+  /** The file that was loaded, such as a bundle. */
+  readonly compiled: string
+  /** The lengths of that file. There are several if it was edited meanwhile, which may have moved its functions. */
   readonly lengths: readonly number[]
   readonly functions: readonly CoveredFunction[]
 }

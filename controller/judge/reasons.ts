@@ -260,9 +260,11 @@ export function vacuousReasons(
   const effects = evidence.filter(({ effect }) => effect !== undefined).length
   if (plan.hasDrawnFaults && effects >= enoughEffects) return []
   const needless = needlessFaults(plan, result)
-  const kinds = [...new Set(evidence.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
+  // Slow syncs only accompany other faults, and a store may never sync.
+  const required = evidence.filter(({ planned }) => !planned.target.isOfSyncs)
+  const kinds = [...new Set(required.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
   return kinds.flatMap((kind) => {
-    const ofKind = evidence.filter(({ planned }) => planned.fault === kind)
+    const ofKind = required.filter(({ planned }) => planned.fault === kind)
     if (ofKind.some(({ effect }) => effect !== undefined)) return []
     if (effects > 0 && ofKind.some(({ isUnsimulated }) => isUnsimulated)) return []
     if (effects > 0 && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []

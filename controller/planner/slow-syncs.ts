@@ -8,6 +8,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep } from '../../nemesis/plan/scenario.ts'
 import { workloadFor } from '../plan/parts.ts'
 import type { Seed } from '../plan/seed.ts'
+import { supportOf } from '../plan/subject.ts'
 import { wantedFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
 import { allows } from './scenarios/script.ts'
@@ -21,7 +22,9 @@ export function withSlowSyncs(plan: Plan, ranges: Ranges, { isVaried }: Seed): P
   if (!isVaried || !runsPrograms || scenarios === undefined || known.disk !== disk) return plan
   const { names } = wantedFaults(ranges, workloadFor(kind, plan.workload.name, inline))
   const random = seededRandom(plan.seed).fork('slow syncs')
-  if (!allows(names, 'disk:slow') || !random.chance(share)) return plan
+  const isAllowed = allows(names, 'disk:slow') && supportOf(ranges.subject, plan.system)('disk:slow') === undefined
+  // Slow syncs would distort the share of successes.
+  if (!isAllowed || plan.availability !== undefined || !random.chance(share)) return plan
   const slowSyncs = (): BeginStep => ({
     step: 'begin',
     as: 'syncs',

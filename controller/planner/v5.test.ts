@@ -31,6 +31,8 @@ test.each<[string, Partial<PlanOptions>, string?]>([
   ['real processes', { isSimulated: false }],
   ['a list of faults without disks and deaths', { faults: ['partition', 'pause'] }],
   ['deaths of single nodes', { faults: ['partition', 'kill:leader'] }],
+  ['a required availability', { availability: 0.5 }],
+  ['a program without disks', { system: 'calibration/systems/maelstrom.yaml', workload: 'unique-ids' }],
   ['v4 seeds', {}, 'v4-'],
 ])('neither is drawn with %s', { tags: ['slow'] }, (_what, options, prefix) => {
   const plans = plansOf(options, prefix)

@@ -15,7 +15,7 @@ export interface Job {
   readonly isDiscarded: boolean | undefined
   readonly keepsMessages: boolean | undefined
   readonly takesStacks: boolean | undefined
-  readonly coversFunctions?: boolean | undefined
+  readonly coversFunctions: boolean
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined

@@ -9,7 +9,7 @@ import { FunctionTally } from '../../results/summaries/functions.ts'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
-import { runSimulated } from './simulate.ts'
+import { closeIdleProcesses, runSimulated } from './simulate.ts'
 
 const repository = join(import.meta.dirname, '../..')
 const root = mkdtempSync(join(tmpdir(), 'faultline-functions-'))
@@ -72,14 +72,18 @@ async function neverRan(tally: FunctionTally, dir: string, options?: Partial<Pla
   return (tally.summary()?.neverRan ?? []).map(({ name, file, line }) => `${name} ${basename(file)}:${line}`).sort()
 }
 
+const commonJs = (source: string): string =>
+  source.replace(/import (.*) from (.*)/g, 'const $1 = require($2)').replace('export ', '')
+
 test('a function counts as run from the first run that calls it, and coverage changes no run', async () => {
-  const dir = project('store.mjs', store(), 'node store.mjs')
+  const dir = project('store.cjs', commonJs(store()), 'node store.cjs')
   const restarts = { faults: ['kill'], durationMs: 6000 }
-  // Coverage then starts in a process that has already compiled and called the functions.
+  // This leaves a process that has compiled and called the functions without coverage.
+  closeIdleProcesses()
   const plain = await runSimulated(planFor(dir, restarts))
   const tally = new FunctionTally()
-  expect(await neverRan(tally, dir)).toEqual(['lost store.mjs:23', 'recover store.mjs:8', 'takeSnapshot store.mjs:16'])
-  expect(await neverRan(tally, dir, restarts)).not.toContain('recover store.mjs:8')
+  expect(await neverRan(tally, dir)).toEqual(['lost store.cjs:23', 'recover store.cjs:8', 'takeSnapshot store.cjs:16'])
+  expect(await neverRan(tally, dir, restarts)).not.toContain('recover store.cjs:8')
   expect((await runSimulated(planFor(dir, restarts), { coversFunctions: true })).digest).toBe(plain.digest)
   expect(tally.lcov()).toContain('FN:16,takeSnapshot\n')
   expect(tally.lcov()).toMatch(/FNDA:1,write\nFNDA:0,takeSnapshot\n.*DA:11,1\nDA:16,0\nDA:17,0\nDA:18,0\n/s)
@@ -105,6 +109,20 @@ test.each([
     `recover ${file}:8`,
     `takeSnapshot ${file}:16`,
   ])
+})
+
+test('a byte order mark moves no function', { tags: ['long'] }, async () => {
+  const dir = project('store.mjs', `\uFEFF${store()}function unused() {}`, 'node store.mjs')
+  expect(await neverRan(new FunctionTally(), dir)).toContain('unused store.mjs:26')
+})
+
+test('a source in two bundles does not count as edited', () => {
+  const tally = new FunctionTally()
+  const functions = (hasRun: boolean) => [{ name: 'shared', line: 1, column: 1, endLine: 2, hasRun }]
+  tally.add(
+    ['a.js', 'b.js'].map((compiled, at) => ({ file: 'x.ts', compiled, lengths: [at], functions: functions(at === 0) })),
+  )
+  expect(tally.summary()).toEqual({ runs: 1, total: 1, neverRanCount: 0, neverRan: [] })
 })
 
 test('a file that is edited between two runs is left out', { tags: ['long'] }, async () => {

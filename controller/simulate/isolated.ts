@@ -34,16 +34,27 @@ const repeated = new Set<string>()
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
   const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, cutoff, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome), keepsInterrupted, onProgress } = options
-  const { coversFunctions, keepsMessages, takesStacks } = options
+  const { coversFunctions = false, keepsMessages, takesStacks } = options
   const isObserved = onTrace !== undefined || onSystem !== undefined
-  const job = { plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved, cutoff, keepsMessages, takesStacks }
-  let simulator = inspect ? new Simulator(flags) : takeSimulator(flags)
+  const job = {
+    plan,
+    failFast,
+    ignoresStalls,
+    inspect,
+    isDiscarded,
+    isObserved,
+    cutoff,
+    keepsMessages,
+    takesStacks,
+    coversFunctions,
+  }
+  let simulator = inspect ? new Simulator(flags) : takeSimulator(flags, { coversFunctions })
   const inNewProcess = (again: PlainJob): Promise<Simulated> => {
     simulator.close()
     simulator = new Simulator(flags)
     return simulator.simulate(again, { signal, onProgress })
   }
-  const first = await simulator.simulate({ ...job, coversFunctions }, options)
+  const first = await simulator.simulate(job, options)
   const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
   // The report of a runaway node has its lines already, and its storm would take millions of stacks.
   const needsStacks = outcomes[first.run.outcome.outcome].exitCode === 1 && first.run.outcome.outcome !== 'runaway'
@@ -68,9 +79,7 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
     if ('trace' in each) onTrace?.(...each.trace)
     else onSystem?.(each.event)
   }
-  // A repetition has no coverage, like a replay.
-  const { functions } = first.run
-  return { ...run, ...(functions && { functions }) }
+  return run
 }
 
 /** Tests what the responses of the plan's system mean. Rejects like `simulateIsolated`. */

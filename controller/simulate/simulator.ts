@@ -28,10 +28,10 @@ const knownLoops = new Map<string, SourceLine>()
 /** The processes that wait for a plan. There are never more than have been busy at once. */
 let idle: Simulator[] = []
 
-/** Returns a process that waits, or else a new one. */
-export function takeSimulator(flags: readonly string[]): Simulator {
+/** Returns a process that waits, or else a new one. V8 misses the calls of code that it compiled before its coverage began. */
+export function takeSimulator(flags: readonly string[], { coversFunctions = false } = {}): Simulator {
   const key = keyOf(flags)
-  for (const each of idle) if (each.key !== key) each.close()
+  for (const each of idle) if (each.key !== key || (coversFunctions && !each.hasCoverage)) each.close()
   idle = idle.filter(({ isOpen }) => isOpen)
   return idle.pop() ?? new Simulator(flags)
 }
@@ -51,6 +51,8 @@ export class Simulator {
   /** What it was started with. */
   readonly key: string
   isOpen = true
+  /** Whether its first request has asked for the coverage of functions. */
+  hasCoverage: boolean | undefined
   readonly #child: ChildProcess
   readonly #channel: Socket
   readonly #watchdog: Socket
@@ -106,6 +108,7 @@ export class Simulator {
 
   async send(request: Request, { signal, keepsInterrupted, onProgress }: Watching): Promise<Response> {
     const { seed } = 'plan' in request ? request.plan : request.responsesOf
+    this.hasCoverage ??= 'plan' in request && request.coversFunctions === true
     let timer: NodeJS.Timeout | undefined
     const interrupt = (): void => {
       if (!keepsInterrupted) return this.close()

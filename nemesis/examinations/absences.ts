@@ -73,7 +73,7 @@ function* afterRestart(exam: ActiveExamination, { fault }: FaultTask, absent: re
   const nodes = membersOf(system).filter((node) => !absent.includes(node))
   const areReady = (): boolean => nodes.every((node) => schedule.isReady(node))
   if (!(yield* polling(() => areReady() || !exam.canWork(), patience.stallMs)) || !exam.canWork()) return undefined
-  const faults = [{ fault, text: absent.toSorted().join(', ') }]
+  const faults = [{ fault, text: `${absent.toSorted().join(', ')}, after all nodes had died` }]
   const absence = yield* awaitMajority(exam, { nodes, absent: absent.toSorted(), faults }, exam.nowUs)
   if (absence?.servedBy !== undefined) yield* exam.read(nodes, absence.servedBy)
   return absence

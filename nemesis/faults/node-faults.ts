@@ -226,7 +226,9 @@ function latencyUs({ draw }: Target): number {
 
 /** The longest ones outlast an election. */
 function otherFilesUs(target: Target): number {
-  return seededRandom(target.draw).fork('other files').pick([latencyUs(target), 1_000_000, 8_000_000])
+  return seededRandom(target.draw)
+    .fork('other files')
+    .pick([latencyUs(target), 1_000_000, 8_000_000])
 }
 
 function slowText(target: Target): string {

@@ -184,8 +184,10 @@ function whyIneffective(
  */
 function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): readonly BeginStep[] {
   const own = begins.filter(({ fault, on }) => on !== undefined || needs.includes(fault))
-  // The only fault of `single` comes after any slow links.
-  return own.length > 0 ? own : begins.filter(({ fault }) => fault !== 'weather').slice(0, 1)
+  // The only fault of `single` comes after any slow links and syncs.
+  return own.length > 0
+    ? own
+    : begins.filter(({ fault, target }) => fault !== 'weather' && !target.isOfSyncs).slice(0, 1)
 }
 
 /** Whether a scenario reaches its situation even if this fault, which it does not wait for, has no effect. */

@@ -18,7 +18,9 @@ export interface FunctionSummary {
 }
 
 interface Merged {
-  readonly lengths: Set<number>
+  /** By the file that was loaded. */
+  readonly lengths: Map<string, number>
+  isEdited: boolean
   readonly functions: Map<string, CoveredFunction>
 }
 
@@ -31,10 +33,13 @@ export class FunctionTally {
 
   add(covered: readonly CoveredFile[]): void {
     this.#runs++
-    for (const { file, lengths, functions } of covered) {
-      const merged: Merged = this.#files.get(file) ?? { lengths: new Set(), functions: new Map() }
+    for (const { file, compiled, lengths, functions } of covered) {
+      const merged: Merged = this.#files.get(file) ?? { lengths: new Map(), isEdited: false, functions: new Map() }
       this.#files.set(file, merged)
-      for (const length of lengths) merged.lengths.add(length)
+      for (const length of lengths) {
+        merged.isEdited ||= length !== (merged.lengths.get(compiled) ?? length)
+        merged.lengths.set(compiled, length)
+      }
       for (const each of functions) {
         const key = `${each.line}:${each.column} ${each.name}`
         if (!merged.functions.get(key)?.hasRun) merged.functions.set(key, each)
@@ -50,7 +55,7 @@ export class FunctionTally {
     const neverRan = all
       .filter(({ hasRun }) => !hasRun)
       .sort((a, b) => Number(!a.name) - Number(!b.name) || lengthOf(b) - lengthOf(a))
-    const edited = [...this.#files].flatMap(([file, { lengths }]) => (lengths.size > 1 ? file : [])).sort()
+    const edited = [...this.#files].flatMap(([file, { isEdited }]) => (isEdited ? file : [])).sort()
     return {
       runs: this.#runs,
       total: all.length,
@@ -74,7 +79,7 @@ export class FunctionTally {
 
   #sorted(): [file: string, functions: CoveredFunction[]][] {
     return [...this.#files]
-      .filter(([, { lengths }]) => lengths.size <= 1)
+      .filter(([, { isEdited }]) => !isEdited)
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([file, { functions }]) => [
         file,

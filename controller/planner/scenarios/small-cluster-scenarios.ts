@@ -17,7 +17,8 @@ export const smallClusterScenarios: Readonly<Record<string, Scenario>> = {
       const reachesOne = s.random.chance(0.7)
       // This shows whether the system has learners, without which it could not grow again.
       if (reachesOne) s.finish(s.change('replace'))
-      for (let voters = s.nodes; voters > 2; voters--) s.finish(s.change(anyRemoval(s), { fewestVoters: 2 }))
+      for (let voters = s.nodes; voters > 2; voters--)
+        s.finish(s.change(s.random.pick(['remove', 'remove', 'remove-leader']), { fewestVoters: 2 }))
       const leader = s.choose('leader', 1)
       if (s.random.chance(0.6)) disturb(s, s.random.chance(0.5) ? leader : s.choose('follower', 1, [leader]))
       if (reachesOne) {
@@ -34,15 +35,14 @@ export const smallClusterScenarios: Readonly<Record<string, Scenario>> = {
   },
 }
 
-function anyRemoval(s: Script): 'remove' | 'remove-leader' {
-  return s.random.pick(['remove', 'remove', 'remove-leader'])
-}
-
-/** The two voters may lose their link before the change has committed. */
+/**
+ * The two voters may lose their link before the change has committed. The leader stays, because etcd-io/raft documents
+ * that its follower may never learn of the commit otherwise.
+ */
 function removeSecond(s: Script): void {
   const leader = s.choose('leader', 1)
   const cut = s.random.chance(0.3) ? s.hit('partition', leader) : undefined
-  const removal = s.change(anyRemoval(s), { fewestVoters: 1 })
+  const removal = s.change('remove', { fewestVoters: 1 })
   if (cut) {
     s.write(leader, 3)
     s.wait(0.3, 1.5)

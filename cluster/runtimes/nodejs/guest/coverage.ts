@@ -28,7 +28,7 @@ interface Script {
 
 const takes = { firstEvents: 20, growth: 1.5 }
 
-/** It lasts as long as its process, and so includes all runs since its start. */
+/** It must start before the first program of its process, and includes all runs since then. */
 export class FunctionCoverage {
   static active: FunctionCoverage | undefined
   readonly #session = new Inspector.Session()
@@ -95,11 +95,12 @@ export class FunctionCoverage {
     if (script === undefined || !existsSync(file)) return []
     const all = [...script.functions.values()]
     const unplaced = all.filter((each) => !('place' in each))
-    const positionAt = unplaced.length === 0 ? undefined : positionsIn(file)
+    const positionAt = unplaced.length === 0 ? undefined : positionsIn(file, script)
     for (const each of unplaced) each.place = positionAt && this.#placeOf(each, positionAt)
     const placed = all.flatMap(({ place, hasRun }) => (place ? { ...place, hasRun } : []))
     return [...Map.groupBy(placed, (each) => each.file)].map(([source, functions]) => ({
       file: shownPath(source),
+      compiled: shownPath(file),
       lengths: [...script.lengths],
       functions: functions.map(({ file: _file, ...others }) => others),
     }))
@@ -121,8 +122,11 @@ export class FunctionCoverage {
   }
 }
 
-function positionsIn(file: string): (offset: number) => Position {
-  const starts = [0, ...Array.from(codeOf(file).matchAll(/\n/g), ({ index }) => index + 1)]
+function positionsIn(file: string, { lengths }: Script): (offset: number) => Position {
+  const text = codeOf(file)
+  // Only the loader of CommonJS keeps a byte order mark.
+  const code = lengths.has(text.length) ? text : text.replace(/^\uFEFF/, '')
+  const starts = [0, ...Array.from(code.matchAll(/\n/g), ({ index }) => index + 1)]
   return (offset) => {
     const line = starts.findLastIndex((start) => start <= offset)
     return { file, line: line + 1, column: offset - (starts[line] ?? 0) + 1 }
