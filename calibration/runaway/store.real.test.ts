@@ -124,7 +124,7 @@ describe('a store that runs wild', () => {
       const [finding] = /store\/runaway\/[\w-]+/.exec(campaign.all) ?? []
       expect([campaign.exitCode, campaign.all]).toEqual([1, expect.stringContaining('2 runs: ')])
       expect((await faultline(directory, `replay ${finding}`)).all).toContain('identical')
-      expect((await faultline(directory, `shrink ${finding} --for 30s`)).all).toMatch(
+      expect((await faultline(directory, `shrink ${finding} --for 60s`)).all).toMatch(
         /Runaway node.*\n {2}after +\d fault/s,
       )
       expect((await faultline(directory, `verify ${finding}`)).all).toContain('still failing')

@@ -95,7 +95,10 @@ describe.each(archives)('what the archive %s holds', (archive) => {
       expect(code).toBe(summary.exitCode)
       expect(summaryOf(run)).toMatchObject(summary) // New fields are welcome.
       const { title, example } = summaryOf(run)
-      expect(out).toContain(`${text.split(':')[0]}: ${title}\n${example.replaceAll('\n\n', '\n')}\n`)
+      // The cause comes between the first line and a quoted log.
+      const [first = '', ...log] = example.replace(/ (The log of \S+ ends with:\n)/, '\n$1').split(/\n+/)
+      expect(out).toContain(`${text.split(':')[0]}: ${title}\n${first}\n`)
+      expect(out).toContain(`${log.join('\n')}\n`)
       // The wording has changed, but each number of the released headline is still there.
       const numbersIn = (line = '') => line.match(/\d+(?:[.,]\d+)*/g) ?? []
       expect(numbersIn(`${title} ${example}`)).toEqual(expect.arrayContaining(numbersIn(text.split('\n')[0])))

@@ -40,7 +40,7 @@ function outcomeIn(root: string) {
 
 test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['long'] }, async () => {
   const { code, out } = await typed('simulate', ...calmCampaign, '--runs', '6', '--jobs', '2', '--root', 'six')
-  expect(out).toMatch(/^6 of 6 runs left, from seed v4-1; the campaign is in /)
+  expect(out).toMatch(/^6 of 6 runs left, from seed v5-1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)
   expect(code).toBe(0)
 })
@@ -139,7 +139,7 @@ test('with --for, a campaign begins no run after that time', { tags: ['long'] },
   const startMs = performance.now()
   const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calmCampaign)
   expect(performance.now() - startMs).toBeLessThan(20_000)
-  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v4-1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
+  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v5-1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
 })
 
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
@@ -150,11 +150,11 @@ test('after Ctrl-C a campaign finishes its current runs and prints its report, b
   child.stdout.on('data', (text) => {
     out += text
   })
-  await eventually('the begin', () => out.includes('from seed v4-1'))
+  await eventually('the begin', () => out.includes('from seed v5-1'))
   child.kill('SIGINT')
   const { exitCode, stdout } = await child
   const [, next, runs] =
-    /^interrupted; continue with --first-seed v4-(\d+)\n(\d+) runs?: \d+ valid; /m.exec(stdout) ?? []
+    /^interrupted; continue with --first-seed v5-(\d+)\n(\d+) runs?: \d+ valid; /m.exec(stdout) ?? []
   expect([exitCode, Number(next)]).toEqual([2, Number(runs) + 1])
 })
 

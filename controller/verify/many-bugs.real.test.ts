@@ -36,7 +36,8 @@ function project(store: string, from = '../fixtures/stores') {
 }
 
 const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
-const twoBugs = 'simulate --system two-bugs.yaml --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
+const twoBugs =
+  'simulate --system two-bugs.yaml --first-seed v4-1 --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
 const [term, writes] = ['two-bugs/invariant/term-went-back', 'two-bugs/illegal/missing-write']
 
 test('a store with two bugs is fixed one bug at a time, by the last line of each answer', long, async () => {
@@ -121,8 +122,9 @@ test(
   long,
   async () => {
     const { typed, edit, statuses } = project('crashing')
+    // An expected crash restarts after a second, which must fit into the recovery.
     const flags =
-      '--runs 1 --jobs 1 --faults none --scenario none --workload register --time 4 --clients 2 --recovery 1000'
+      '--runs 1 --jobs 1 --faults none --scenario none --workload register --time 4 --clients 2 --recovery 3000'
     await typed(`simulate --system crashing.yaml ${flags}`)
     const [name] = String(statuses()).split(' ')
     const expectUndecided = async (text: RegExp) =>

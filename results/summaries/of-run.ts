@@ -5,7 +5,7 @@ import { join, parse } from 'node:path'
 import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
-import { headlineOf } from '../report/headline/headline.ts'
+import { exampleWithOutput, headlineOf } from '../report/headline/headline.ts'
 import { type ListedProblem, listedProblems, problemLines } from '../report/headline/problems.ts'
 import { withLinksKept } from '../report/links.ts'
 import { reportHtml } from '../report/page.ts'
@@ -186,7 +186,8 @@ export function summaryOf(
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestOutage(operations, plan, outcome)
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
-  const { title, example, output } = headlineOf(run.outcome)
+  const headline = headlineOf(run.outcome)
+  const { title } = headline
   const problems = listedProblems(run.outcome)
   const { bug } = plan.system
   const { git, revision, systemVersion: version } = environment
@@ -197,7 +198,7 @@ export function summaryOf(
     passed: outcome?.outcome === 'valid',
     exitCode: outcomes[outcome?.outcome ?? 'unknown'].exitCode,
     title,
-    example: [example, ...output].join('\n'),
+    example: exampleWithOutput(headline),
     cause: outcome?.cause ?? 'the run ended before its history was checked',
     ...(outcome?.why === undefined ? {} : { why: outcome.why }),
     ...(anomaly === undefined

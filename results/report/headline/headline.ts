@@ -87,6 +87,11 @@ export function linesBelowTitle({ example, cause, clues, output }: Headline): st
   return [example, cause, ...clues.map(({ text }) => `  ${text}`), ...output].filter((line) => line !== '')
 }
 
+/** The field `example` of a summary. The sentence that introduces a log stays in its first line. */
+export function exampleWithOutput({ example, output }: Headline): string {
+  return [example, ...output].join('\n').replace(/^(.*\.)\n(The log of \S+ ends with:\n)/, '$1 $2')
+}
+
 /** The whole headline. Its first line has all sentences. */
 export function explanationOf(judged: Judged): string {
   const { title, example, cause, clues, output } = headlineOf(judged)

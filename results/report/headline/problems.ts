@@ -2,7 +2,7 @@
 import type { Outcome } from '../../store/outcome.ts'
 import { type Problem, problemsOf } from '../../store/problems.ts'
 import { count, moment } from '../wording/figures.ts'
-import { headlineOf, nameOf, outcomeTitles, ruleTitle } from './headline.ts'
+import { exampleWithOutput, headlineOf, nameOf, outcomeTitles, ruleTitle } from './headline.ts'
 
 export interface ListedProblem extends Pick<Problem, 'outcome' | 'type' | 'name' | 'count' | 'isAfterFault'> {
   /** The name, with the damage if that was counted. */
@@ -23,7 +23,6 @@ export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
       problem.rule !== undefined && problems.some((other) => other !== problem && other.name === problem.name)
     const title = `${problemTitle(problem)}${isShared ? `, rule ${problem.rule}` : ''}`
     const { outcome, type, name, count: all, isAfterFault, timesUs } = problem
-    const { example, output } = headlineOf(problem)
     const [firstUs] = timesUs
     return {
       outcome,
@@ -34,7 +33,7 @@ export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
       ...(problem.anomaly?.damage !== undefined && { damage: problem.anomaly.damage }),
       ...(firstUs !== undefined && { firstUs }),
       ...(isAfterFault !== undefined && { isAfterFault }),
-      example: [example, ...output].join('\n'),
+      example: exampleWithOutput(headlineOf(problem)),
     }
   })
 }
