@@ -210,7 +210,8 @@ function factsOf(
   sought: Sought,
 ): Needs & Pick<Reproducer, 'aimsAtRule' | 'planFile' | 'passMs'> {
   const { plan, outcome, evidence } = run
-  const { speed } = run.environment
+  // A node that ran wild has taken most of the run's time, and a pass has no such node.
+  const speed = sought.failure.outcome === 'runaway' ? undefined : run.environment.speed
   const lengthMs = historyTimeUs(plan.durationMs * 1000, outcome?.examinations) / 1000
   const focused =
     outcome && focusedOn(plan.system.name, outcome, ({ signature }) => signature === sought.failure.signature)
