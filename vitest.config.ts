@@ -59,8 +59,10 @@ const common = {
   maxWorkers: '100%',
   // Files share what they load; each cleans up after itself.
   isolate: false,
-  // The processes and threads that tests start share compiled code, which halves their start-up time.
   env: {
+    // Commands colour their output where `CI` is set, even into a pipe.
+    NO_COLOR: '1',
+    // The processes and threads that tests start share compiled code, which halves their start-up time.
     NODE_COMPILE_CACHE: join(tmpdir(), 'faultline-test-compile-cache'),
     XDG_CACHE_HOME: join(tmpdir(), `faultline-test-cache-${process.getuid?.()}`),
   },
