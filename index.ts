@@ -5,14 +5,15 @@ import type { VerifyOptions, VerifyResult } from './controller/library/verify.ts
 
 export type { OptionSpec } from './cluster/base/settings.ts'
 export { UsageError } from './cluster/base/usage.ts'
-export { type ClientProgram, program } from './cluster/clients/client-program.ts'
+export { type ClientProgram, program } from './cluster/definitions/clients/client-program.ts'
 export {
   type HttpClient,
   HttpError,
   type HttpOptions,
   http,
   httpLines,
-} from './cluster/clients/http.ts'
+} from './cluster/definitions/clients/http.ts'
+export { type CommandFaultDefinition, defineFault, type FaultDefinition } from './cluster/definitions/define-fault.ts'
 export {
   type ClientOf,
   type CommandLine,
@@ -32,11 +33,10 @@ export {
   type SystemDefinition,
   type TypedDefinition,
 } from './cluster/definitions/definition.ts'
-export { type CommandFaultDefinition, defineFault, type FaultDefinition } from './cluster/faults/define-fault.ts'
-export type { Decode, DecodeContext, Decoded, MessageFormats } from './cluster/messages/formats.ts'
+export type { Fault } from './cluster/interfaces/fault.ts'
+export { AttemptFailed, type FaultContext } from './cluster/interfaces/fault-code.ts'
+export type { Decode, DecodeContext, Decoded, MessageFormats } from './cluster/interfaces/message-formats.ts'
 export { type ClusterDefinition, defineCluster } from './cluster/runtimes/already-running/definition.ts'
-export type { Fault } from './cluster/system/fault.ts'
-export { AttemptFailed, type FaultContext } from './cluster/system/fault-code.ts'
 export type { RunOptions, RunResult, VerifyOptions, VerifyResult }
 
 /**

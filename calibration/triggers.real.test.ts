@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
-import { type HeldMessage, heldMessages } from '../cluster/system/hold.ts'
+import { type HeldMessage, heldMessages } from '../cluster/interfaces/hold.ts'
 import { checkedPlan } from '../controller/plan/read-plan.ts'
 import { Script } from '../controller/planner/scenarios/script.ts'
 import { runSimulated } from '../controller/simulate/simulate.ts'

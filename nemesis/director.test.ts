@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import type { MemberState } from '../cluster/interfaces/members.ts'
 import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
-import type { MemberState } from '../cluster/system/members.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { Director } from './director.ts'
 import type { Step } from './plan/scenario.ts'

@@ -5,7 +5,7 @@
 
 import type { Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
-import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
+import { membersOf, type NodeId, type System, votersOf } from '../cluster/interfaces/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { Coroutine, type Waiting } from './coroutine.ts'
 import type { Examination } from './plan/examination.ts'

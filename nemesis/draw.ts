@@ -1,7 +1,7 @@
 /** Draws faults at fixed times. Each chosen fault occurs; some overlap, and some wait for an event. */
 
 import type { Random } from '../cluster/base/random.ts'
-import { drawTarget } from '../cluster/system/fault.ts'
+import { drawTarget } from '../cluster/interfaces/fault.ts'
 import type { PlannedFault, Trigger } from './plan/plan.ts'
 import { type FaultNames, isMembership, parseFault } from './registry.ts'
 

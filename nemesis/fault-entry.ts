@@ -1,8 +1,8 @@
 /** The state of one fault in the schedule, and the evidence that it took effect. */
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
-import type { Fault } from '../cluster/system/fault.ts'
-import type { System } from '../cluster/system/system.ts'
-import type { SystemEvent } from '../cluster/system/system-event.ts'
+import type { Fault } from '../cluster/interfaces/fault.ts'
+import type { System } from '../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import type { StepFault } from './disk-steps/step-deaths.ts'
 import { eventsOfFault } from './fault-events.ts'
 import { powerLossOf } from './faults/node-faults.ts'

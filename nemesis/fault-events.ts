@@ -1,9 +1,9 @@
 /** Selects the events of the system that belong to one fault, from which its evidence is made. */
 
-import type { Link } from '../cluster/system/controls.ts'
-import type { Action } from '../cluster/system/fault.ts'
-import type { NodeId } from '../cluster/system/system.ts'
-import type { SystemEvent } from '../cluster/system/system-event.ts'
+import type { Link } from '../cluster/interfaces/controls.ts'
+import type { Action } from '../cluster/interfaces/fault.ts'
+import type { NodeId } from '../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import type { BegunFault } from './faults/shared-controls.ts'
 import type { ResolvedTarget } from './plan/plan.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { type ClusterView, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
-import type { Direction } from '../cluster/system/fault-target.ts'
+import { type ClusterView, resolveAt, resolveNodes } from '../cluster/interfaces/fault.ts'
+import type { Direction } from '../cluster/interfaces/fault-target.ts'
 import { resolveCut, resolveLinks } from './faults/link-faults.ts'
 import { builtInFaults, faults } from './registry.ts'
 

@@ -1,10 +1,10 @@
 /** The built-in faults, and how a user chooses among these and their own. */
 
 import { lookUp, setting, UsageError } from '../cluster/base/usage.ts'
-import { type Fault, nodePicks, type OwnFault } from '../cluster/system/fault.ts'
-import type { Place, Target } from '../cluster/system/fault-target.ts'
-import type { NodeId } from '../cluster/system/system.ts'
-import type { SystemKind } from '../cluster/system/system-kind.ts'
+import { type Fault, nodePicks, type OwnFault } from '../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../cluster/interfaces/fault-target.ts'
+import type { NodeId } from '../cluster/interfaces/system.ts'
+import type { SystemKind } from '../cluster/interfaces/system-kind.ts'
 import { diskStep } from './disk-steps/fault.ts'
 import { membership, moveLeader, wipe } from './faults/change-faults.ts'
 import { hold } from './faults/hold-fault.ts'

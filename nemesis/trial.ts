@@ -1,7 +1,7 @@
 /** Tries one fault on a system that has no clients and no other faults, for `check-system`. */
 import type { Clock } from '../cluster/base/clock.ts'
-import type { Fault } from '../cluster/system/fault.ts'
-import type { System } from '../cluster/system/system.ts'
+import type { Fault } from '../cluster/interfaces/fault.ts'
+import type { System } from '../cluster/interfaces/system.ts'
 import { moveLeader } from './faults/change-faults.ts'
 import { upgrade } from './faults/restart-faults.ts'
 import { Schedule } from './schedule.ts'

@@ -7,7 +7,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlink
 import { delimiter, dirname, join, resolve } from 'node:path'
 import type { JsonTestResults } from 'vitest/node'
 import { $ } from 'zx'
-import { whyNoNamespaces } from '../cluster/fixtures/namespaces.ts'
+import { whyNoNamespaces } from '../cluster/machine/namespaces.fixture.ts'
 import { onBareMachine } from './bare-machine.ts'
 
 const isRoot = process.getuid?.() === 0

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { $, which } from 'zx'
-import { adminPath } from '../cluster/fixtures/namespaces.ts'
+import { adminPath } from '../cluster/machine/namespaces.fixture.ts'
 import { shareOfCommit, shares } from './shares.ts'
 
 /** Debian's packages, by a program or file that each one contains. Tests that need a missing one are skipped, and say so. */

@@ -1,9 +1,9 @@
 /** Records the messages of the built-in store, in the words of the Raft paper. */
 
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import type { WireListener, WireMessage } from '../../cluster/interfaces/wire.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
-import type { WireListener, WireMessage } from '../../cluster/messages/wire.ts'
 import type { Message } from '../../cluster/raft-kv/raft/message.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { planOf } from '../../controller/planner/planner.ts'
 import { simulateHere } from '../../controller/simulate/simulate-here.ts'
 

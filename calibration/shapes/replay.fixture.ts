@@ -1,9 +1,9 @@
 /** Sends recorded messages as bytes of another shape through the decoder, and audits them. */
 import assert from 'node:assert/strict'
-import { MessageAudit, type MessageAuditResult } from '../../cluster/audit/messages/audit.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
+import type { TappedConnection } from '../../cluster/interfaces/wire.ts'
+import { MessageAudit, type MessageAuditResult } from '../../cluster/messages/audit/audit.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
-import type { TappedConnection } from '../../cluster/messages/wire.ts'
 import { arrayForms, type Draft, habits, withArrays } from './habits.fixture.ts'
 import type { Body, Recorded, Recording } from './recording.fixture.ts'
 

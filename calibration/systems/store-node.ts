@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { createServer, request as httpRequest } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { KvRequest, Value } from '../../cluster/system/operation.ts'
+import type { KvRequest, Value } from '../../cluster/interfaces/operation.ts'
 import { changesOf, type Lease, type Transfer } from '../../cluster/systems/requests.ts'
 import { openLog } from './store-log.ts'
 

@@ -1,7 +1,7 @@
 /** A small store that is correct in several layouts, and has one bug for each kind of fault. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { operationsFor } from '../../cluster/clients/signatures.ts'
+import { operationsFor } from '../../cluster/definitions/clients/signatures.ts'
 import { type ClientProgram, type DefinedNode, defineSystem, http } from '../../index.ts'
 import type { NodeConfig } from './store-node.ts'
 

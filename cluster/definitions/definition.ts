@@ -4,14 +4,14 @@
  */
 
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
-import type { MessageFormats } from '../messages/formats.ts'
-import type { StopSignal } from '../processes/process-tree.ts'
-import type { AuditSettings } from '../system/audit-settings.ts'
-import type { DefinedNode } from '../system/defined-node.ts'
-import type { Fault } from '../system/fault.ts'
-import type { TxnPart } from '../system/operation.ts'
-import type { PromisedIsolation, Promises, Protocol } from '../system/system-kind.ts'
-import type { ReturnedBy, ValueOf, WorkloadSpec } from '../system/workload-spec.ts'
+import type { AuditSettings } from '../interfaces/audit-settings.ts'
+import type { DefinedNode } from '../interfaces/defined-node.ts'
+import type { Fault } from '../interfaces/fault.ts'
+import type { MessageFormats } from '../interfaces/message-formats.ts'
+import type { TxnPart } from '../interfaces/operation.ts'
+import type { PromisedIsolation, Promises, Protocol } from '../interfaces/system-kind.ts'
+import type { ReturnedBy, ValueOf, WorkloadSpec } from '../interfaces/workload-spec.ts'
+import type { StopSignal } from '../machine/processes/process-tree.ts'
 
 export type { DefinedNode }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { membersIn } from '../clients/change-requests.ts'
 import { checkDefinition, definitionWarnings } from './check-definition.ts'
+import { membersIn } from './clients/change-requests.ts'
 import type { SystemDefinition } from './definition.ts'
 import { hostnameAdvice, hostTable, unknownHostIn, unknownHosts } from './host-names.ts'
 import { assignPorts, definedNodes } from './nodes.ts'

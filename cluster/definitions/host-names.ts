@@ -1,6 +1,6 @@
 /** The names under which nodes find each other, and the advice for a name that no node has. */
 import { DefinitionError } from '../base/definition-error.ts'
-import type { DefinedNode } from '../system/defined-node.ts'
+import type { DefinedNode } from '../interfaces/defined-node.ts'
 
 /** The address of each name, in lower case. */
 export type HostTable = ReadonlyMap<string, string>

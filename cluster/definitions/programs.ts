@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { execaSync } from '../base/lazy-packages.ts'
-import { readable } from '../processes/program-output.ts'
+import { readable } from '../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
 
 /** Returns the path of the first program of this name on `PATH`, or else in one of the `fallbacks`. */

@@ -1,7 +1,7 @@
 /** Compares the tables of `docs/definitions.md` with the schemas that load definitions. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { condition } from '../clients/conditions.ts'
+import { condition } from './clients/conditions.ts'
 import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
 import { clusterFile, maelstromFile, sender, systemFile } from './yaml/schema.ts'
 

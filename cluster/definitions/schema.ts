@@ -2,9 +2,9 @@
 import * as v from 'valibot'
 import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../base/schema.ts'
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
-import type { MessageFormats } from '../messages/formats.ts'
-import { stopSignals } from '../processes/process-tree.ts'
-import { type AuditSettings, fieldRoles, messageKinds, messageRules } from '../system/audit-settings.ts'
+import { type AuditSettings, fieldRoles, messageKinds, messageRules } from '../interfaces/audit-settings.ts'
+import type { MessageFormats } from '../interfaces/message-formats.ts'
+import { stopSignals } from '../machine/processes/process-tree.ts'
 import type { LogEventName, MaelstromDefinition, Members, StartStep, SystemDefinition } from './definition.ts'
 
 /** Makes the compiler check that a schema has exactly the fields of a type. */

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { loadModule } from '../base/modules.ts'
 import { isObject } from '../base/schema.ts'
-import type { Decode, MessageFormats } from './formats.ts'
+import type { Decode, MessageFormats } from '../interfaces/message-formats.ts'
 
 /** Formats as JSON, with the file of `decode` in place of the function. */
 export interface PortableFormats {

@@ -1,4 +1,4 @@
-import type { WireMessage } from './wire.ts'
+import type { WireMessage } from '../interfaces/wire.ts'
 
 /** All maps use one property. With a symbol each, every run would add hidden classes, and slow down all readers of messages. */
 const entries = Symbol('entries')

@@ -1,7 +1,7 @@
 /** What simulated campaigns of the Raft store draw. */
 
 import type { Random } from '../base/random.ts'
-import type { Search, World } from '../system/runtime.ts'
+import type { Search, World } from '../interfaces/runtime.ts'
 import type { RaftKvOptions } from './node/options.ts'
 
 const percent = { 3: 42, 5: 42, 4: 8, 7: 5, 1: 3 }

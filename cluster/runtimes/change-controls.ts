@@ -1,10 +1,10 @@
 /** The controls that change a cluster, for nodes that the tester starts. In a simulation, they run as the tester. */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Controls, LeadershipControl } from '../system/controls.ts'
-import type { EventWithoutTime } from '../system/events.ts'
-import type { Member, MemberRequests, MembersControl } from '../system/members.ts'
-import type { NodeId } from '../system/system.ts'
+import type { Controls, LeadershipControl } from '../interfaces/controls.ts'
+import type { EventWithoutTime } from '../interfaces/events.ts'
+import type { Member, MemberRequests, MembersControl } from '../interfaces/members.ts'
+import type { NodeId } from '../interfaces/system.ts'
 
 /** The requests that change a cluster. Each exists if the system has it. */
 export interface Changes {

@@ -7,8 +7,8 @@ import { defineSystem, SurelyFailed, type SystemDefinition } from '../definition
 import { definedNodes } from '../definitions/nodes.ts'
 import { listening } from '../definitions/yaml/client.fixture.ts'
 import { templateDefinition } from '../definitions/yaml/template.ts'
-import type { EventWithoutTime } from '../system/events.ts'
-import type { ChangeReply } from '../system/members.ts'
+import type { EventWithoutTime } from '../interfaces/events.ts'
+import type { ChangeReply } from '../interfaces/members.ts'
 import { definedChanges } from './defined-changes.ts'
 import { Scheduler } from './sim/scheduler.ts'
 

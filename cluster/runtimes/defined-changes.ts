@@ -1,11 +1,11 @@
 /** Changes a cluster through the fields `members` and `moveLeader` of its definition, on real processes and in simulation. */
 import type { Clock } from '../base/clock.ts'
-import { memberRequests, type RequestOptions, sendChange } from '../clients/change-requests.ts'
+import { memberRequests, type RequestOptions, sendChange } from '../definitions/clients/change-requests.ts'
 import type { DefinedNode, Members, SystemDefinition } from '../definitions/definition.ts'
 import { type NodeViews, nodeNamed, type Roster } from '../definitions/nodes.ts'
-import type { LeadershipControl } from '../system/controls.ts'
-import type { EventWithoutTime } from '../system/events.ts'
-import type { NodeId } from '../system/system.ts'
+import type { LeadershipControl } from '../interfaces/controls.ts'
+import type { EventWithoutTime } from '../interfaces/events.ts'
+import type { NodeId } from '../interfaces/system.ts'
 import type { Changes, MemberChanges } from './change-controls.ts'
 
 export interface DefinedCluster extends Pick<RequestOptions, 'definition' | 'signal' | 'guard'> {

@@ -1,7 +1,8 @@
 /** Decides what it means that a node has exited without being killed. Real and simulated processes share these rules. */
-import type { Exit } from '../processes/children.ts'
-import type { StopSignal } from '../processes/process-tree.ts'
-import { type Death, isDefect, isListed, isProgramError } from '../system/crashes.ts'
+
+import { type Death, isDefect, isListed, isProgramError } from '../interfaces/crashes.ts'
+import type { Exit } from '../machine/processes/children.ts'
+import type { StopSignal } from '../machine/processes/process-tree.ts'
 import type { LastWords } from './last-words.ts'
 
 export type NodeDeath = Omit<Death, 'type' | 'node' | 'timeUs'>

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { addSecret } from '../base/secrets.ts'
-import type { Exit } from '../processes/children.ts'
-import { crashName } from '../system/crashes.ts'
+import { crashName } from '../interfaces/crashes.ts'
+import type { Exit } from '../machine/processes/children.ts'
 import { watchLog } from './last-words.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'last-words-'))

@@ -1,11 +1,11 @@
 /** Reads what a node wrote to its log before it exited. */
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
+import { type LastError, lastErrorIn } from '../base/last-error.ts'
 import { masked } from '../base/secrets.ts'
-import type { Exit } from '../processes/children.ts'
-import { type LastError, lastErrorIn } from '../processes/last-error.ts'
-import { readable } from '../processes/program-output.ts'
-import type { Death } from '../system/crashes.ts'
+import type { Death } from '../interfaces/crashes.ts'
+import type { Exit } from '../machine/processes/children.ts'
+import { readable } from '../machine/processes/program-output.ts'
 
 export type LastWords = Pick<Death, 'error' | 'errorKind' | 'frame' | 'logEnd'>
 

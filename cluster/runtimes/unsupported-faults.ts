@@ -3,9 +3,9 @@
 import type { OptionSpec, Options } from '../base/settings.ts'
 import { upgradeOptions } from '../base/upgrade.ts'
 import type { SystemDefinition } from '../definitions/definition.ts'
-import { whyNoTracing } from '../disk/tracer/traced-disk.ts'
-import type { RaftMapping } from '../system/audit-settings.ts'
-import type { Reasons } from '../system/runtime.ts'
+import type { RaftMapping } from '../interfaces/audit-settings.ts'
+import type { Reasons } from '../interfaces/runtime.ts'
+import { whyNoTracing } from '../machine/disk/tracer/traced-disk.ts'
 
 /** For systems whose messages travel over TCP. */
 export const hiddenByTcp: Reasons = {

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { http } from '../clients/http.ts'
+import { http } from '../definitions/clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { withSimulation } from '../runtimes/nodejs/runtime.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'

@@ -1,7 +1,7 @@
 /** The client and the definition of dqlite, against a server that sends prepared responses. */
 import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
-import { isSurelyFailed } from '../clients/client-connection.ts'
+import { isSurelyFailed } from '../definitions/clients/client-connection.ts'
 import type { DefinedNode } from '../definitions/definition.ts'
 import { dqliteSystem } from './dqlite.ts'
 import { DqliteClient } from './dqlite-client.ts'

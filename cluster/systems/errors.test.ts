@@ -1,7 +1,7 @@
 /** Which errors of the built-in clients count as `fail`. All others leave an operation indeterminate. */
 import { MongoNetworkError, MongoServerError, MongoWriteConcernError } from 'mongodb'
 import { expect, test } from 'vitest'
-import { isSurelyFailed } from '../clients/client-connection.ts'
+import { isSurelyFailed } from '../definitions/clients/client-connection.ts'
 import { operationsByWorkload } from '../runtimes/maelstrom/operations.ts'
 import type { MaelstromClient } from '../runtimes/maelstrom/router.ts'
 import { classify } from './mongodb.ts'

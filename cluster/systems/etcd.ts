@@ -1,4 +1,4 @@
-import { type HttpBody, type HttpClient, HttpError, http, httpLines } from '../clients/http.ts'
+import { type HttpBody, type HttpClient, HttpError, http, httpLines } from '../definitions/clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { compact } from './faults/etcd-compact.ts'

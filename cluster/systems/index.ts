@@ -1,6 +1,7 @@
 /** The systems under test, by name. A new system needs a file and a line here. */
+
+import type { SystemKind } from '../interfaces/system-kind.ts'
 import { maelstromPrograms } from '../runtimes/maelstrom/system.ts'
-import type { SystemKind } from '../system/system-kind.ts'
 import { antietcdSystem } from './antietcd.ts'
 import { cowsqlSystem, dqliteSystem } from './dqlite.ts'
 import { etcdSystem } from './etcd.ts'

@@ -12,15 +12,15 @@ import type { CommandLine, MaelstromDefinition, SystemDefinition } from '../defi
 import { definedIn, type InProject } from '../definitions/project/project-files.ts'
 import { commandInProject } from '../definitions/project/start-command.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
+import type { MessageFormats } from '../interfaces/message-formats.ts'
+import type { SystemKind } from '../interfaces/system-kind.ts'
 import { protobufDecoder } from '../messages/decode/protobuf.ts'
-import type { MessageFormats } from '../messages/formats.ts'
 import {
   type ClusterDefinition,
   checkCluster,
   clusterTemplate,
   isCluster,
 } from '../runtimes/already-running/definition.ts'
-import type { SystemKind } from '../system/system-kind.ts'
 
 const codeExtensions = ['.ts', '.mts', '.js', '.mjs', '.cjs', '.cts']
 const dataExtensions = ['.yaml', '.yml', '.json']

@@ -1,7 +1,7 @@
 import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
 import { findProgram } from '../definitions/programs.ts'
+import type { PromisedIsolation } from '../interfaces/system-kind.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
-import type { PromisedIsolation } from '../system/system-kind.ts'
 import type { Transfer } from './requests.ts'
 import { asOrdinaryUser, balances, rollbackStates, type SqlTransaction, sqlLevel, transact, transfer } from './sql.ts'
 

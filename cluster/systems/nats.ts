@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DirectStreamAPI } from '@nats-io/jetstream'
-import { http } from '../clients/http.ts'
+import { http } from '../definitions/clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 

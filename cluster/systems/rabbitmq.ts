@@ -1,4 +1,4 @@
-import { http } from '../clients/http.ts'
+import { http } from '../definitions/clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { asOrdinaryUser } from './sql.ts'

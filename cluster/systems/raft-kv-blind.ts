@@ -3,15 +3,15 @@
  * about. The nodes have their default options and write no traces, and a bug brings no settings with it.
  */
 import { fileURLToPath } from 'node:url'
-import { type HttpBody, type HttpClient, HttpError, http } from '../clients/http.ts'
+import { type HttpBody, type HttpClient, HttpError, http } from '../definitions/clients/http.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { compileCache } from '../processes/children.ts'
-import { attemptsPerTimeout } from '../program/session-client.ts'
+import { reasonIn } from '../interfaces/runtime.ts'
+import type { SystemKind } from '../interfaces/system-kind.ts'
+import { compileCache } from '../machine/processes/children.ts'
 import type { NodePlace } from '../runtimes/local/host.ts'
+import { attemptsPerTimeout } from '../runtimes/session-client.ts'
 import { processRuntime, thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { hiddenByTcp } from '../runtimes/unsupported-faults.ts'
-import { reasonIn } from '../system/runtime.ts'
-import type { SystemKind } from '../system/system-kind.ts'
 import { blackBoxRuntime } from './raft-kv.ts'
 import { withRetries } from './raft-kv-retries.ts'
 

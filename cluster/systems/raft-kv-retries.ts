@@ -1,11 +1,11 @@
 /** Gives the definition of `raft-kv-blind` a client that retries in a session, as the library of a real store would. */
 
-import { type HttpClient, HttpError, http } from '../clients/http.ts'
+import { type HttpClient, HttpError, http } from '../definitions/clients/http.ts'
 import { type DefinedNode, defineSystem, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
-import { realClock } from '../processes/clock.ts'
-import { type ApiConnection, SessionClient } from '../program/session-client.ts'
-import type { Output, Request, Value } from '../system/operation.ts'
-import type { SessionSettings } from '../system/runtime.ts'
+import type { Output, Request, Value } from '../interfaces/operation.ts'
+import type { SessionSettings } from '../interfaces/runtime.ts'
+import { realClock } from '../machine/processes/clock.ts'
+import { type ApiConnection, SessionClient } from '../runtimes/session-client.ts'
 
 interface RetryingClient extends HttpClient {
   perform(request: Request): Promise<Output>

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { workload } from '../fixtures/workload.ts'
-import { realClock } from '../processes/clock.ts'
+import { workload } from '../interfaces/workload.fixture.ts'
+import { realClock } from '../machine/processes/clock.ts'
 import { raftKvSystem } from './raft-kv.ts'
 
 test('a system of processes audits the traces that its nodes have written', async () => {

@@ -3,13 +3,19 @@
  * when one of them runs.
  */
 
-import { attemptsPerTimeout } from '../program/session-client.ts'
+import {
+  type ClusterSettings,
+  type Reasons,
+  reasonIn,
+  type Search,
+  type SimulatedRuntime,
+} from '../interfaces/runtime.ts'
+import { allReports, type SystemKind } from '../interfaces/system-kind.ts'
 import { bugs } from '../raft-kv/bugs/index.ts'
 import { raftKvOptions, staleReplicaOptions } from '../raft-kv/node/options.ts'
 import { search } from '../raft-kv/search.ts'
+import { attemptsPerTimeout } from '../runtimes/session-client.ts'
 import { fixedCluster, hiddenByTcp, noLinks, whyNoUpgrade } from '../runtimes/unsupported-faults.ts'
-import { type ClusterSettings, type Reasons, reasonIn, type Search, type SimulatedRuntime } from '../system/runtime.ts'
-import { allReports, type SystemKind } from '../system/system-kind.ts'
 
 export { bugs }
 

@@ -1,6 +1,6 @@
 /** What the SQL databases have in common: their start by an ordinary user, their levels, and their transactions. */
 import { type CommandLine, type DefinedNode, SurelyFailed } from '../definitions/definition.ts'
-import type { TxnPart } from '../system/operation.ts'
+import type { TxnPart } from '../interfaces/operation.ts'
 import { changesOf, type Transfer } from './requests.ts'
 
 /** The servers refuse to run as root. In a user namespace, root has another number. */

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { CoverageItem } from '../../results/situations/coverage.ts'
 import { emptyTally, type Tally } from '../../results/situations/tally.ts'

@@ -1,5 +1,5 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import {
   type Coverage,

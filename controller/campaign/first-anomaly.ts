@@ -5,7 +5,7 @@
 import pc from 'picocolors'
 import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { type Mode, SimulationRefused } from '../../cluster/system/runtime.ts'
+import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { readSmallFiles } from '../../results/store/load.ts'

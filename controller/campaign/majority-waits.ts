@@ -2,7 +2,7 @@
  * Decides how long the runs of a campaign on real processes wait for a majority. Only one of them waits in vain for the
  * whole bound. Later runs wait for a multiple of the failovers that were measured, and cannot fail for that.
  */
-import { promisedProgress } from '../../cluster/system/system-kind.ts'
+import { promisedProgress } from '../../cluster/interfaces/system-kind.ts'
 import { failoverBoundMs, stallMs } from '../../nemesis/examinations/bound.ts'
 import { measuredFailoverUs } from '../../nemesis/plan/examination.ts'
 import { isFailure } from '../../results/store/outcome.ts'

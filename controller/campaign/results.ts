@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
-import { realDisk } from '../../cluster/disk/disk.ts'
+import { realDisk } from '../../cluster/machine/disk/disk.ts'
 // biome-ignore lint/style/noRestrictedImports: the test applies the log of a released node.
 import { decodeSessionCommand, isSessionPayload } from '../../cluster/raft-kv/kv/sessions.ts'
 // biome-ignore lint/style/noRestrictedImports: the test applies the log of a released node.

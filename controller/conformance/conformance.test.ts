@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { caseCount, sampled } from '../../scripts/case-count.ts'

@@ -1,6 +1,6 @@
-/** What a simulated runtime owes to `cluster/messages/wire.ts`. */
+/** What a simulated runtime owes to `cluster/interfaces/wire.ts`. */
 import { expect, test } from 'vitest'
-import { WireLog } from '../../cluster/network/fixtures/wire-log.ts'
+import { WireLog } from '../../cluster/machine/network/fixtures/wire-log.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
 import { simulateHere } from '../simulate/simulate-here.ts'

@@ -1,12 +1,12 @@
-/** The contract of `cluster/system/runtime.ts`, which every runtime must keep. The system must serve `register`, and survive kills and pauses. */
+/** The contract of `cluster/interfaces/runtime.ts`, which every runtime must keep. The system must serve `register`, and survive kills and pauses. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { realClock } from '../../cluster/processes/clock.ts'
-import type { Reply, Request } from '../../cluster/system/operation.ts'
-import type { System } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { Reply, Request } from '../../cluster/interfaces/operation.ts'
+import type { System } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import { realClock } from '../../cluster/machine/processes/clock.ts'
 import { SharedControls } from '../../nemesis/faults/shared-controls.ts'
 import { type Plan, setupOf } from '../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'

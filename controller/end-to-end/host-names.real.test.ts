@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { whyNoNamespaces } from '../../cluster/fixtures/namespaces.ts'
+import { whyNoNamespaces } from '../../cluster/machine/namespaces.fixture.ts'
 import { launch } from '../fixtures/launch.ts'
 
 const noNamespaces = whyNoNamespaces()

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { freePorts } from '../../cluster/network/free-ports.ts'
+import { freePorts } from '../../cluster/machine/network/free-ports.ts'
 import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 /** Tests of `faultline node`, which starts a single node by hand. */

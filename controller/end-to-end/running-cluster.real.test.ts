@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
-import { adminPath, whyNoNamespaces } from '../../cluster/fixtures/namespaces.ts'
+import { adminPath, whyNoNamespaces } from '../../cluster/machine/namespaces.fixture.ts'
 
 const noNamespaces = whyNoNamespaces('etcd')
 const directory = mkdtempSync(join(tmpdir(), 'faultline-running-'))

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isInstalled } from '../../cluster/definitions/check-definition.ts'
-import { freePorts } from '../../cluster/network/free-ports.ts'
+import { freePorts } from '../../cluster/machine/network/free-ports.ts'
 import { writeCertificate } from '../../cluster/runtimes/third-party/fixtures/certificate.ts'
 import { eventually } from '../fixtures/launch.ts'
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { adminPath, whyNoNamespaces } from '../../cluster/fixtures/namespaces.ts'
+import { adminPath, whyNoNamespaces } from '../../cluster/machine/namespaces.fixture.ts'
 
 const noNamespaces = whyNoNamespaces('etcd', 'iptables', 'ssh', 'sshd')
 

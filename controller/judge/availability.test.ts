@@ -1,6 +1,6 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { planProblem } from '../../nemesis/plan/plan-schema.ts'
 import { checkedOptions } from '../library/options.ts'

@@ -3,8 +3,8 @@
  * tester had made its node unreachable, so a system is blamed only for what a running node failed to do.
  */
 import type { Matched } from 'porcupine-ts/formats'
-import type { Link } from '../../cluster/system/controls.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { Link } from '../../cluster/interfaces/controls.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { count, moment, plural, share, shortened } from '../../results/report/wording/figures.ts'
 import { outcomeOf, shownOperation } from '../../results/store/operations.ts'

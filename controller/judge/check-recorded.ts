@@ -1,7 +1,7 @@
 /** Prepares a history that another tool has recorded for the check of a built-in workload, such as `broadcast`. */
 import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
-import { resultOf } from '../../cluster/system/operation.ts'
-import { conform, OtherWorkload } from '../../cluster/system/workload-spec.ts'
+import { resultOf } from '../../cluster/interfaces/operation.ts'
+import { conform, OtherWorkload } from '../../cluster/interfaces/workload-spec.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 

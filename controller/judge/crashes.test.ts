@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Death } from '../../cluster/system/crashes.ts'
+import type { Death } from '../../cluster/interfaces/crashes.ts'
 import { crashProblems } from './crashes.ts'
 
 const death: Death = { type: 'node-dead', timeUs: 1, node: 'n2', wanted: false, how: 'exit 1', exitCode: 1 }

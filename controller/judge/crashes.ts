@@ -1,6 +1,6 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
-import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { crashName, crashText, type Death } from '../../cluster/interfaces/crashes.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { type FaultEvidence, isStillActive } from '../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../../results/report/headline/headline.ts'
 import { count, moment, shortened } from '../../results/report/wording/figures.ts'

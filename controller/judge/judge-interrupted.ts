@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { crashesIn } from '../../cluster/system/crashes.ts'
+import { crashesIn } from '../../cluster/interfaces/crashes.ts'
 import { cleanRun } from '../../results/store/clean.ts'
 import { endsWithinLine, lockDirectory, reasonOf } from '../../results/store/disk.ts'
 import { type RunRow, readRow, readRows } from '../../results/store/list/run-list.ts'

@@ -1,7 +1,7 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
 import type { CheckOptions } from 'porcupine-ts'
 import type { Matched } from 'porcupine-ts/formats'
-import type { AuditResult } from '../../cluster/system/system.ts'
+import type { AuditResult } from '../../cluster/interfaces/system.ts'
 import { effectsText } from '../../nemesis/faults/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { originOf } from '../../results/origin/origin.ts'

@@ -1,7 +1,7 @@
 /** Finds the errors in the logs of the nodes, and tells those that began with the faults from those of a healthy cluster. */
 import { stripVTControlCharacters } from 'node:util'
-import { readable } from '../../cluster/processes/program-output.ts'
-import type { QuotedLine } from '../../cluster/system/system.ts'
+import type { QuotedLine } from '../../cluster/interfaces/system.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { noMessage, ofFaults, patternOf } from '../../results/origin/clues/log-lines.ts'
 import { virtualStamp } from '../../results/report/panels/log-clock.ts'

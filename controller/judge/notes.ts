@@ -1,5 +1,5 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
-import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
+import { crashText, failedExitsIn, joinNotes } from '../../cluster/interfaces/crashes.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { sparedNotes } from '../../nemesis/faults/node-faults.ts'
 import { stopNotes } from '../../nemesis/faults/restart-faults.ts'

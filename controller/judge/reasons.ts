@@ -1,8 +1,8 @@
 /** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
 import type { Matched } from 'porcupine-ts/formats'
-import { TrialError } from '../../cluster/clients/trial.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { TrialError } from '../../cluster/definitions/clients/trial.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { isOfExamination, planTimeUs } from '../../nemesis/plan/examination.ts'
 import type { FaultEvidence, HungNodes, Plan } from '../../nemesis/plan/plan.ts'
 import { refusalsText } from '../../nemesis/recovery/refusals.ts'

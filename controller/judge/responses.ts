@@ -1,6 +1,6 @@
 /** Adds to a judged run what its clients have seen besides the history: which node responded, and with what. */
 import { isSecretName } from '../../cluster/base/secrets.ts'
-import { readable } from '../../cluster/processes/program-output.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
 import type { Responses } from '../../workloads/clients/responses.ts'
 import type { SessionResult } from '../session/result.ts'

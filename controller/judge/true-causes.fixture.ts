@@ -3,8 +3,8 @@
  * with `results/origin/`, so that a mistake there does not recur here.
  */
 import { type Matched, matched } from 'porcupine-ts/formats'
-import type { Link } from '../../cluster/system/controls.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { Link } from '../../cluster/interfaces/controls.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Problem } from '../../results/store/problems.ts'
 import type { SimulatedRun } from '../simulate/simulate.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Origin, OriginKind } from '../../results/store/origin.ts'
 import type { Problem } from '../../results/store/outcome.ts'
 import { undoneNameNotes } from './undone-names.ts'

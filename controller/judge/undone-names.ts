@@ -1,6 +1,6 @@
 /** Says when a failure may depend on a power cut that has undone the creation, renaming or removal of a file. */
-import type { MessageRule } from '../../cluster/system/audit-settings.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { MessageRule } from '../../cluster/interfaces/audit-settings.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { OriginKind } from '../../results/store/origin.ts'
 import type { Problem } from '../../results/store/outcome.ts'
 

@@ -2,7 +2,7 @@
  * Finds what a valid run of a black box has hardly tested. Such a run stays `valid`: its history is, and a system with a
  * fixed primary never fails over. The warnings become part of its headline.
  */
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Outcome, Warning } from '../../results/store/outcome.ts'
 import { electionsIn, type Failover } from './liveness/failover.ts'
 

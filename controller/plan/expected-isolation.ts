@@ -1,7 +1,7 @@
 /** The isolation level that a run expects: the one that the system promises for its settings, unless another is given. */
 import { isolationLevels } from 'porcupine-ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 

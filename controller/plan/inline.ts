@@ -1,7 +1,7 @@
 /** Gives names to the system, workload and faults that a program passes to `run` as objects, because plans are data. */
 
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { Fault } from '../../cluster/system/fault.ts'
+import type { Fault } from '../../cluster/interfaces/fault.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { readDefinition } from '../../cluster/systems/load.ts'
 import { faults as builtInFaults } from '../../nemesis/registry.ts'

@@ -6,15 +6,15 @@ import { obstacleToNodeSimulation, obstacleToProcesses } from '../../cluster/bas
 import { isObject } from '../../cluster/base/schema.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../cluster/base/usage.ts'
+import type { Fault } from '../../cluster/interfaces/fault.ts'
+import { type Mode, SimulationRefused } from '../../cluster/interfaces/runtime.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { runningCluster } from '../../cluster/runtimes/already-running/cluster.ts'
 import { isCluster } from '../../cluster/runtimes/already-running/definition.ts'
 import { maelstromSystem } from '../../cluster/runtimes/maelstrom/system.ts'
 import { remedyForRefusal } from '../../cluster/runtimes/nodejs/remedies.ts'
 import { withSimulation } from '../../cluster/runtimes/nodejs/runtime.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
-import type { Fault } from '../../cluster/system/fault.ts'
-import { type Mode, SimulationRefused } from '../../cluster/system/runtime.ts'
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import {
   defaultExportOf,

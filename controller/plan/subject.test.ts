@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { reasonIn } from '../../cluster/interfaces/runtime.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { fixedCluster } from '../../cluster/runtimes/unsupported-faults.ts'
-import { reasonIn } from '../../cluster/system/runtime.ts'
 import { planOf } from '../planner/planner.ts'
 import { inlineSystem } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'

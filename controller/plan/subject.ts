@@ -2,10 +2,10 @@
 
 import { type KnownBug, type RunSettings, readOptions } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
+import type { Fault } from '../../cluster/interfaces/fault.ts'
+import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/interfaces/runtime.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { portableFormats } from '../../cluster/messages/decode-file.ts'
-import type { Fault } from '../../cluster/system/fault.ts'
-import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/system/runtime.ts'
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { hold } from '../../nemesis/faults/hold-fault.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from './options.ts'

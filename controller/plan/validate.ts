@@ -3,7 +3,7 @@
 import { optionsToStore, readOptions } from '../../cluster/base/settings.ts'
 import { withUpgradeSpecs } from '../../cluster/base/upgrade.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
-import { type Mode, onMachine } from '../../cluster/system/runtime.ts'
+import { type Mode, onMachine } from '../../cluster/interfaces/runtime.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan/plan.ts'
 import { faultIn, isExtra, nameIn } from '../../nemesis/registry.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'

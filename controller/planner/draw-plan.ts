@@ -1,7 +1,7 @@
 /** The second step of the planner: draws a plan from the ranges and a seed. */
 
 import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
-import { reportsLeaders } from '../../cluster/system/system-kind.ts'
+import { reportsLeaders } from '../../cluster/interfaces/system-kind.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan/plan.ts'
 import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
 import { workloadFor } from '../plan/parts.ts'

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import { assumeMachine } from '../../cluster/system/runtime.ts'
+import { assumeMachine } from '../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { Steering } from '../batch/steering.ts'

@@ -1,6 +1,6 @@
 /** Decides which runs of version 4 are examined, and which faults their examinations may use. */
 import { seededRandom } from '../../cluster/base/random.ts'
-import { promisedProgress } from '../../cluster/system/system-kind.ts'
+import { promisedProgress } from '../../cluster/interfaces/system-kind.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { workloadFor } from '../plan/parts.ts'
 import type { Seed } from '../plan/seed.ts'

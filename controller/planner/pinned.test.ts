@@ -1,7 +1,7 @@
 /** Seeds of versions 2 to 4 give the plans of their first release, which computed the stored hashes. Never edit them. */
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
-import { assumeMachine } from '../../cluster/system/runtime.ts'
+import { assumeMachine } from '../../cluster/interfaces/runtime.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { Steering } from '../batch/steering.ts'
 import { hashOf, hashOfPlans, hashOfSteeredPlans, type OptionNames } from './v1/fixtures/pinned.ts'

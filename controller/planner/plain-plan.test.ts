@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { reasonIn } from '../../cluster/system/runtime.ts'
+import { reasonIn } from '../../cluster/interfaces/runtime.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { faultsOf } from '../../nemesis/plan/plan.ts'

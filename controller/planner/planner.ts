@@ -2,7 +2,7 @@
 
 import { seededRandom } from '../../cluster/base/random.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
-import type { Runtime } from '../../cluster/system/runtime.ts'
+import type { Runtime } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { nameIn } from '../../nemesis/registry.ts'
 import type { PlanOptions } from '../plan/options.ts'

@@ -5,7 +5,7 @@
 
 import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
-import type { Search } from '../../cluster/system/runtime.ts'
+import type { Search } from '../../cluster/interfaces/runtime.ts'
 import { changes, nameIn } from '../../nemesis/registry.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloads } from '../../workloads/index.ts'

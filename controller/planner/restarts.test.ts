@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { defineFault } from '../../cluster/faults/define-fault.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { faultsOf } from '../../nemesis/plan/plan.ts'
 import { named } from '../plan/inline.ts'

@@ -1,6 +1,6 @@
 /** What version 5 of the seeds adds to a plan, and when it must not. */
 import { beforeAll, expect, test } from 'vitest'
-import { assumeMachine } from '../../cluster/system/runtime.ts'
+import { assumeMachine } from '../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { planProblem } from '../../nemesis/plan/plan-schema.ts'
 import type { PlanOptions } from '../plan/options.ts'

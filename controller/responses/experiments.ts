@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { type Call, resultIn, type Sent } from '../../cluster/clients/calls.ts'
-import type { Request } from '../../cluster/system/operation.ts'
-import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
+import { type Call, resultIn, type Sent } from '../../cluster/definitions/clients/calls.ts'
+import type { Request } from '../../cluster/interfaces/operation.ts'
+import type { Connection, NodeId, System } from '../../cluster/interfaces/system.ts'
 import { isSilent } from '../../nemesis/recovery/baseline.ts'
 
 /** A change of a key that no other experiment uses. */

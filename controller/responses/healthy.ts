@@ -3,10 +3,10 @@
  * has happened to the key. A definition that misreads a refusal would make a correct store look illegal.
  */
 
-import { looksRefused } from '../../cluster/clients/yaml-advice.ts'
-import type { Json, Request } from '../../cluster/system/operation.ts'
-import { type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
-import { probeValue, scratchRequests } from '../../cluster/system/workload-spec.ts'
+import { looksRefused } from '../../cluster/definitions/clients/yaml-advice.ts'
+import type { Json, Request } from '../../cluster/interfaces/operation.ts'
+import { type NodeId, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
+import { probeValue, scratchRequests } from '../../cluster/interfaces/workload-spec.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import {
   claimsChange,

@@ -1,8 +1,8 @@
 /** Collects the responses of isolated nodes. They include refusals that a healthy cluster never sends. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Call } from '../../cluster/clients/calls.ts'
-import { type System, servingNodesOf } from '../../cluster/system/system.ts'
-import { scratchRequests } from '../../cluster/system/workload-spec.ts'
+import type { Call } from '../../cluster/definitions/clients/calls.ts'
+import { type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
+import { scratchRequests } from '../../cluster/interfaces/workload-spec.ts'
 import { type CutCalls, cutMs } from './experiments.ts'
 import type { Subject } from './healthy.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Call } from '../../cluster/clients/calls.ts'
-import type { Reply, Request } from '../../cluster/system/operation.ts'
+import type { Call } from '../../cluster/definitions/clients/calls.ts'
+import type { Reply, Request } from '../../cluster/interfaces/operation.ts'
 import { judgeIsolated } from './verdicts.ts'
 
 const write = { f: 'write', key: 'k', value: 5 }

@@ -1,8 +1,8 @@
 /** Judges the experiments of `healthy.ts` and `isolated.ts`, and words what a definition lacks. */
 
-import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../cluster/clients/calls.ts'
-import { isSuccess } from '../../cluster/clients/http.ts'
-import { unwrittenAdvice } from '../../cluster/clients/trial-messages.ts'
+import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../cluster/definitions/clients/calls.ts'
+import { isSuccess } from '../../cluster/definitions/clients/http.ts'
+import { unwrittenAdvice } from '../../cluster/definitions/clients/trial-messages.ts'
 import {
   acknowledgedCondition,
   differsFromAbsent,
@@ -10,8 +10,8 @@ import {
   refusalCondition,
   successCondition,
   yamlAdvice,
-} from '../../cluster/clients/yaml-advice.ts'
-import { readable } from '../../cluster/processes/program-output.ts'
+} from '../../cluster/definitions/clients/yaml-advice.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 import { type CutCalls, claimsChange, hasEffect, isNew, type Observed } from './experiments.ts'
 
 export interface Finding {

@@ -1,7 +1,7 @@
 /** Decides the outcome of a real run, and adds the notes that only real runs have. */
 import { basename } from 'node:path'
 import { changedOptions } from '../../cluster/base/settings.ts'
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { maskedOutcome } from '../../results/store/store.ts'

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { lstatSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { System } from '../../cluster/system/system.ts'
+import type { System } from '../../cluster/interfaces/system.ts'
 import { cleanAfterDeath, cleanDirectory, cleanRun } from '../../results/store/clean.ts'
 import { cutLogs, limitLogs, longLogNotes } from '../../results/store/log-limit.ts'
 import type { RunDirectory } from './directory.ts'

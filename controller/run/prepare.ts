@@ -1,8 +1,9 @@
 /** The first step of a real run: checks that it can run here, and creates its directory and its nodes. */
-import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
+
 import type { Clock } from '../../cluster/base/clock.ts'
 import { storedOptions } from '../../cluster/base/secrets.ts'
-import { realClock } from '../../cluster/processes/clock.ts'
+import { realClock } from '../../cluster/machine/processes/clock.ts'
+import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
 import { faultsOf, type Plan, setupOf } from '../../nemesis/plan/plan.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { campaignsRootOf, type Revision } from '../../results/store/run.ts'
 import { inlineSystem } from '../plan/parts.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
+import type { Json } from '../../cluster/interfaces/operation.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { Json } from '../../cluster/system/operation.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { examplePlan } from '../../results/store/examples.fixture.ts'
 import { bank } from '../../workloads/built-in/bank.ts'

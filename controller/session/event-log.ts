@@ -1,5 +1,5 @@
 /** The events of the system, with their times on the history's clock. */
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 
 /** Holds events back until time 0 is known. Those from before it have negative times. */
 export class EventLog {

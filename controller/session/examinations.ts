@@ -7,11 +7,11 @@
  *   away from the calm cluster.
  */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import type { Cancel } from '../../cluster/base/clock.ts'
-import type { MemberState } from '../../cluster/system/members.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { promisedProgress } from '../../cluster/system/system-kind.ts'
+import type { MemberState } from '../../cluster/interfaces/members.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import { promisedProgress } from '../../cluster/interfaces/system-kind.ts'
+import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
 import { stallMs } from '../../nemesis/examinations/bound.ts'
 import { Examiner } from '../../nemesis/examinations/examiner.ts'
 import type { Patience } from '../../nemesis/examinations/patience.ts'

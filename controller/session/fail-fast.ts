@@ -1,8 +1,8 @@
 /** Watches the history during the run. For `--fail-fast`, it also freezes the nodes to keep their state at a violation. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { NodeId, System } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { NodeId, System } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { SessionResult } from './result.ts'
 import type { Alarm, Watcher } from './watcher.ts'
 

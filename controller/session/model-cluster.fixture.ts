@@ -1,7 +1,8 @@
 /** Runs a session against a model of a replicated store, which has elections and quorums but no messages. */
+
+import type { NodeId, NodeStatus } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { NodeId, NodeStatus } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'

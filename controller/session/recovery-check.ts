@@ -1,7 +1,7 @@
 /** Checks that a system recovers from the faults of a run: it serves again, its nodes catch up, and no node hangs. */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { System } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { System } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Patience } from '../../nemesis/examinations/patience.ts'
 import type { Plan, Recovery } from '../../nemesis/plan/plan.ts'
 import { checkFullRecovery } from '../../nemesis/recovery/absent-nodes.ts'

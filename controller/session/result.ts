@@ -1,6 +1,6 @@
 /** The result of a session, and the parts of it that must be requested or counted. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Death } from '../../cluster/system/crashes.ts'
+import type { Death } from '../../cluster/interfaces/crashes.ts'
 import {
   type MessageCounts,
   membersOf,
@@ -8,8 +8,8 @@ import {
   type NodeStatus,
   type System,
   servingNodesOf,
-} from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+} from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { type Examined, historyTimeUs } from '../../nemesis/plan/examination.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan/plan.ts'
 import type { Baseline } from '../../nemesis/recovery/baseline.ts'

@@ -1,5 +1,5 @@
 /** Gives a system with slow operations more time to recover. The plan keeps its value, so the plan of each seed stays the same. */
-import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { defaults } from '../plan/options.ts'
 

@@ -1,7 +1,7 @@
 /** The sweep: kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
-import type { LeaderTracker } from '../../cluster/system/events.ts'
-import { membersOf, votersOf } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { LeaderTracker } from '../../cluster/interfaces/events.ts'
+import { membersOf, votersOf } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { triggerEventOf } from '../../nemesis/schedule.ts'
 import { type FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 

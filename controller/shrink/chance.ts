@@ -1,5 +1,5 @@
 /** Compares passes in a row with an earlier rate. The head of `controller/verify/comparison.ts` has the argument. */
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 
 const risk = 0.05

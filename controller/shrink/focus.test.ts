@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan/plan.ts'
 import { planProblem } from '../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../results/findings/failures.ts'

@@ -1,7 +1,7 @@
 /** The plans of a search. Each one repeats a few faults until the system fails, so a longer run fails more often. */
 
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { idInRound } from '../../nemesis/plan/fault-id.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../nemesis/plan/scenario.ts'

@@ -1,7 +1,7 @@
 /** Gives a simulated run new random numbers at each branch of its plan, and fingerprints the run before the last one. */
 import { createHash } from 'node:crypto'
 import { type Random, seededRandom, switchingRandom } from '../../cluster/base/random.ts'
-import type { Branch } from '../../cluster/system/runtime.ts'
+import type { Branch } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 
 /** The plan of a run that equals that of `plan` until the branch, and has other operations and timings from there. */

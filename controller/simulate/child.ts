@@ -5,8 +5,8 @@ import { format } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
+import { SimulationRefused } from '../../cluster/interfaces/runtime.ts'
 import { setKnownLoops, startWatchdog } from '../../cluster/runtimes/nodejs/budget/watchdog.ts'
-import { SimulationRefused } from '../../cluster/system/runtime.ts'
 import {
   channelFd,
   frameOf,

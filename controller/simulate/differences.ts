@@ -3,7 +3,7 @@
  * sentences do not count, because they change when the code is moved, reformatted or given more logging.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { moment, shortened } from '../../results/report/wording/figures.ts'
 import { describeEvent, nodeOf } from '../../results/store/describe-event.ts'

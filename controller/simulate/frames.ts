@@ -1,9 +1,9 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../cluster/base/usage.ts'
-import type { Cutoff, Inspection } from '../../cluster/system/runtime.ts'
-import type { SourceLine } from '../../cluster/system/stacks.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { Cutoff, Inspection } from '../../cluster/interfaces/runtime.ts'
+import type { SourceLine } from '../../cluster/interfaces/stacks.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
 import type { SimulatedRun } from './simulate-here.ts'

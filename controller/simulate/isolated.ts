@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readable } from '../../cluster/processes/program-output.ts'
-import { SimulationRefused } from '../../cluster/system/runtime.ts'
+import { SimulationRefused } from '../../cluster/interfaces/runtime.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { isFailure, type Outcome, outcomes } from '../../results/store/outcome.ts'
 import type { Finding } from '../responses/verdicts.ts'

@@ -1,7 +1,7 @@
 /** Keeps a file that several nodes write from being blamed on the store. */
 import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { SharedFile } from '../../cluster/system/runtime.ts'
+import type { SharedFile } from '../../cluster/interfaces/runtime.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 
 /** Throws a `UsageError` if the file may be the cause of a failure. */

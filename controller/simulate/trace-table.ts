@@ -3,8 +3,8 @@
  * would be more than half of the table.
  */
 
-import type { NodeMessage } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { NodeMessage } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { duration } from '../../results/report/wording/figures.ts'
 import { visible } from '../../results/report/wording/html.ts'

@@ -1,6 +1,6 @@
 /** Finds out whether the nodes of a definition can be simulated. */
 
-import { readable } from '../../cluster/processes/program-output.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 import { remedyForRefusal } from '../../cluster/runtimes/nodejs/remedies.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { NotSimulated } from '../plan/parts.ts'

@@ -1,6 +1,6 @@
 /** Shows the phases of a real run in the terminal, and the work of its clients. */
 import pc from 'picocolors'
-import { reportsLeaders, type SystemKind } from '../../cluster/system/system-kind.ts'
+import { reportsLeaders, type SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { count } from '../../results/report/wording/figures.ts'
 import type { Session } from '../session/session.ts'

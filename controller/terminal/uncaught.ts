@@ -4,8 +4,8 @@
  * the process belongs to its caller.
  */
 import { fileURLToPath } from 'node:url'
-import { readable } from '../../cluster/processes/program-output.ts'
-import { describeThrown } from '../../cluster/system/user-code.ts'
+import { describeThrown } from '../../cluster/interfaces/user-code.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 
 export interface UncaughtHandlers {
   /** Called for an error in faultline's own code. The state of a run is then unknown, so it cannot be ended in order. */

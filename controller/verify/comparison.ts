@@ -18,7 +18,7 @@
  *
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { causeOf, isAmong } from '../../results/findings/causes.ts'
 import type { Kind } from '../../results/findings/failures.ts'
 import type { Rate } from '../../results/findings/finding.ts'

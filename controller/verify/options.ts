@@ -2,7 +2,7 @@
 import { seededRandom } from '../../cluster/base/random.ts'
 import type { Options } from '../../cluster/base/settings.ts'
 import { withUpgradeSpecs } from '../../cluster/base/upgrade.ts'
-import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { requireObjects, systemNamed } from '../plan/parts.ts'
 import { subjectOf } from '../plan/subject.ts'

@@ -1,6 +1,6 @@
 /** The fault `disk-step`. `step-deaths.ts` carries it out. */
-import { defineFault } from '../../cluster/faults/define-fault.ts'
-import { knownPick, resolveAt, type StepDeath } from '../../cluster/system/fault.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
+import { knownPick, resolveAt, type StepDeath } from '../../cluster/interfaces/fault.ts'
 
 /** `names` is never drawn, because common file systems keep more names than POSIX promises. */
 const picks: Readonly<Record<StepDeath, number>> = { power: 3, kill: 1, names: 0 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import type { StepObserver } from '../../cluster/interfaces/disk-steps.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { StepObserver } from '../../cluster/system/disk-steps.ts'
 import { SharedControls } from '../faults/shared-controls.ts'
 import { StepDeaths } from './step-deaths.ts'
 

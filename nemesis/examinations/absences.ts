@@ -1,6 +1,6 @@
 /** The tasks in which a majority must serve while the other nodes stay away. Each returns whether the examination can go on. */
 import { seededRandom } from '../../cluster/base/random.ts'
-import { membersOf, type NodeId, servingNodesOf, votersOf } from '../../cluster/system/system.ts'
+import { membersOf, type NodeId, servingNodesOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import { type Absence, type FaultTask, hasFailed, type Majority } from '../plan/examination.ts'
 import type { ActiveExamination } from './active.ts'

@@ -1,6 +1,6 @@
 /** An examination in progress, and the steps from which its tasks are built. */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import { membersOf, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
+import { membersOf, type NodeId, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import type { Cues } from '../../workloads/clients/cues.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import type { DirectedFault } from '../director.ts'

@@ -1,5 +1,5 @@
 /** The tasks that need no fault. Each returns whether the examination can go on. */
-import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../../cluster/system/system.ts'
+import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import type { ActiveExamination } from './active.ts'
 

@@ -1,7 +1,7 @@
 /** Performs the examinations of a run, one at a time. It records what the system did, and the judge decides what that means. */
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { membersOf } from '../../cluster/system/system.ts'
+import { membersOf } from '../../cluster/interfaces/system.ts'
 import { Coroutine, type Waiting } from '../coroutine.ts'
 import { type Examination, type Examined, type Majority, measuredFailoverUs, type Task } from '../plan/examination.ts'
 import type { Aftermath } from '../schedule.ts'

@@ -1,6 +1,6 @@
 /** What the examinations of a run know about its nodes. */
-import type { NodeId } from '../../cluster/system/system.ts'
-import { isWipe, type SystemEvent } from '../../cluster/system/system-event.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import { isWipe, type SystemEvent } from '../../cluster/interfaces/system-event.ts'
 
 export class Health {
   /** Whether the healthy cluster applies equally much at all nodes. `undefined`: the next catch-up has to show that. */

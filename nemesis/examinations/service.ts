@@ -1,8 +1,8 @@
 /** The two ways to learn whether some nodes serve. Uses callbacks, never promises. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
-import { probeValue, scratchRequests } from '../../cluster/system/workload-spec.ts'
+import type { Connection, NodeId, System } from '../../cluster/interfaces/system.ts'
+import { probeValue, scratchRequests } from '../../cluster/interfaces/workload-spec.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { Absence } from '../plan/examination.ts'
 

@@ -2,7 +2,7 @@
  * Lets a member lose its disk. Raft survives that only if the other members hold every committed entry, and no other fault
  * interferes until the node has caught up. An examination provides both.
  */
-import { servingNodesOf, votersOf } from '../../cluster/system/system.ts'
+import { servingNodesOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import type { DueWipe } from '../schedule.ts'
 import { serveWithout } from './absences.ts'

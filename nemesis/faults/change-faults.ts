@@ -1,7 +1,7 @@
 /** The faults that an operator causes: they change who is a member, who leads, and which member still has its data. */
 
-import { defineFault } from '../../cluster/faults/define-fault.ts'
-import { knownPick, leaderOf, type MemberChange, resolveNodes, shuffled } from '../../cluster/system/fault.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
+import { knownPick, leaderOf, type MemberChange, resolveNodes, shuffled } from '../../cluster/interfaces/fault.ts'
 
 const changes: Readonly<Record<MemberChange, number>> = {
   remove: 25,

@@ -1,9 +1,9 @@
 /** The fault that holds messages of Raft. Scenarios use it to deliver a message late, and to wait for a rare one. */
 
-import { defineFault } from '../../cluster/faults/define-fault.ts'
-import { knownPick, resolveAt } from '../../cluster/system/fault.ts'
-import type { Place, Target } from '../../cluster/system/fault-target.ts'
-import { type HeldMessage, type Hold, heldMessages, holdText } from '../../cluster/system/hold.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
+import { knownPick, resolveAt } from '../../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../../cluster/interfaces/fault-target.ts'
+import { type HeldMessage, type Hold, heldMessages, holdText } from '../../cluster/interfaces/hold.ts'
 
 /** Only the messages that every healthy cluster sends are drawn. Scenarios bring about the others. */
 const picks: Readonly<Record<HeldMessage, number>> = {

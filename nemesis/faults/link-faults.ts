@@ -1,12 +1,12 @@
 /** The faults of links: cut links, and links that lose, duplicate, reorder and delay frames. */
 
 import { seededRandom } from '../../cluster/base/random.ts'
-import { defineFault } from '../../cluster/faults/define-fault.ts'
-import type { Link, LinkWeather } from '../../cluster/system/controls.ts'
-import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../../cluster/system/fault.ts'
-import type { Place, Target } from '../../cluster/system/fault-target.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { RequestCounts } from '../../cluster/system/system-event.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
+import type { Link, LinkWeather } from '../../cluster/interfaces/controls.ts'
+import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../../cluster/interfaces/fault-target.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { RequestCounts } from '../../cluster/interfaces/system-event.ts'
 import type { ResolvedTarget } from '../plan/plan.ts'
 
 /**

@@ -1,12 +1,12 @@
 /** The faults of nodes and their machines: processes, power, clocks and disks. */
 
 import { seededRandom } from '../../cluster/base/random.ts'
-import { defineFault } from '../../cluster/faults/define-fault.ts'
-import type { ClockError, CrashPoint } from '../../cluster/system/controls.ts'
-import { knownPick, resolveAt, resolveNodes } from '../../cluster/system/fault.ts'
-import type { Place, Target } from '../../cluster/system/fault-target.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
+import type { ClockError, CrashPoint } from '../../cluster/interfaces/controls.ts'
+import { knownPick, resolveAt, resolveNodes } from '../../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../../cluster/interfaces/fault-target.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence, PowerCutLoss } from '../plan/plan.ts'
 
 export const kill = defineFault({

@@ -1,10 +1,10 @@
 /** The faults `restart` and `upgrade`. They use only the API of own faults. */
 
 import { seededRandom } from '../../cluster/base/random.ts'
-import { defineFault } from '../../cluster/faults/define-fault.ts'
-import type { DefinedNode } from '../../cluster/system/defined-node.ts'
-import type { Evidence, FaultContext } from '../../cluster/system/fault-code.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { defineFault } from '../../cluster/definitions/define-fault.ts'
+import type { DefinedNode } from '../../cluster/interfaces/defined-node.ts'
+import type { Evidence, FaultContext } from '../../cluster/interfaces/fault-code.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { longestMs } from '../plan/plan-schema.ts'
 
 /** Each wait of these faults ends with the main phase, or with the time that a node has to exit. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import type { Link, LinkWeather } from '../../cluster/interfaces/controls.ts'
+import type { Action } from '../../cluster/interfaces/fault.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { Link, LinkWeather } from '../../cluster/system/controls.ts'
-import type { Action } from '../../cluster/system/fault.ts'
 import { ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { type BegunFault, SharedControls } from './shared-controls.ts'
 

@@ -4,10 +4,10 @@
  * done to the same link, disk or clock remains.
  */
 
-import type { ClockError, Controls, CrashPoint, Link, LinkWeather } from '../../cluster/system/controls.ts'
-import type { Action, DiskDamage } from '../../cluster/system/fault.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { ClockError, Controls, CrashPoint, Link, LinkWeather } from '../../cluster/interfaces/controls.ts'
+import type { Action, DiskDamage } from '../../cluster/interfaces/fault.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { ResolvedTarget } from '../plan/plan.ts'
 
 /** A fault that has begun. */

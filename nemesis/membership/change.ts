@@ -1,9 +1,9 @@
 /** One occurrence of the fault `membership`: chooses nodes, and sends requests until they succeed or its time is over. */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import type { MemberChange } from '../../cluster/system/fault.ts'
-import type { ChangeReply, MemberState } from '../../cluster/system/members.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { MemberChange } from '../../cluster/interfaces/fault.ts'
+import type { ChangeReply, MemberState } from '../../cluster/interfaces/members.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { Movement, Roster } from './roster.ts'
 
 export interface ChangeOptions {

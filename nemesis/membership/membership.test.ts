@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import type { MemberState, MembersControl } from '../../cluster/interfaces/members.ts'
+import type { System } from '../../cluster/interfaces/system.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { MemberState, MembersControl } from '../../cluster/system/members.ts'
-import type { System } from '../../cluster/system/system.ts'
 import { Membership } from './membership.ts'
 import { Transfer } from './transfer.ts'
 

@@ -3,10 +3,10 @@
  * later occurrence adds it again.
  */
 import type { Clock } from '../../cluster/base/clock.ts'
-import type { MemberChange } from '../../cluster/system/fault.ts'
-import type { Target } from '../../cluster/system/fault-target.ts'
-import type { MembersControl } from '../../cluster/system/members.ts'
-import { membersOf, type NodeId, type System } from '../../cluster/system/system.ts'
+import type { MemberChange } from '../../cluster/interfaces/fault.ts'
+import type { Target } from '../../cluster/interfaces/fault-target.ts'
+import type { MembersControl } from '../../cluster/interfaces/members.ts'
+import { membersOf, type NodeId, type System } from '../../cluster/interfaces/system.ts'
 import { Change } from './change.ts'
 import { Roster } from './roster.ts'
 

@@ -4,8 +4,8 @@
  * time. It sends no requests and sets no timers, so it does not change a simulated run.
  */
 import type { Clock } from '../../cluster/base/clock.ts'
-import type { ChangeReply, Member, MemberList, OddList } from '../../cluster/system/members.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { ChangeReply, Member, MemberList, OddList } from '../../cluster/interfaces/members.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 
 /** A member that some list has shown. */
 interface Known {

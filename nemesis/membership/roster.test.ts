@@ -1,7 +1,7 @@
 /** Nodes that join by themselves. `calibration/` has the changes that need a request. */
 import { expect, test } from 'vitest'
+import type { Member, MembersControl } from '../../cluster/interfaces/members.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { Member, MembersControl } from '../../cluster/system/members.ts'
 import { Roster } from './roster.ts'
 
 const n3 = { id: 'old', node: 'n3' }

@@ -7,8 +7,8 @@
  * if a later list still lacks it. Otherwise it could lose entries that it has acknowledged as a member.
  */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/system/members.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/interfaces/members.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { OddLists } from './odd-lists.ts'
 
 export interface RosterOptions {

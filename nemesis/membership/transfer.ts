@@ -1,7 +1,7 @@
 /** One occurrence of the fault `move-leader`: asks the leader to hand over, until it has done so or the time is over. */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
-import type { LeadershipControl } from '../../cluster/system/controls.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { LeadershipControl } from '../../cluster/interfaces/controls.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 
 export interface TransferOptions {
   readonly control: LeadershipControl

@@ -2,7 +2,7 @@
  * Examinations as data: what a plan asks for, and what a run has seen. An examination silences the clients and arranges a
  * situation in which a correct system certainly serves. The time of the plan stands still meanwhile.
  */
-import type { NodeId, Refusal } from '../../cluster/system/operation.ts'
+import type { NodeId, Refusal } from '../../cluster/interfaces/operation.ts'
 
 /** The tasks of one examination, in order. It begins when all faults have ended. */
 export type Examination = readonly Task[]

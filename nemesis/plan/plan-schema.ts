@@ -2,8 +2,8 @@
 
 import * as v from 'valibot'
 import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../../cluster/base/schema.ts'
-import { directions, places } from '../../cluster/system/fault-target.ts'
-import { holdExtents } from '../../cluster/system/hold.ts'
+import { directions, places } from '../../cluster/interfaces/fault-target.ts'
+import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 

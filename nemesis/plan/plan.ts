@@ -4,11 +4,11 @@
  */
 
 import type { Options } from '../../cluster/base/settings.ts'
-import type { ResolvedTarget, Target } from '../../cluster/system/fault-target.ts'
-import type { Refusal } from '../../cluster/system/operation.ts'
-import type { Setup, World } from '../../cluster/system/runtime.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { WorkloadSpec } from '../../cluster/system/workload-spec.ts'
+import type { ResolvedTarget, Target } from '../../cluster/interfaces/fault-target.ts'
+import type { Refusal } from '../../cluster/interfaces/operation.ts'
+import type { Setup, World } from '../../cluster/interfaces/runtime.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { WorkloadSpec } from '../../cluster/interfaces/workload-spec.ts'
 import type { Examination } from './examination.ts'
 import type { Scenarios } from './scenario.ts'
 

@@ -2,7 +2,7 @@
  * Scenarios as data in a plan: lists of steps that choose nodes, begin and end faults, and wait for what the system does.
  * Times are multiples of the measured failover time, so one scenario fits fast and slow systems.
  */
-import type { Target } from '../../cluster/system/fault-target.ts'
+import type { Target } from '../../cluster/interfaces/fault-target.ts'
 import type { Examination } from './examination.ts'
 
 export interface PlannedScenario {

@@ -4,9 +4,9 @@
  */
 
 import type { Cancel } from '../../cluster/base/clock.ts'
-import type { Refusal, Reply, Request } from '../../cluster/system/operation.ts'
-import { type NodeId, servingNodesOf } from '../../cluster/system/system.ts'
-import { scratchRequests } from '../../cluster/system/workload-spec.ts'
+import type { Refusal, Reply, Request } from '../../cluster/interfaces/operation.ts'
+import { type NodeId, servingNodesOf } from '../../cluster/interfaces/system.ts'
+import { scratchRequests } from '../../cluster/interfaces/workload-spec.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { Plan, Recovery } from '../plan/plan.ts'
 import { checkRecovery, type RecoveryOptions } from './recovery.ts'

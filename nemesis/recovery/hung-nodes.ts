@@ -6,7 +6,7 @@
 
 import { type HistoryEvent, matched } from 'porcupine-ts/formats'
 import { type Cancel, setDeadline } from '../../cluster/base/clock.ts'
-import { type NodeId, servingNodesOf } from '../../cluster/system/system.ts'
+import { type NodeId, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import type { HungNodes } from '../plan/plan.ts'
 import { isResponse, isSilent } from './baseline.ts'
 import type { RecoveryOptions } from './recovery.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Clock } from '../../cluster/base/clock.ts'
+import type { NodeStatus } from '../../cluster/interfaces/system.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { NodeStatus } from '../../cluster/system/system.ts'
 import { register } from '../../workloads/built-in/kv.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import type { Recovery } from '../plan/plan.ts'

@@ -5,15 +5,15 @@
 
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { setDeadline } from '../../cluster/base/clock.ts'
-import type { Reply, Request } from '../../cluster/system/operation.ts'
+import type { Reply, Request } from '../../cluster/interfaces/operation.ts'
 import {
   type Connection,
   type NodeId,
   type NodeStatus,
   type System,
   servingNodesOf,
-} from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+} from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Recovery } from '../plan/plan.ts'
 import { refusalsText } from './refusals.ts'
 

@@ -1,5 +1,5 @@
 /** Words the errors of nodes that did not serve. */
-import type { Refusal } from '../../cluster/system/operation.ts'
+import type { Refusal } from '../../cluster/interfaces/operation.ts'
 
 /** `"time-out" at n1, n3 and "not the leader" at n2`. */
 export function refusalsText(refusals: readonly Refusal[]): string {

@@ -1,5 +1,5 @@
 /** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
-import { rules } from '../../cluster/audit/rules.ts'
+import { rules } from '../../cluster/messages/audit/rules/rules.ts'
 import { nameOf, outcomeTitles, ruleTitle } from '../report/headline/headline.ts'
 import { commandOn } from '../report/wording/shell.ts'
 import { isDeathOutcome, outcomes } from '../store/outcome.ts'

@@ -1,6 +1,6 @@
 /** Prints and parses the names of failures and findings, such as `raft-kv/illegal/stale-read`. No other file takes one apart. */
 import { parse } from 'node:path'
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { KnownKind } from '../store/anomaly-kinds.ts'
 import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import type { Failure, Layer } from './relation.ts'

@@ -2,7 +2,7 @@
  * Collects what happened to each node, from the timeline, its own reports, its messages and its log. The facts about a
  * response and the incidents that a report lists both choose from this list.
  */
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { type Deaths, type Incident, togetherUs } from '../store/origin.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { electionsOf } from '../timeline/reigns.ts'

@@ -1,6 +1,6 @@
 /** The chosen row of the message diagram in full: a message with its body, and its request or its replies. */
 
-import { stackText } from '../../cluster/system/stacks.ts'
+import { stackText } from '../../cluster/interfaces/stacks.ts'
 import { type Diagram, type Message, messageOf, messageWithId, type Row } from '../report/messages/message-rows.ts'
 import { duration } from '../report/wording/figures.ts'
 import { exact } from './explorer.tsx'

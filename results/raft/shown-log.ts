@@ -1,5 +1,5 @@
 /** The part of a node's log that its messages have shown. Indexes that are in no run are unknown. */
-import type { RaftFacts } from '../../cluster/system/raft-facts.ts'
+import type { RaftFacts } from '../../cluster/interfaces/raft-facts.ts'
 
 /** Consecutive entries of one term. The node may have compacted them into its snapshot. */
 export interface Run {

@@ -1,7 +1,7 @@
 /** Decides how far a run's messages can be read as the state of Raft. */
-import type { MessageRule } from '../../cluster/system/audit-settings.ts'
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import { isWipe, type SystemEvent } from '../../cluster/system/system-event.ts'
+import type { MessageRule } from '../../cluster/interfaces/audit-settings.ts'
+import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
+import { isWipe, type SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import type { Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'

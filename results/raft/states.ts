@@ -4,8 +4,9 @@
  * Messages may be missing, and nodes may have bugs. So a value says what a node itself has shown, and when: it held when the
  * node made that message. Receiving a message shows nothing, and the node may have changed since.
  */
+
+import type { RaftFacts } from '../../cluster/interfaces/raft-facts.ts'
 import { entryCount } from '../../cluster/messages/raft/facts.ts'
-import type { RaftFacts } from '../../cluster/system/raft-facts.ts'
 import type { StoredMessage } from '../store/messages.ts'
 import { asOld, namedRuns, type Run, runAt, type ShownLog, within, withRuns } from './shown-log.ts'
 

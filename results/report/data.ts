@@ -2,7 +2,7 @@
 
 import { deflateRawSync } from 'node:zlib'
 import type { Matched } from 'porcupine-ts/formats'
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import { nodeNames } from '../../nemesis/plan/plan.ts'
 import { brokenRules, type RaftData, raftData } from '../raft/sources.ts'
 import { nodeOf } from '../store/describe-event.ts'

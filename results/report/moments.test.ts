@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { bigRun } from '../store/big-run.fixture.ts'
 import { withFreeze } from '../store/older-releases.ts'
 import { pageData } from './data.ts'

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { countSituations } from './count.ts'
 
 const role = (

@@ -1,7 +1,7 @@
 /** Counts the situations in which bugs usually show, from the events and the history of one run. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
 import { isTransaction } from '../store/operations.ts'
 import { deafPeriodsOf } from '../timeline/isolations.ts'

@@ -1,7 +1,7 @@
 /** The situations of one run. For each that it has not reached, names the change that would reach it. */
 
-import type { Mode } from '../../cluster/system/runtime.ts'
-import type { Report, SystemKind } from '../../cluster/system/system-kind.ts'
+import type { Mode } from '../../cluster/interfaces/runtime.ts'
+import type { Report, SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import type { Outcome } from '../store/outcome.ts'

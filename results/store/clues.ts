@@ -1,7 +1,8 @@
 /** What the messages, logs and stacks of the nodes add to the cause of a failure. None of it names or groups a finding. */
+
+import type { DiskWrite, Stack } from '../../cluster/interfaces/stacks.ts'
+import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
-import type { DiskWrite, Stack } from '../../cluster/system/stacks.ts'
-import type { QuotedLine } from '../../cluster/system/system.ts'
 
 export interface Clues {
   readonly standstill?: Standstill

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { describeEvent } from './describe-event.ts'
 
 const [timeUs, node, link] = [0, 'n1', { from: 'n1', to: 'n2' }]

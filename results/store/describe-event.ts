@@ -1,6 +1,6 @@
 /** Events of the system under test in a few words, for the report's drawings and for tables in a terminal. */
-import { heldMessages } from '../../cluster/system/hold.ts'
-import type { ReportedEvent, SystemEvent } from '../../cluster/system/system-event.ts'
+import { heldMessages } from '../../cluster/interfaces/hold.ts'
+import type { ReportedEvent, SystemEvent } from '../../cluster/interfaces/system-event.ts'
 
 /** `leader of term 4`, `down (SIGKILL)`, `link to n3 cut`. The text does not name the node; `nodeOf` returns it. */
 export function describeEvent(event: SystemEvent): string {

@@ -1,8 +1,8 @@
 /** Generated runs for tests: a correct store under faults, and variants that are illegal or stuck. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { type Random, seededRandom } from '../../cluster/base/random.ts'
-import type { NodeStatus } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { NodeStatus } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
 import type { StoredMessage } from './messages.ts'

@@ -7,7 +7,7 @@ import { appendFileSync, closeSync, lstatSync, openSync, readdirSync, readSync, 
 import { basename, join } from 'node:path'
 import { execa } from '../../cluster/base/lazy-packages.ts'
 import { maskedBytes } from '../../cluster/base/secrets.ts'
-import { orphanGuard } from '../../cluster/processes/children.ts'
+import { orphanGuard } from '../../cluster/machine/processes/children.ts'
 import { reasonOf } from './disk.ts'
 
 export interface LogLimit {

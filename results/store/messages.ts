@@ -1,7 +1,7 @@
 /** The messages between nodes that a failing run stores, and the moments at which it went wrong. */
-import { crashesIn } from '../../cluster/system/crashes.ts'
-import type { NodeMessage } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { crashesIn } from '../../cluster/interfaces/crashes.ts'
+import type { NodeMessage } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { isFields } from './fields.ts'
 import { isDeathOutcome, type Outcome } from './outcome.ts'
 

@@ -1,7 +1,7 @@
 /** Releases up to cef6248 stored what a message of Raft says only as a line of text. This reads the facts back from it. */
 import { isObject } from '../../cluster/base/schema.ts'
-import type { MessageKind } from '../../cluster/system/audit-settings.ts'
-import type { RaftFacts } from '../../cluster/system/raft-facts.ts'
+import type { MessageKind } from '../../cluster/interfaces/audit-settings.ts'
+import type { RaftFacts } from '../../cluster/interfaces/raft-facts.ts'
 import type { StoredMessage } from './messages.ts'
 
 const kinds: readonly (readonly [MessageKind, RegExp])[] = [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Death } from '../../cluster/system/crashes.ts'
+import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun } from '../findings/older-releases.ts'

@@ -5,8 +5,8 @@
  * Quoted evidence stays as it is. Each pattern applies to one field, and either matches only at its start or skips the
  * parts that may be quoted. The steps in `run.ts` come first; they handle the changes that raised the version of a file.
  */
-import type { Death } from '../../cluster/system/crashes.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { Death } from '../../cluster/interfaces/crashes.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { unservedNote } from '../../nemesis/recovery/baseline.ts'
 import type { ShownOperation } from './operations.ts'

@@ -1,10 +1,10 @@
 /** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/headline/why.ts` writes the sentences. */
 
-import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
-import type { DiskFault, Link } from '../../cluster/system/controls.ts'
-import type { HeldMessage } from '../../cluster/system/hold.ts'
-import type { MemberState } from '../../cluster/system/members.ts'
-import type { BrokenInvariant, NodeStatus } from '../../cluster/system/system.ts'
+import type { DiskFault, Link } from '../../cluster/interfaces/controls.ts'
+import type { HeldMessage } from '../../cluster/interfaces/hold.ts'
+import type { MemberState } from '../../cluster/interfaces/members.ts'
+import type { BrokenInvariant, NodeStatus } from '../../cluster/interfaces/system.ts'
+import type { Sighting } from '../../cluster/messages/audit/sightings.ts'
 import type { Clues } from './clues.ts'
 
 export interface Origin {

@@ -2,8 +2,8 @@
 
 import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
-import type { ReachedCounts } from '../../cluster/audit/messages/reached.ts'
-import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
+import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/interfaces/system.ts'
+import type { ReachedCounts } from '../../cluster/messages/audit/reached.ts'
 import type { Examined } from '../../nemesis/plan/examination.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
 import type { Clues } from './clues.ts'

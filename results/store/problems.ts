@@ -1,5 +1,5 @@
 /** The kinds of failure of the system that a run showed: anomalies, crashes, broken rules, and a failed recovery. */
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import type { Anomaly, Outcome, Problem, Reason } from './outcome.ts'
 

@@ -1,9 +1,9 @@
 /** What the directory of a run contains: its files, their versions, and all of them read back as a `LoadedRun`. */
 import { join } from 'node:path'
 import type { Header, HistoryEvent, Matched } from 'porcupine-ts/formats'
-import type { Cutoff } from '../../cluster/system/runtime.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import type { Protocol } from '../../cluster/system/system-kind.ts'
+import type { Cutoff } from '../../cluster/interfaces/runtime.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import type { Protocol } from '../../cluster/interfaces/system-kind.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { type Fields, isFields } from './fields.ts'
 import type { StoredMessage } from './messages.ts'

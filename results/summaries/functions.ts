@@ -1,6 +1,6 @@
 /** The functions of the user's store that no simulated run of a campaign has called, and `lcov.info`. */
-import type { CoveredFile, CoveredFunction } from '../../cluster/system/functions.ts'
-import { type SourceLine, sourceText } from '../../cluster/system/stacks.ts'
+import type { CoveredFile, CoveredFunction } from '../../cluster/interfaces/functions.ts'
+import { type SourceLine, sourceText } from '../../cluster/interfaces/stacks.ts'
 import { count, plural } from '../report/wording/figures.ts'
 
 export const lcovFile = 'lcov.info'

@@ -3,7 +3,7 @@
 import { lstatSync, readFileSync } from 'node:fs'
 import { join, parse } from 'node:path'
 import { type LostAppends, lostAppends } from 'porcupine-ts'
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
 import { exampleWithOutput, headlineOf } from '../report/headline/headline.ts'
 import { type ListedProblem, listedProblems, problemLines } from '../report/headline/problems.ts'

@@ -7,8 +7,8 @@
  *
  * Verdicts ask `phases.ts` instead which links surely worked.
  */
-import { isMember, type MemberState } from '../../cluster/system/members.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import { isMember, type MemberState } from '../../cluster/interfaces/members.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { Cut, MemberChange } from '../store/origin.ts'
 import { joined, type LinkPeriod, type Period, slicesOf, spansAt, type Timeline } from './timeline.ts'
 

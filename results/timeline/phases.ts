@@ -1,6 +1,6 @@
 /** The timeline as a sequence of states of the whole cluster. */
-import type { Endpoint } from '../../cluster/system/controls.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { Endpoint } from '../../cluster/interfaces/controls.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { type Period, slicesOf, type Timeline } from './timeline.ts'
 
 /** A node is `starting` until it accepts requests. */

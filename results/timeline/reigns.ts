@@ -1,5 +1,5 @@
 /** The elections of a run, and who led at a given time. */
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Election } from '../store/origin.ts'
 
 interface Leadership {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { type Link, peerLinks } from '../../cluster/system/controls.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { type Link, peerLinks } from '../../cluster/interfaces/controls.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence, PlannedFault } from '../../nemesis/plan/plan.ts'
 import { bandsOf } from '../report/panels/bands.ts'
 import { isolationsOf } from './isolations.ts'

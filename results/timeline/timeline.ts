@@ -2,9 +2,9 @@
  * The state of each node and link at each moment of a run. Verdicts, causes and pictures all read it from here.
  * `phases.ts` and `isolations.ts` derive which nodes reached each other.
  */
-import type { Link } from '../../cluster/system/controls.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
-import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import type { Link } from '../../cluster/interfaces/controls.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { holdOf, isHold } from '../../nemesis/faults/hold-fault.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Reign, reignsOf } from './reigns.ts'

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execaNode } from 'execa'
-import { compileCache } from '../../cluster/processes/children.ts'
+import { compileCache } from '../../cluster/machine/processes/children.ts'
 import type { Job, Result } from './library-campaign.ts'
 
 export interface BlindCampaign extends Pick<Job, 'words' | 'end'> {

@@ -2,7 +2,7 @@
  * A store inside the controller, so that a run reaches millions of operations within minutes. Its only node is an idle
  * process. When the controller exits, it prints its processor time and its peak memory.
  */
-import type { TxnPart } from '../../cluster/system/operation.ts'
+import type { TxnPart } from '../../cluster/interfaces/operation.ts'
 import { type DefinedNode, defineSystem } from '../../index.ts'
 
 const values = new Map<string, string | number>()

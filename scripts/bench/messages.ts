@@ -1,8 +1,9 @@
 /** Measures the processor time of decoding and recording a message, and the memory of a long recording. */
+
+import type { WireListener } from '../../cluster/interfaces/wire.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
-import type { WireListener } from '../../cluster/messages/wire.ts'
 
 const headers = 'host: 127.0.0.1:40001\r\nconnection: keep-alive\r\ncontent-type: application/json\r\nuser-agent: node'
 const overHttp = (start: string, json: string) =>

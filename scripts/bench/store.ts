@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
-import { http } from '../../cluster/clients/http.ts'
-import { freePorts } from '../../cluster/network/free-ports.ts'
+import { http } from '../../cluster/definitions/clients/http.ts'
+import { freePorts } from '../../cluster/machine/network/free-ports.ts'
 import { whole } from '../../controller/commands/options.ts'
 
 interface Cluster {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
+import type { Request } from '../../cluster/interfaces/operation.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { Request } from '../../cluster/system/operation.ts'
 import { opsOf } from '../checking/op.ts'
 import { History } from '../clients/history.ts'
 import { interpret } from '../clients/interpreter.ts'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { ClientConnection } from '../../cluster/clients/client-connection.ts'
+import { ClientConnection } from '../../cluster/definitions/clients/client-connection.ts'
 import type { DefinedNode, SystemDefinition } from '../../cluster/definitions/definition.ts'
-import { realClock } from '../../cluster/processes/clock.ts'
-import type { Reply, TxnPart } from '../../cluster/system/operation.ts'
+import type { Reply, TxnPart } from '../../cluster/interfaces/operation.ts'
+import { realClock } from '../../cluster/machine/processes/clock.ts'
 import type { Workload } from '../definition/workload.ts'
 import { workloads } from '../index.ts'
 

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from 'vitest'
-import { prepareSystem } from '../../cluster/clients/trial.ts'
+import { prepareSystem } from '../../cluster/definitions/clients/trial.ts'
 import type { Operations, SystemDefinition } from '../../cluster/definitions/definition.ts'
 import { definedNodes } from '../../cluster/definitions/nodes.ts'
-import { probeValue, trialValues } from '../../cluster/system/workload-spec.ts'
+import { probeValue, trialValues } from '../../cluster/interfaces/workload-spec.ts'
 import { uniqueValue } from '../generators/draw.ts'
 import { workloadNamed } from '../index.ts'
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Json } from '../../cluster/system/operation.ts'
+import type { Json } from '../../cluster/interfaces/operation.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { checkSequential } from './model.ts'
 import type { Op, SequentialModel } from './op.ts'

@@ -12,8 +12,8 @@ import {
   unexaminedNote,
 } from 'porcupine-ts'
 import { traitsOf } from 'porcupine-ts/models'
-import type { Json } from '../../cluster/system/operation.ts'
-import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { Json } from '../../cluster/interfaces/operation.ts'
+import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 import { inEachBatch } from './batches.ts'
 import {
   eventsOfOps,

@@ -1,9 +1,9 @@
 /** An operation with its result, as the checks of workloads see it, and what these checks return. */
 import type { Arrow, IsolationLevel, LogRules } from 'porcupine-ts'
 import { type HistoryEvent, type Matched, matched } from 'porcupine-ts/formats'
-import { outputOf } from '../../cluster/clients/signatures.ts'
-import { resultOf } from '../../cluster/system/operation.ts'
-import type { OperationSpecs, ResultOf, ValueOf, WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import { outputOf } from '../../cluster/definitions/clients/signatures.ts'
+import { resultOf } from '../../cluster/interfaces/operation.ts'
+import type { OperationSpecs, ResultOf, ValueOf, WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 
 export { damageOf } from 'porcupine-ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
+import type { Reply } from '../../cluster/interfaces/operation.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
-import type { Reply } from '../../cluster/system/operation.ts'
 import { ScriptedSystem } from '../fixtures/scripted-system.ts'
 import { ClientView } from './client-view.ts'
 

@@ -1,9 +1,9 @@
 /** What one client knows: the node that it believes to be the leader, and its recent failures. */
 
 import type { Random } from '../../cluster/base/random.ts'
-import type { LeaderTracker } from '../../cluster/system/events.ts'
-import type { Reply } from '../../cluster/system/operation.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { LeaderTracker } from '../../cluster/interfaces/events.ts'
+import type { Reply } from '../../cluster/interfaces/operation.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { Destination } from '../generators/generator.ts'
 
 /** A client that prefers the leader sends one in this many requests for a refusing node to that node. */

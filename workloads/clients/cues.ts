@@ -3,10 +3,10 @@
  * isolated leader at that moment. Uses callbacks, never promises.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import { isEmpty } from '../../cluster/system/members.ts'
-import type { Request } from '../../cluster/system/operation.ts'
-import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
-import { probeValue, scratchRequests, type WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import { isEmpty } from '../../cluster/interfaces/members.ts'
+import type { Request } from '../../cluster/interfaces/operation.ts'
+import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
+import { probeValue, scratchRequests, type WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 import type { Workload } from '../definition/workload.ts'
 import type { History } from './history.ts'
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import type { Clock } from '../../cluster/base/clock.ts'
-import type { Reply, Response } from '../../cluster/system/operation.ts'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { Reply, Response } from '../../cluster/interfaces/operation.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { Responses } from './responses.ts'
 
 export interface HistoryOptions {

@@ -13,10 +13,10 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { Random } from '../../cluster/base/random.ts'
-import { isEmpty } from '../../cluster/system/members.ts'
-import type { Reply, Request, RequestIds, Response } from '../../cluster/system/operation.ts'
-import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
-import type { OperationSpecs } from '../../cluster/system/workload-spec.ts'
+import { isEmpty } from '../../cluster/interfaces/members.ts'
+import type { Reply, Request, RequestIds, Response } from '../../cluster/interfaces/operation.ts'
+import type { Connection, NodeId, System } from '../../cluster/interfaces/system.ts'
+import type { OperationSpecs } from '../../cluster/interfaces/workload-spec.ts'
 
 export interface RepeatedWritesOptions {
   readonly system: System

@@ -1,6 +1,6 @@
 /** Keeps the raw responses of a run in bounded memory. Only those of an anomaly's example are ever stored. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { NodeId, Response } from '../../cluster/system/operation.ts'
+import type { NodeId, Response } from '../../cluster/interfaces/operation.ts'
 
 /** The oldest responses get half of this, for the first anomaly. The newest get the other half, for the final reads. */
 const defaultBytes = 32_000_000

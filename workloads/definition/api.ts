@@ -2,8 +2,8 @@
 export type { HistoryEvent } from 'porcupine-ts/formats'
 export type { Random } from '../../cluster/base/random.ts'
 export { lookUp } from '../../cluster/base/usage.ts'
-export type { Json, Request, TxnPart } from '../../cluster/system/operation.ts'
-export { resultOf } from '../../cluster/system/operation.ts'
+export type { Json, Request, TxnPart } from '../../cluster/interfaces/operation.ts'
+export { resultOf } from '../../cluster/interfaces/operation.ts'
 export type {
   OperationSpec,
   Scratch,
@@ -11,8 +11,8 @@ export type {
   TrialStep,
   TrialSteps,
   WorkloadOptions,
-} from '../../cluster/system/workload-spec.ts'
-export { OtherWorkload } from '../../cluster/system/workload-spec.ts'
+} from '../../cluster/interfaces/workload-spec.ts'
+export { OtherWorkload } from '../../cluster/interfaces/workload-spec.ts'
 export { checkModel } from '../checking/model.ts'
 export {
   damageOf,

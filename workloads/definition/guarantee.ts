@@ -1,6 +1,6 @@
 /** What the history of a run must satisfy: the model and the check of its workload, with the options of its plan. */
 import { isModelName } from 'porcupine-ts/models'
-import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 import { checkModel, checkSequential } from '../checking/model.ts'
 import type { NamedModel, Op, RunFacts, WorkloadVerdict } from '../checking/op.ts'
 import { guarded, guardedCheck } from './guard.ts'

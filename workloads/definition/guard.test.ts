@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { conform } from '../../cluster/system/workload-spec.ts'
+import { conform } from '../../cluster/interfaces/workload-spec.ts'
 import type { Op, WorkloadVerdict } from '../checking/op.ts'
 import { guardedCheck, timeLimitsMs, withGuardedResults } from './guard.ts'
 import { defineWorkload } from './workload.ts'

@@ -1,9 +1,9 @@
 /** Guards the code of a user's workload: if it throws, hangs or returns nonsense, the error names its file. */
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
 import { isObject } from '../../cluster/base/schema.ts'
-import { readable } from '../../cluster/processes/program-output.ts'
-import { describeThrown, describeValue, isOverTime, withinTime } from '../../cluster/system/user-code.ts'
-import { asStored, conform, isJson, type OperationSpec } from '../../cluster/system/workload-spec.ts'
+import { describeThrown, describeValue, isOverTime, withinTime } from '../../cluster/interfaces/user-code.ts'
+import { asStored, conform, isJson, type OperationSpec } from '../../cluster/interfaces/workload-spec.ts'
+import { readable } from '../../cluster/machine/processes/program-output.ts'
 import type { Op, Violation, WorkloadVerdict } from '../checking/op.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { isScripted } from '../generators/script.ts'

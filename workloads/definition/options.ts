@@ -3,7 +3,7 @@
 import { seededRandom } from '../../cluster/base/random.ts'
 import { readOptions } from '../../cluster/base/settings.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
-import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 import { guaranteeOf } from './guarantee.ts'
 import type { Workload } from './workload.ts'
 

@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
 import { isObject, object, record, strictProblemOf } from '../../cluster/base/schema.ts'
 import { option } from '../../cluster/definitions/schema.ts'
-import { isJson } from '../../cluster/system/workload-spec.ts'
+import { isJson } from '../../cluster/interfaces/workload-spec.ts'
 import { guarded } from './guard.ts'
 import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'
 

@@ -2,7 +2,7 @@
 
 import { type Random, weighted } from '../../cluster/base/random.ts'
 import type { OptionSpec } from '../../cluster/base/settings.ts'
-import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 import type { Destination, OpId } from './generator.ts'
 
 /** Options that all workloads over keys have in common. */

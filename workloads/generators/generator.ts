@@ -4,8 +4,8 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Random } from '../../cluster/base/random.ts'
-import type { Request } from '../../cluster/system/operation.ts'
-import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { Request } from '../../cluster/interfaces/operation.ts'
+import type { WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 
 /** A request and the node for it. */
 export interface DrawnOp {

@@ -1,5 +1,5 @@
 /** The reads that compare the replicas after the faults. */
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { Generator } from './generator.ts'
 
 /** Replicas have this time to catch up before the keys that differ are read again. */

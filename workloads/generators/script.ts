@@ -1,8 +1,8 @@
 /** Runs a JavaScript generator function as the script of each client, so that an op can depend on earlier results. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Random } from '../../cluster/base/random.ts'
-import type { Json } from '../../cluster/system/operation.ts'
-import type { OperationSpecs, ValueOf, WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { Json } from '../../cluster/interfaces/operation.ts'
+import type { OperationSpecs, ValueOf, WorkloadOptions } from '../../cluster/interfaces/workload-spec.ts'
 import { type Op, opOf } from '../checking/op.ts'
 import { drawKey, drawReadDestination, keyOptions, uniqueValue } from './draw.ts'
 import { type Destination, type DrawnOp, type Generator, rate } from './generator.ts'

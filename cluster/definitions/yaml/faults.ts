@@ -2,10 +2,10 @@
 import * as v from 'valibot'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { described, object, record, wholeAbove0 } from '../../base/schema.ts'
-import { patternOf } from '../../clients/conditions.ts'
-import { defaultTimeoutMs, ownFault } from '../../faults/define-fault.ts'
-import { codeOfSteps, type Step } from '../../faults/fault-steps.ts'
-import type { Fault } from '../../system/fault.ts'
+import type { Fault } from '../../interfaces/fault.ts'
+import { patternOf } from '../clients/conditions.ts'
+import { defaultTimeoutMs, ownFault } from '../define-fault.ts'
+import { codeOfSteps, type Step } from '../fault-steps.ts'
 
 const text = (description: string) => described(description, v.optional(v.string()))
 

@@ -5,8 +5,8 @@ import { stepsOf, withoutFilters } from '../../base/placeholders.ts'
 import { type Method, type Methods, methodsIn } from '../../base/proto-files.ts'
 import { isObject } from '../../base/schema.ts'
 import { nearest } from '../../base/usage.ts'
-import { checkMessage, whyNever } from '../../clients/grpc/messages.ts'
-import { errorFields, grpcStatuses } from '../../clients/grpc-statuses.ts'
+import { checkMessage, whyNever } from '../clients/grpc/messages.ts'
+import { errorFields, grpcStatuses } from '../clients/grpc-statuses.ts'
 import type { ClientFields, OperationFields } from './schema.ts'
 
 /** `directory` is that of the definition. Each of `proto` and `messages.proto` is the default of the other. */

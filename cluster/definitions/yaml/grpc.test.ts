@@ -7,17 +7,17 @@ import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { methodsIn } from '../../base/proto-files.ts'
-import { closeClient } from '../../clients/client-connection.ts'
-import { servesGrpc } from '../../clients/grpc/connection.ts'
-import { decodeMessage, encodeMessage } from '../../clients/grpc/messages.ts'
-import { refuseRetries } from '../../clients/retries.ts'
-import { callOperation } from '../../clients/signatures.ts'
-import { workload } from '../../fixtures/workload.ts'
+import { workload } from '../../interfaces/workload.fixture.ts'
 import { writeCertificate } from '../../runtimes/third-party/fixtures/certificate.ts'
 import { isInstalled } from '../check-definition.ts'
+import { closeClient } from '../clients/client-connection.ts'
+import { servesGrpc } from '../clients/grpc/connection.ts'
+import { decodeMessage, encodeMessage } from '../clients/grpc/messages.ts'
+import { refuseRetries } from '../clients/retries.ts'
+import { callOperation } from '../clients/signatures.ts'
 import { clientOf, listening } from './client.fixture.ts'
 
-const directory = join(import.meta.dirname, '../../clients/grpc/fixtures')
+const directory = join(import.meta.dirname, '../clients/grpc/fixtures')
 const methods = methodsIn('proto', [join(directory, 'kv.proto')])
 const read = { f: 'read', key: 'k' }
 const write = { f: 'write', key: 'k', value: 5 }

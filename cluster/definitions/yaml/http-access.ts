@@ -6,7 +6,7 @@ import { unescape as unescapeUrl } from 'node:querystring'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { fill, fillEnvironment } from '../../base/placeholders.ts'
 import { addSecret, isSecretName } from '../../base/secrets.ts'
-import type { HttpOptions } from '../../clients/http.ts'
+import type { HttpOptions } from '../clients/http.ts'
 import type { DefinedNode } from '../definition.ts'
 import type { ClientFields } from './schema.ts'
 

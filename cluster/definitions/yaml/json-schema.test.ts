@@ -2,7 +2,7 @@
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
 import * as v from 'valibot'
 import { expect, test } from 'vitest'
-import { condition, conditions } from '../../clients/conditions.ts'
+import { condition, conditions } from '../clients/conditions.ts'
 import { anyAudit, anyPorts, vary } from '../schema.ts'
 import { clusterFile, failures, maelstromFile, sender, systemFile } from './schema.ts'
 

@@ -3,8 +3,8 @@
  * definition leaves a doubt, the outcome is unknown, because that reading cannot blame a correct system.
  */
 import { extract } from '../../base/placeholders.ts'
-import { type Condition, conditionsOf, plainPath } from '../../clients/conditions.ts'
-import type { Received } from '../../system/operation.ts'
+import type { Received } from '../../interfaces/operation.ts'
+import { type Condition, conditionsOf, plainPath } from '../clients/conditions.ts'
 import type { FailureFields, OperationFields } from './schema.ts'
 
 export interface Answer extends Received {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { membersIn } from '../../clients/change-requests.ts'
+import { membersIn } from '../clients/change-requests.ts'
 import { definedNodes } from '../nodes.ts'
 import { templateDefinition } from './template.ts'
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Reply, Request } from '../../system/operation.ts'
+import type { Reply, Request } from '../../interfaces/operation.ts'
 import { clientOf, listening } from './client.fixture.ts'
 
 const read = { f: 'read', key: 'k' }

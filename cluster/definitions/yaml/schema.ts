@@ -4,8 +4,8 @@
  */
 import * as v from 'valibot'
 import { described, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
-import { condition, conditions } from '../../clients/conditions.ts'
-import { grpcStatuses } from '../../clients/grpc-statuses.ts'
+import { condition, conditions } from '../clients/conditions.ts'
+import { grpcStatuses } from '../clients/grpc-statuses.ts'
 import type { LogEventName } from '../definition.ts'
 import {
   addresses,

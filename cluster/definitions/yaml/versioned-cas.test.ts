@@ -1,8 +1,8 @@
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { prepareSystem } from '../../clients/trial.ts'
-import { workload } from '../../fixtures/workload.ts'
+import { workload } from '../../interfaces/workload.fixture.ts'
+import { prepareSystem } from '../clients/trial.ts'
 import { clientOf, listening } from './client.fixture.ts'
 import { templateDefinition } from './template.ts'
 

@@ -1,6 +1,6 @@
 /** Decodes the payload of a frame: with the definition's function, as Protocol Buffers, as JSON, or as a form. */
 import { brotliDecompressSync, unzipSync } from 'node:zlib'
-import type { Decode, DecodeContext, Decoded } from '../formats.ts'
+import type { Decode, DecodeContext, Decoded } from '../../interfaces/message-formats.ts'
 import { withNestedJson } from './nested-json.ts'
 import type { ProtobufDecoder } from './protobuf.ts'
 import type { Frame, RawFrame } from './reading/frame.ts'

@@ -1,8 +1,8 @@
 /** Feeds the traffic of one connection from n1 to n2 into a tap. */
 import fc from 'fast-check'
 import { expect } from 'vitest'
-import type { MessageFormats } from '../formats.ts'
-import type { Gap, WireListener, WireMessage } from '../wire.ts'
+import type { MessageFormats } from '../../interfaces/message-formats.ts'
+import type { Gap, WireListener, WireMessage } from '../../interfaces/wire.ts'
 import { decodingTap } from './tap.ts'
 
 export type Write = readonly [sender: 'n1' | 'n2', bytes: string | Uint8Array]

@@ -1,5 +1,5 @@
 /** Recognizes the transport of a stream by its first bytes, and finds the messages in it. */
-import type { Decoded } from '../formats.ts'
+import type { Decoded } from '../../interfaces/message-formats.ts'
 import { etcdReaderOf } from './go/etcd.ts'
 import { hashicorpRaft, hashicorpRaftOnSharedPort } from './go/hashicorp.ts'
 import { netRpc, netRpcOverHttp } from './go/net-rpc.ts'

@@ -3,8 +3,8 @@
  * reply gets a request only if exactly one fits: it has the id, has reached the replying node, and is not answered yet.
  */
 import { isObject } from '../../base/schema.ts'
-import type { Decoded } from '../formats.ts'
-import type { WireMessage } from '../wire.ts'
+import type { Decoded } from '../../interfaces/message-formats.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 
 export interface Ids extends Pick<Decoded, 'id' | 'replyTo'> {
   /** `replyTo` may be no echo, but the number that the sender gives to each of its messages. */

@@ -1,7 +1,7 @@
 /** Turns the bytes of the connections between nodes into whole messages, and tells when each was delivered. */
-import type { Decoded, MessageFormats } from '../formats.ts'
+import type { Decoded, MessageFormats } from '../../interfaces/message-formats.ts'
+import type { Tap, TappedConnection, WireListener, WireMessage } from '../../interfaces/wire.ts'
 import { Batches } from '../raft/batches.ts'
-import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
 import { callDecode, type Decoders, messagesIn, type Side, uncompressed } from './bodies.ts'
 import { Framing } from './framing.ts'
 import { protobufDecoder } from './protobuf.ts'

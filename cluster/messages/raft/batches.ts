@@ -1,6 +1,6 @@
 /** Splits a body that has a list of Raft's messages. The reader takes any batch that remains for not understood. */
 import { isObject } from '../../base/schema.ts'
-import type { RaftMapping } from '../../system/audit-settings.ts'
+import type { RaftMapping } from '../../interfaces/audit-settings.ts'
 import { argumentLists, FieldFinder } from './fields.ts'
 
 const maxDepth = 4

@@ -1,6 +1,6 @@
 /** Describes a message of Raft in one line, for diagrams. `11/3` is index 11, term 3. */
 
-import type { RaftFacts } from '../../system/raft-facts.ts'
+import type { RaftFacts } from '../../interfaces/raft-facts.ts'
 import { entryCount, raftFacts } from './facts.ts'
 import type { RaftMessage } from './reader.ts'
 

@@ -1,5 +1,5 @@
 /** Reduces a message of Raft to the facts that are stored with it. */
-import type { RaftFacts } from '../../system/raft-facts.ts'
+import type { RaftFacts } from '../../interfaces/raft-facts.ts'
 import type { RaftMessage } from './reader.ts'
 
 export function raftFacts(message: RaftMessage): RaftFacts {

@@ -1,6 +1,6 @@
 /** Finds the fields of Raft in a message, in any envelope. It also reports what it could not read, or read in two ways. */
 import { isSecretName } from '../../base/secrets.ts'
-import type { FieldRole, RaftMapping } from '../../system/audit-settings.ts'
+import type { FieldRole, RaftMapping } from '../../interfaces/audit-settings.ts'
 import { plain, Roles, valueAs, wholeNumber } from './roles.ts'
 
 /** The fields of one message. `type` has a line for each field that names its kind. */

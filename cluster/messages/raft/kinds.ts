@@ -1,5 +1,5 @@
 /** Decides the kind of one message from its label and its fields. If they disagree, the message is not understood. */
-import type { MessageKind } from '../../system/audit-settings.ts'
+import type { MessageKind } from '../../interfaces/audit-settings.ts'
 import type { Fields } from './fields.ts'
 import type { Label, Topic } from './labels.ts'
 

@@ -1,5 +1,5 @@
 /** Reads the kind of a message from its label: the path of its request, its field `type`, or the name of its envelope. */
-import type { MessageKind, RaftMapping } from '../../system/audit-settings.ts'
+import type { MessageKind, RaftMapping } from '../../interfaces/audit-settings.ts'
 
 export type Topic = 'vote' | 'append' | 'snapshot' | 'heartbeat'
 

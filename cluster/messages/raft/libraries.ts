@@ -1,7 +1,7 @@
 /** What the messages of etcd-io/raft and hashicorp/raft mean. Their sources say so, and nothing is guessed. */
 import { isObject } from '../../base/schema.ts'
-import type { FieldRole, MessageKind } from '../../system/audit-settings.ts'
-import type { WireMessage } from '../wire.ts'
+import type { FieldRole, MessageKind } from '../../interfaces/audit-settings.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 import { type Fields, noFields } from './fields.ts'
 import { valueAs, wholeNumber } from './roles.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { RaftMapping } from '../../system/audit-settings.ts'
-import type { WireMessage } from '../wire.ts'
+import type { RaftMapping } from '../../interfaces/audit-settings.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 import { describeRaft, raftText } from './describe.ts'
 import { RaftReader } from './reader.ts'
 

@@ -2,9 +2,9 @@
  * Reads the messages of any store as those of Raft (figure 2 of the paper). An unclear field stays `undefined`, so that
  * the audit can take the reading that blames no correct store.
  */
-import type { FieldRole, MessageKind, RaftMapping } from '../../system/audit-settings.ts'
+import type { FieldRole, MessageKind, RaftMapping } from '../../interfaces/audit-settings.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
-import type { WireMessage } from '../wire.ts'
 import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
 import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
 import { type Label, Labels, type Topic } from './labels.ts'

@@ -1,5 +1,5 @@
 /** Tells the role of a field from its name, in any spelling, and converts its value to the type of that role. */
-import type { FieldRole, MessageKind, RaftMapping } from '../../system/audit-settings.ts'
+import type { FieldRole, MessageKind, RaftMapping } from '../../interfaces/audit-settings.ts'
 
 /** The roles that the rules read in each kind of message. */
 export const rolesOfKind: Readonly<Partial<Record<MessageKind, readonly FieldRole[]>>> = {

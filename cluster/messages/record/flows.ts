@@ -3,9 +3,9 @@
  * messages, so only these counts can show what the nodes repeated during a stall, and what they never sent.
  */
 import { isObject } from '../../base/schema.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
 import { entryCount } from '../raft/facts.ts'
-import type { WireMessage } from '../wire.ts'
 import type { Summary } from './summaries.ts'
 
 /** `other`: a reply that says neither yes nor no. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { addSecret } from '../../base/secrets.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 import { RaftReader } from '../raft/reader.ts'
-import type { WireMessage } from '../wire.ts'
 import { MessageRecorder } from './recorder.ts'
 
 /** By default, it has room for about 600 small messages, and stores 200. */

@@ -3,12 +3,12 @@
  * that are farthest from any moment of interest. Heartbeats count as much farther, and votes and refusals as much nearer.
  */
 import { masked } from '../../base/secrets.ts'
-import type { Stack, Stacks } from '../../system/stacks.ts'
-import type { NodeMessage } from '../../system/system.ts'
+import type { Stack, Stacks } from '../../interfaces/stacks.ts'
+import type { NodeMessage } from '../../interfaces/system.ts'
+import { datedUs, type Gap, type WireListener, type WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
 import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
-import { datedUs, type Gap, type WireListener, type WireMessage } from '../wire.ts'
 import { bodyMasker, cut, shortJson } from './bodies.ts'
 import { type Exchange, type Flow, Flows } from './flows.ts'
 import { type MomentKind, Moments } from './moments.ts'

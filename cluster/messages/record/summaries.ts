@@ -1,9 +1,9 @@
 /** Says in one line what a message is, and how much it matters to a reader. */
 import { isObject } from '../../base/schema.ts'
-import type { RaftFacts } from '../../system/raft-facts.ts'
+import type { RaftFacts } from '../../interfaces/raft-facts.ts'
+import type { WireMessage } from '../../interfaces/wire.ts'
 import { describeRaft } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
-import type { WireMessage } from '../wire.ts'
 import { cut } from './bodies.ts'
 
 export interface Summary {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { AuditResult, Reading } from '../../system/system.ts'
+import type { AuditResult, Reading } from '../../interfaces/system.ts'
 import type { NodeId } from '../raft/message.ts'
 import { Audit } from './audit.ts'
 import type { RaftEvent, TermRuns } from './events.ts'

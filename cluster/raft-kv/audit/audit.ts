@@ -2,8 +2,9 @@
  * Audits the traces of Raft nodes: finds the first invariant that broke. The events may come from a running simulation
  * or from files. Those of each node must be in order; between nodes, their times need only be roughly right.
  */
-import { factsOf } from '../../audit/rules.ts'
-import type { AuditResult, BrokenInvariant } from '../../system/system.ts'
+
+import type { AuditResult, BrokenInvariant } from '../../interfaces/system.ts'
+import { factsOf } from '../../messages/audit/rules/rules.ts'
 import { AuditedCluster } from './cluster.ts'
 import type { TracedEvent } from './events.ts'
 import { electedWithoutMajority, type InvariantName, invariants } from './invariants.ts'

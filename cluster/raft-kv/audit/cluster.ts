@@ -1,5 +1,5 @@
 /** What the audit knows of a cluster. Only the order of events within each node matters, not between nodes. */
-import { Election as Ballot } from '../../audit/elections.ts'
+import { Election as Ballot } from '../../messages/audit/rules/elections.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { RaftEvent, Voters } from './events.ts'
 import { TermLog } from './term-log.ts'

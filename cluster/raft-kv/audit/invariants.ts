@@ -2,8 +2,8 @@
  * Raft's invariants (figure 3 of the extended paper) and the rules that they rest on. Each check looks at one event
  * before the cluster adopts it, and describes what the event breaks.
  */
-import { committedByCounting, termWentBack, withoutMajority } from '../../audit/elections.ts'
-import type { Break } from '../../audit/rules.ts'
+import { committedByCounting, termWentBack, withoutMajority } from '../../messages/audit/rules/elections.ts'
+import type { Break } from '../../messages/audit/rules/rules.ts'
 import type { NodeId } from '../raft/message.ts'
 import { type AuditedCluster, type AuditedNode, commandsIn, type Election } from './cluster.ts'
 import type { RaftEvent } from './events.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { AuditResult } from '../../system/system.ts'
+import type { AuditResult } from '../../interfaces/system.ts'
 import { Audit } from './audit.ts'
 import { eventsOfLog, logEvent } from './log-lines.ts'
 import { parseTrace, TraceError } from './trace.ts'

@@ -3,9 +3,9 @@
  * Each reading quotes the lines that show it, and says where to look in the code.
  */
 
-import { Backtracking } from '../../audit/backtracking.ts'
-import { rules } from '../../audit/rules.ts'
-import type { QuotedLine, Reading } from '../../system/system.ts'
+import type { QuotedLine, Reading } from '../../interfaces/system.ts'
+import { Backtracking } from '../../messages/audit/rules/backtracking.ts'
+import { rules } from '../../messages/audit/rules/rules.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { AuditedCluster, AuditedNode, Election } from './cluster.ts'
 import type { TracedEvent } from './events.ts'

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileLines } from '../../base/file-pieces.ts'
-import { traceSuffix } from '../../program/program.ts'
+import { traceSuffix } from '../../interfaces/program/program.ts'
 import type { RaftEvent, TracedEvent } from './events.ts'
 import { eventsOfLog, type LineReader } from './log-lines.ts'
 

@@ -3,8 +3,8 @@
  * replace one of `rules.ts`.
  */
 
-import type { Answer } from '../../program/program-api.ts'
-import type { Request } from '../../system/operation.ts'
+import type { Request } from '../../interfaces/operation.ts'
+import type { Answer } from '../../interfaces/program/program-api.ts'
 import type { ClientSession } from '../kv/sessions.ts'
 import type { KvStore } from '../kv/store.ts'
 import type { LogPosition } from '../raft/message.ts'

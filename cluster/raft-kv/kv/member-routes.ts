@@ -1,6 +1,7 @@
 /** The paths that list and change the members, and that transfer the leadership. */
-import { parseAddress } from '../../network/messages.ts'
-import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
+
+import type { ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
+import { parseAddress } from '../../machine/network/messages.ts'
 import type { Change } from '../raft/configuration.ts'
 import type { MemberId, NodeId } from '../raft/message.ts'
 

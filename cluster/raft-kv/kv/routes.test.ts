@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { fromApi, toApi } from '../../program/program-api.ts'
-import type { Request } from '../../system/operation.ts'
+import type { Request } from '../../interfaces/operation.ts'
+import { fromApi, toApi } from '../../interfaces/program/program-api.ts'
 import { route } from './routes.ts'
 
 const requests: Request[] = [

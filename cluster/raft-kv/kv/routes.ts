@@ -1,7 +1,7 @@
 /** The node's side of its API: checks requests, and refuses a wrong one with a 4xx answer that names the field. */
 
-import { type ApiAnswer, type ApiRequest, apiOperations, partsType } from '../../program/program-api.ts'
-import type { KvRequest } from '../../system/operation.ts'
+import type { KvRequest } from '../../interfaces/operation.ts'
+import { type ApiAnswer, type ApiRequest, apiOperations, partsType } from '../../interfaces/program/program-api.ts'
 import type { KvStore } from './store.ts'
 
 export type Route =

@@ -2,7 +2,7 @@
  * The paths of sessions: `POST /sessions` opens one, and `/sessions/ID/SERIAL/kv/…` is a write in it. The numbers are part
  * of the path, so that a node without sessions refuses the write. It would ignore a header or a query.
  */
-import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
+import type { ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
 import { route } from './routes.ts'
 import type { SessionCommand } from './sessions.ts'
 import { encodeCommand } from './store.ts'

@@ -3,7 +3,7 @@
  * state machine. Their only measure of time is the index of the log, so all nodes expire a session at the same entry.
  */
 import { crc32 } from 'node:zlib'
-import type { ApiAnswer } from '../../program/program-api.ts'
+import type { ApiAnswer } from '../../interfaces/program/program-api.ts'
 
 /** `command` is the payload that the write would have without a session. */
 export type SessionCommand =

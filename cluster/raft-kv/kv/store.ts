@@ -1,6 +1,6 @@
 /** The state machine and its commands: a map from keys to versioned values. Deterministic: equal commands in equal order give equal states. */
 
-import type { KvRequest, TxnPart, Value } from '../../system/operation.ts'
+import type { KvRequest, TxnPart, Value } from '../../interfaces/operation.ts'
 import { isSessionChunk, Sessions } from './sessions.ts'
 
 /** Every request that changes something; reads do not go through the log. */

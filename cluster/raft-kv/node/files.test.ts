@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { frame, parse } from '../../program/records.ts'
+import { frame, parse } from '../../machine/disk/records.ts'
 import { decodeWalRecord, encodeWalRecord } from './files.ts'
 
 const records = [

@@ -3,8 +3,8 @@
  * with a record of its position and configuration, followed by one record for each chunk. It is written to a temporary file chunk by chunk,
  * so that the node serves requests meanwhile.
  */
-import type { Disk, Done } from '../../program/env.ts'
-import { frame, type Parsed } from '../../program/records.ts'
+import type { Disk, Done } from '../../interfaces/program/env.ts'
+import { frame, type Parsed } from '../../machine/disk/records.ts'
 import type { Entry, HardState, NodeId, Snapshot, SnapshotChunk, SnapshotHead } from '../raft/message.ts'
 import { latestVersion, newerVersion, versionOfChunk } from './format.ts'
 

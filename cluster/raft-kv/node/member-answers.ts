@@ -1,5 +1,5 @@
 /** The responses to requests about members and leadership. */
-import type { ApiAnswer } from '../../program/program-api.ts'
+import type { ApiAnswer } from '../../interfaces/program/program-api.ts'
 import type { ChangeRefusal, TransferRefusal } from '../raft/leadership.ts'
 import type { Configuration, MemberId } from '../raft/message.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
-import type { ApiAnswer } from '../../program/program-api.ts'
+import type { ApiAnswer } from '../../interfaces/program/program-api.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { Audit } from '../audit/audit.ts'
 import { SimNode } from '../sim/node.ts'

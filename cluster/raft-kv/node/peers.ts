@@ -2,8 +2,8 @@
  * Carries messages between members over the network, which knows only nodes. Founders have the names of their nodes,
  * so their messages travel unchanged.
  */
-import type { Network, PeerMessage } from '../../program/env.ts'
-import type { NodeSetup } from '../../program/program.ts'
+import type { Network, PeerMessage } from '../../interfaces/program/env.ts'
+import type { NodeSetup } from '../../interfaces/program/program.ts'
 import type { Member, MemberId, Message, NodeId } from '../raft/message.ts'
 import type { Raft } from '../raft/raft.ts'
 

@@ -1,5 +1,5 @@
 /** Client requests without an answer yet: proposals, reads and transfers of leadership, each with a deadline in ticks. */
-import type { Answer, ApiAnswer } from '../../program/program-api.ts'
+import type { Answer, ApiAnswer } from '../../interfaces/program/program-api.ts'
 
 interface Waiting {
   readonly answer: Answer

@@ -1,7 +1,7 @@
 /** The programs that a node can run, by name. */
 
 import { fileURLToPath } from 'node:url'
-import type { NodeProgram } from '../../program/program.ts'
+import type { NodeProgram } from '../../interfaces/program/program.ts'
 import { raftKv } from './raft-kv.ts'
 import { singleCopy } from './single-copy.ts'
 import { staleReplica } from './stale-replica.ts'

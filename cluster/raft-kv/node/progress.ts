@@ -1,5 +1,5 @@
 /** Reports how far a node has committed and applied its log, at most ten times a second. */
-import type { Env } from '../../program/env.ts'
+import type { Env } from '../../interfaces/program/env.ts'
 
 export interface Progress {
   readonly commit: number

@@ -5,9 +5,9 @@
  */
 
 import { readOptions } from '../../base/settings.ts'
-import type { Env } from '../../program/env.ts'
-import type { NodeProgram, NodeSetup, RunningNode } from '../../program/program.ts'
-import type { Answer, ApiAnswer, ApiRequest } from '../../program/program-api.ts'
+import type { Env } from '../../interfaces/program/env.ts'
+import type { NodeProgram, NodeSetup, RunningNode } from '../../interfaces/program/program.ts'
+import type { Answer, ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
 import { bugs, rulesWith } from '../bugs/index.ts'
 import { steps } from '../bugs/steps.ts'
 import { decodeSessionCommand, isSessionPayload } from '../kv/sessions.ts'

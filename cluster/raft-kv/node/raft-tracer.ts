@@ -3,8 +3,8 @@
  * disk and before a message or an answer reveals it, so a killed node leaves a complete trace of what others saw.
  */
 import { crc32 } from 'node:zlib'
-import type { Env } from '../../program/env.ts'
-import type { NodeSetup } from '../../program/program.ts'
+import type { Env } from '../../interfaces/program/env.ts'
+import type { NodeSetup } from '../../interfaces/program/program.ts'
 import type { RaftEvent, TermRuns, Voters } from '../audit/events.ts'
 import { configurationsIn, votersOf } from '../raft/configuration.ts'
 import { isAboutNextTerm } from '../raft/election.ts'

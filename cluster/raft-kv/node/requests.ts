@@ -1,8 +1,8 @@
 /** The requests of clients: passes each to the Raft core as a proposal, a read or a change, and holds it until its response. */
 
-import type { NodeSetup } from '../../program/program.ts'
-import type { Answer, ApiAnswer, ApiRequest } from '../../program/program-api.ts'
-import type { KvRequest } from '../../system/operation.ts'
+import type { KvRequest } from '../../interfaces/operation.ts'
+import type { NodeSetup } from '../../interfaces/program/program.ts'
+import type { Answer, ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
 import type { Steps } from '../bugs/steps.ts'
 import { type MemberRequest, routeMembers } from '../kv/member-routes.ts'
 import { readAnswer, route } from '../kv/routes.ts'

@@ -2,10 +2,10 @@
  * A single copy of the data, trivially correct: one node that writes each change to a log and syncs it before it
  * answers. It is the positive control of the tester: no workload may find an anomaly, under any faults.
  */
-import type { Done, Env } from '../../program/env.ts'
-import type { NodeProgram, RunningNode } from '../../program/program.ts'
-import type { Answer, ApiAnswer, ApiRequest } from '../../program/program-api.ts'
-import { frame, parse } from '../../program/records.ts'
+import type { Done, Env } from '../../interfaces/program/env.ts'
+import type { NodeProgram, RunningNode } from '../../interfaces/program/program.ts'
+import type { Answer, ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
+import { frame, parse } from '../../machine/disk/records.ts'
 import { readAnswer, route } from '../kv/routes.ts'
 import { type Command, decodeCommand, encodeCommand, KvStore } from '../kv/store.ts'
 import { notDone } from './pending.ts'

@@ -5,9 +5,9 @@
  */
 
 import { readOptions } from '../../base/settings.ts'
-import type { Env } from '../../program/env.ts'
-import type { NodeProgram, NodeSetup, RunningNode } from '../../program/program.ts'
-import type { Answer, ApiRequest } from '../../program/program-api.ts'
+import type { Env } from '../../interfaces/program/env.ts'
+import type { NodeProgram, NodeSetup, RunningNode } from '../../interfaces/program/program.ts'
+import type { Answer, ApiRequest } from '../../interfaces/program/program-api.ts'
 import { readAnswer, route } from '../kv/routes.ts'
 import { type Command, decodeCommand, encodeCommand, KvStore } from '../kv/store.ts'
 import type { Message, NodeId } from '../raft/message.ts'

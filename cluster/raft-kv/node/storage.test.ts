@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { caseCount } from '../../../scripts/case-count.ts'
 import { type Random, seededRandom } from '../../base/random.ts'
-import { frame } from '../../program/records.ts'
+import { frame } from '../../machine/disk/records.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { Entry, HardState, LogPosition, Snapshot, SnapshotChunk } from '../raft/message.ts'
 import { SimDisk } from '../sim/disk.ts'

@@ -3,8 +3,8 @@
  * between the writes to the log, and renamed. After that, a new log file with the next generation number replaces the
  * old one. Entries carry absolute indexes, so a crash between these steps leaves a valid state (Raft thesis section 5.1).
  */
-import type { Disk, Done } from '../../program/env.ts'
-import { parse } from '../../program/records.ts'
+import type { Disk, Done } from '../../interfaces/program/env.ts'
+import { parse } from '../../machine/disk/records.ts'
 import type { Entry, HardState, LogPosition, Snapshot, SnapshotChunk } from '../raft/message.ts'
 import type { Ready } from '../raft/ready.ts'
 import { frameRecords, parseSnapshot, parseWal, runInOrder, SnapshotWriter } from './files.ts'

@@ -3,9 +3,9 @@
  * Names after Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended version), figure 2.
  */
 
-import type { NodeId } from '../../system/system.ts'
+import type { NodeId } from '../../interfaces/system.ts'
 
-export type { NodeId } from '../../system/system.ts'
+export type { NodeId } from '../../interfaces/system.ts'
 
 /** Names a member for its whole life. A node that has lost its data needs a new id. A founder has its node's name. */
 export type MemberId = string

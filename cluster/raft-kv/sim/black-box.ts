@@ -4,11 +4,11 @@
  */
 import type { Cancel, Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
-import type { Controls } from '../../system/controls.ts'
-import { SystemEvents } from '../../system/events.ts'
-import type { Output, Reply, Request } from '../../system/operation.ts'
-import type { NodeId, System } from '../../system/system.ts'
-import type { ReportedEvent } from '../../system/system-event.ts'
+import type { Controls } from '../../interfaces/controls.ts'
+import { SystemEvents } from '../../interfaces/events.ts'
+import type { Output, Reply, Request } from '../../interfaces/operation.ts'
+import type { NodeId, System } from '../../interfaces/system.ts'
+import type { ReportedEvent } from '../../interfaces/system-event.ts'
 import type { SimSystem } from './system.ts'
 
 /** How often a definition's nodes are asked who leads. */

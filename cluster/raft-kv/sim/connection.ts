@@ -1,11 +1,11 @@
 /** A client's connection to a simulated node. Requests and answers cross two directed links. */
 
-import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
-import { fromApi, toApi } from '../../program/program-api.ts'
+import type { Reply, Request } from '../../interfaces/operation.ts'
+import type { ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
+import { fromApi, toApi } from '../../interfaces/program/program-api.ts'
+import type { NodeId, Unreachable } from '../../interfaces/system.ts'
+import { type Connection, replyToUnreachable } from '../../interfaces/system.ts'
 import type { Scheduler } from '../../runtimes/sim/scheduler.ts'
-import type { Reply, Request } from '../../system/operation.ts'
-import type { NodeId, Unreachable } from '../../system/system.ts'
-import { type Connection, replyToUnreachable } from '../../system/system.ts'
 import type { SimLink } from './network.ts'
 import type { SimNode } from './node.ts'
 

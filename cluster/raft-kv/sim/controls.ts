@@ -1,9 +1,9 @@
 /** The controls of a simulated system. They take effect at once, and events report what they did. */
 
-import type { MemberApi } from '../../program/member-api.ts'
-import type { Controls, Link } from '../../system/controls.ts'
-import type { EventWithoutTime } from '../../system/events.ts'
-import type { NodeId } from '../../system/system.ts'
+import type { Controls, Link } from '../../interfaces/controls.ts'
+import type { EventWithoutTime } from '../../interfaces/events.ts'
+import type { MemberApi } from '../../interfaces/program/member-api.ts'
+import type { NodeId } from '../../interfaces/system.ts'
 import type { SimLink } from './network.ts'
 import type { Death, SimNode } from './node.ts'
 

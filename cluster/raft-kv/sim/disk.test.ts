@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
-import type { Disk } from '../../program/env.ts'
-import { frame } from '../../program/records.ts'
+import type { Disk } from '../../interfaces/program/env.ts'
+import { frame } from '../../machine/disk/records.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { SimDisk } from './disk.ts'
 

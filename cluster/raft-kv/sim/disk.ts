@@ -5,7 +5,7 @@
  */
 
 import type { Random } from '../../base/random.ts'
-import type { Disk } from '../../program/env.ts'
+import type { Disk } from '../../interfaces/program/env.ts'
 import { Latency, type Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { Files } from './files.ts'
 

@@ -1,7 +1,7 @@
 import { seededRandom } from '../../base/random.ts'
-import { envSuite, type World } from '../../program/env.suite.ts'
-import type { Env } from '../../program/env.ts'
-import type { NodeProgram } from '../../program/program.ts'
+import { envSuite, type World } from '../../interfaces/program/env.suite.ts'
+import type { Env } from '../../interfaces/program/env.ts'
+import type { NodeProgram } from '../../interfaces/program/program.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { SimSystem } from './system.ts'
 

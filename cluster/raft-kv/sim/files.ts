@@ -3,7 +3,7 @@
  * files are durable once the directory was synced. Until then a power cut may undo the latest of these changes.
  */
 import type { Random } from '../../base/random.ts'
-import { startOfLastRecord } from '../../program/records.ts'
+import { startOfLastRecord } from '../../machine/disk/records.ts'
 
 /** Creates, renames or removes a file. */
 type Change = (names: Map<string, File>) => void

@@ -1,5 +1,5 @@
 /** What the trace of a simulation shows of a message between nodes: its fate, and a brief description. */
-import type { NodeId, NodeMessage, Unreachable } from '../../system/system.ts'
+import type { NodeId, NodeMessage, Unreachable } from '../../interfaces/system.ts'
 import type { LogPosition, Message } from '../raft/message.ts'
 
 /**

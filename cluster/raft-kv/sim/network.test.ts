@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
-import { drawAction, type FrameAction } from '../../faults/weather.ts'
+import type { Link, LinkWeather } from '../../interfaces/controls.ts'
+import { drawAction, type FrameAction } from '../../messages/delivery/weather.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
-import type { Link, LinkWeather } from '../../system/controls.ts'
 import { type Frame, SimLink } from './network.ts'
 
 const calm: LinkWeather = { lossPercent: 0, duplicatePercent: 0, reorderPercent: 0, delayMs: [0, 0] }

@@ -4,11 +4,11 @@
  */
 
 import type { Random } from '../../base/random.ts'
-import { type Held, HeldQueue } from '../../faults/message-holds.ts'
-import { drawAction, type WeatherCounts } from '../../faults/weather.ts'
+import type { Link, LinkWeather } from '../../interfaces/controls.ts'
+import type { Unreachable } from '../../interfaces/system.ts'
+import { type Held, HeldQueue } from '../../messages/delivery/message-holds.ts'
+import { drawAction, type WeatherCounts } from '../../messages/delivery/weather.ts'
 import { Latency, type Scheduler } from '../../runtimes/sim/scheduler.ts'
-import type { Link, LinkWeather } from '../../system/controls.ts'
-import type { Unreachable } from '../../system/system.ts'
 
 /** A message, request or answer on a link. The link calls one of these methods when its fate is known. */
 export interface Frame {

@@ -1,9 +1,9 @@
 /** The simulation of the built-in nodes, as their runtime offers it to the tester. */
 
 import { seededRandom } from '../../base/random.ts'
-import type { NodeProgram } from '../../program/program.ts'
+import type { NodeProgram } from '../../interfaces/program/program.ts'
+import type { SimulatedSetup, Simulation } from '../../interfaces/runtime.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
-import type { SimulatedSetup, Simulation } from '../../system/runtime.ts'
 import { blackBox } from './black-box.ts'
 import { type Delivery, describedMessage } from './messages.ts'
 import { SimSystem } from './system.ts'

@@ -1,6 +1,6 @@
 import { seededRandom } from '../../base/random.ts'
-import { register } from '../../fixtures/register.ts'
-import { systemSuite } from '../../program/system.suite.ts'
+import { systemSuite } from '../../interfaces/program/system.suite.ts'
+import { register } from '../../runtimes/register.fixture.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { SimSystem } from './system.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { caseCount } from '../../../scripts/case-count.ts'
 import { seededRandom } from '../../base/random.ts'
-import type { CrashPoint } from '../../system/controls.ts'
+import type { CrashPoint } from '../../interfaces/controls.ts'
 import { singleCopy } from '../node/single-copy.ts'
 import { TestCluster } from './fixtures/cluster.ts'
 

@@ -1,15 +1,15 @@
 /** Makes a system under test from the definition of a cluster that already runs. */
 
 import type { Options } from '../../base/settings.ts'
-import { operationNames } from '../../clients/signatures.ts'
 import { definitionWarnings } from '../../definitions/check-definition.ts'
+import { operationNames } from '../../definitions/clients/signatures.ts'
 import { commandFor } from '../../definitions/command-words.ts'
-import { type RealRuntime, type Reasons, reasonIn } from '../../system/runtime.ts'
-import { leaderReports, type SystemKind } from '../../system/system-kind.ts'
+import { type RealRuntime, type Reasons, reasonIn } from '../../interfaces/runtime.ts'
+import { leaderReports, type SystemKind } from '../../interfaces/system-kind.ts'
+import { shown } from '../../machine/processes/run-command.ts'
 import { programVersion } from '../third-party/system.ts'
 import { fixedCluster, noLinks } from '../unsupported-faults.ts'
 import { type ClusterDefinition, clusterNodes, commandNames } from './definition.ts'
-import { shown } from './run-command.ts'
 
 const notStarted = 'faultline did not start the nodes, so it cannot control this'
 

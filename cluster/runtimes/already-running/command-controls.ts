@@ -11,14 +11,14 @@ import type { Clock } from '../../base/clock.ts'
 import { warn } from '../../base/warnings.ts'
 import { commandFor } from '../../definitions/command-words.ts'
 import type { DefinedNode } from '../../definitions/definition.ts'
-import { type Controls, type Link, peerLinks } from '../../system/controls.ts'
-import type { EventWithoutTime } from '../../system/events.ts'
-import type { NodeId } from '../../system/system.ts'
+import { type Controls, type Link, peerLinks } from '../../interfaces/controls.ts'
+import type { EventWithoutTime } from '../../interfaces/events.ts'
+import type { NodeId } from '../../interfaces/system.ts'
+import { type Ended, runCommand } from '../../machine/processes/run-command.ts'
 import type { ClusterDefinition } from './definition.ts'
 import { type Outage, settleUs } from './observe.ts'
 import { endFault, endLeftFaults, type OpenFault, watchForEnd, writeDown } from './open-faults.ts'
 import { closesDuring, isOpen, opensWithin } from './port.ts'
-import { type Ended, runCommand } from './run-command.ts'
 
 export interface CommandControlsOptions {
   readonly definition: ClusterDefinition

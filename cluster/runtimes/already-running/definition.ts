@@ -16,9 +16,9 @@ import { clusterSchema } from '../../definitions/schema.ts'
 import { parseText, readFields } from '../../definitions/yaml/read-fields.ts'
 import { clusterFile } from '../../definitions/yaml/schema.ts'
 import { clientFields, generalFields } from '../../definitions/yaml/template.ts'
-import type { TxnPart } from '../../system/operation.ts'
-import type { NodeId } from '../../system/system.ts'
-import type { WorkloadSpec } from '../../system/workload-spec.ts'
+import type { TxnPart } from '../../interfaces/operation.ts'
+import type { NodeId } from '../../interfaces/system.ts'
+import type { WorkloadSpec } from '../../interfaces/workload-spec.ts'
 
 /**
  * Commands, which run without a shell. `{id}`, `{host}` and `{address}` stand for those of a node, and `{other.host}` for

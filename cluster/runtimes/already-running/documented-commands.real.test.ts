@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { commandFor } from '../../definitions/command-words.ts'
+import { runCommand } from '../../machine/processes/run-command.ts'
 import { type ClusterCommands, clusterNodes, clusterTemplate } from './definition.ts'
-import { runCommand } from './run-command.ts'
 
 const recipes = join(import.meta.dirname, '../../../docs/example')
 let directory = ''

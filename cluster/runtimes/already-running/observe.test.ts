@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { CommandedFault } from '../../system/system.ts'
+import type { CommandedFault } from '../../interfaces/system.ts'
 import { type Observed, type Outage, observe, type Signal, silentNodes } from './observe.ts'
 
 const us = (seconds: number): number => Math.round(seconds * 1_000_000)

@@ -3,7 +3,7 @@
  * pause. A cut cannot be refuted, as a cluster may work without a link. A fault is confirmed if something stopped that
  * works steadily outside faults, and no other fault explains that.
  */
-import type { CommandedFault, NodeId, Observation } from '../../system/system.ts'
+import type { CommandedFault, NodeId, Observation } from '../../interfaces/system.ts'
 
 /** A fault of one node or link. Its times are filled in as they happen. */
 export interface Outage {

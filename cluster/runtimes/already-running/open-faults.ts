@@ -21,8 +21,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { UsageError } from '../../base/usage.ts'
-import { fieldsOf } from '../../processes/process-tree.ts'
-import { type Ended, runCommand, shown } from './run-command.ts'
+import { fieldsOf } from '../../machine/processes/process-tree.ts'
+import { type Ended, runCommand, shown } from '../../machine/processes/run-command.ts'
 
 export interface OpenFault {
   /** `the cut from a to b`. */

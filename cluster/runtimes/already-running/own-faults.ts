@@ -2,8 +2,8 @@
 import { dirname } from 'node:path'
 import { warn } from '../../base/warnings.ts'
 import { commandFor } from '../../definitions/command-words.ts'
-import type { DefinedNode } from '../../system/defined-node.ts'
-import type { OwnFault } from '../../system/fault.ts'
+import type { DefinedNode } from '../../interfaces/defined-node.ts'
+import type { OwnFault } from '../../interfaces/fault.ts'
 import type { ClusterDefinition } from './definition.ts'
 import { endFault, type OpenFault, writeDown } from './open-faults.ts'
 

@@ -5,12 +5,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
-import { ClientConnection } from '../../clients/client-connection.ts'
-import { operationNames } from '../../clients/signatures.ts'
+import { ClientConnection } from '../../definitions/clients/client-connection.ts'
+import { operationNames } from '../../definitions/clients/signatures.ts'
 import type { DefinedNode, SystemDefinition } from '../../definitions/definition.ts'
-import type { Reply, Request } from '../../system/operation.ts'
-import type { Connection, NodeId, NodeStatus, System } from '../../system/system.ts'
-import { probeValue, scratchRequests, type WorkloadSpec } from '../../system/workload-spec.ts'
+import type { Reply, Request } from '../../interfaces/operation.ts'
+import type { Connection, NodeId, NodeStatus, System } from '../../interfaces/system.ts'
+import { probeValue, scratchRequests, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
 import type { Period, Signal } from './observe.ts'
 
 export interface ProbesOptions {

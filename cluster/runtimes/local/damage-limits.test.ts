@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { VulnerableFiles } from '../../disk/damage.ts'
-import { realClock } from '../../processes/clock.ts'
+import type { VulnerableFiles } from '../../machine/disk/damage.ts'
+import { realClock } from '../../machine/processes/clock.ts'
 import { processSystem } from './system.ts'
 
 test('files are damaged only on a fixed minority, and only once until the node has accepted or refused the damage', () => {

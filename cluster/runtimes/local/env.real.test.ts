@@ -1,4 +1,4 @@
-import { envSuite } from '../../program/env.suite.ts'
+import { envSuite } from '../../interfaces/program/env.suite.ts'
 import { realWorld } from './fixtures/world.ts'
 
 envSuite('real', realWorld)

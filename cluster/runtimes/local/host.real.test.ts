@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { connect } from 'node:net'
 import { request } from 'undici'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
+import type { ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
 import { apiServer } from './host.ts'
 
 let handle: (request: ApiRequest, reply: (answer: ApiAnswer) => void) => void

@@ -2,16 +2,22 @@
 import { openSync, writeSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { type Random, seededRandom } from '../../base/random.ts'
-import { type DiskState, type RealDiskOptions, realDisk } from '../../disk/disk.ts'
-import { MachineClock } from '../../faults/clock.ts'
-import { type Address, listenOn, type NetworkOptions, type RealNetwork, realNetwork } from '../../network/messages.ts'
-import { realClock } from '../../processes/clock.ts'
-import type { Env } from '../../program/env.ts'
-import type { NodeProgram, NodeSetup } from '../../program/program.ts'
-import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
-import type { ClockError, CrashPoint } from '../../system/controls.ts'
-import type { NodeId } from '../../system/system.ts'
-import type { ReportedEvent } from '../../system/system-event.ts'
+import type { ClockError, CrashPoint } from '../../interfaces/controls.ts'
+import type { Env } from '../../interfaces/program/env.ts'
+import type { NodeProgram, NodeSetup } from '../../interfaces/program/program.ts'
+import type { ApiAnswer, ApiRequest } from '../../interfaces/program/program-api.ts'
+import type { NodeId } from '../../interfaces/system.ts'
+import type { ReportedEvent } from '../../interfaces/system-event.ts'
+import { type DiskState, type RealDiskOptions, realDisk } from '../../machine/disk/disk.ts'
+import {
+  type Address,
+  listenOn,
+  type NetworkOptions,
+  type RealNetwork,
+  realNetwork,
+} from '../../machine/network/messages.ts'
+import { realClock } from '../../machine/processes/clock.ts'
+import { MachineClock } from '../node-clock.ts'
 
 /** Where and how a node runs, as plain data. */
 export interface NodePlace {

@@ -6,13 +6,13 @@
 
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
-import { damageFile, type PowerLoss, type VulnerableFiles } from '../../disk/damage.ts'
-import type { DiskEffect } from '../../disk/disk.ts'
-import { SyncRecord } from '../../disk/sync-record.ts'
-import type { BreakableDisk, CrashPointDeath, DiskEvent, DiskInjection } from '../../disk/tracer/traced-disk.ts'
-import { MachineClock } from '../../faults/clock.ts'
-import { startOfLastRecord } from '../../program/records.ts'
-import type { ClockError, CrashPoint } from '../../system/controls.ts'
+import type { ClockError, CrashPoint } from '../../interfaces/controls.ts'
+import { damageFile, type PowerLoss, type VulnerableFiles } from '../../machine/disk/damage.ts'
+import type { DiskEffect } from '../../machine/disk/disk.ts'
+import { startOfLastRecord } from '../../machine/disk/records.ts'
+import { SyncRecord } from '../../machine/disk/sync-record.ts'
+import type { BreakableDisk, CrashPointDeath, DiskEvent, DiskInjection } from '../../machine/disk/tracer/traced-disk.ts'
+import { MachineClock } from '../node-clock.ts'
 import type { MachineFaults } from './host.ts'
 
 /** A system event about this machine, without the name of its node and its time. */

@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import type { PowerLoss } from '../../disk/damage.ts'
-import type { Exit } from '../../processes/children.ts'
-import { realClock } from '../../processes/clock.ts'
+import type { PowerLoss } from '../../machine/disk/damage.ts'
+import type { Exit } from '../../machine/processes/children.ts'
+import { realClock } from '../../machine/processes/clock.ts'
 import { NodeChild } from './node-child.ts'
 import type { ProcessEvents } from './node-runner.ts'
 

@@ -3,12 +3,12 @@
 import type { Cancel, Clock } from '../../base/clock.ts'
 import { setDeadline } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
-import type { PowerLoss, VulnerableFiles } from '../../disk/damage.ts'
-import { type SyncWatcher, TracedDisk } from '../../disk/tracer/traced-disk.ts'
-import type { Exit } from '../../processes/children.ts'
-import type { StepObserver } from '../../system/disk-steps.ts'
-import type { NodeId } from '../../system/system.ts'
-import type { ReportedEvent } from '../../system/system-event.ts'
+import type { StepObserver } from '../../interfaces/disk-steps.ts'
+import type { NodeId } from '../../interfaces/system.ts'
+import type { ReportedEvent } from '../../interfaces/system-event.ts'
+import type { PowerLoss, VulnerableFiles } from '../../machine/disk/damage.ts'
+import { type SyncWatcher, TracedDisk } from '../../machine/disk/tracer/traced-disk.ts'
+import type { Exit } from '../../machine/processes/children.ts'
 import {
   type Circumstances,
   deathAfter,

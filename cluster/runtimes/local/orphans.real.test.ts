@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { orphanGuard } from '../../processes/children.ts'
+import { orphanGuard } from '../../machine/processes/children.ts'
 import { childrenOf, isAlive } from './fixtures/processes.ts'
 
 test('no child process outlives a killed controller, not even a paused one', async ({ skip }) => {

@@ -3,9 +3,9 @@ import { Console } from 'node:console'
 import module from 'node:module'
 import { createInterface } from 'node:readline'
 import { inspect } from 'node:util'
-import type { DiskEffect } from '../../disk/disk.ts'
-import type { NodeProgram } from '../../program/program.ts'
-import type { ReportedEvent } from '../../system/system-event.ts'
+import type { NodeProgram } from '../../interfaces/program/program.ts'
+import type { ReportedEvent } from '../../interfaces/system-event.ts'
+import type { DiskEffect } from '../../machine/disk/disk.ts'
 import { hostNode, type MachineFaults, type NodePlace } from './host.ts'
 
 /** Exit codes of a node's process. */

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises'
-import { systemSuite } from '../../program/system.suite.ts'
+import { systemSuite } from '../../interfaces/program/system.suite.ts'
 import { makeRun } from './fixtures/run.ts'
 
 /** The same suite runs on the simulated system. */

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { orphanGuard } from '../../processes/children.ts'
-import { parse } from '../../program/records.ts'
-import type { Reply, Request } from '../../system/operation.ts'
+import type { Reply, Request } from '../../interfaces/operation.ts'
+import { parse } from '../../machine/disk/records.ts'
+import { orphanGuard } from '../../machine/processes/children.ts'
 import { childrenOf, commandOf } from './fixtures/processes.ts'
 import { call, makeRun, start, type TestRun } from './fixtures/run.ts'
 

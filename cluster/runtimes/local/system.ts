@@ -8,14 +8,10 @@ import type { Clock } from '../../base/clock.ts'
 import { setDeadline } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { UsageError } from '../../base/usage.ts'
-import type { VulnerableFiles } from '../../disk/damage.ts'
-import type { SyncWatcher } from '../../disk/tracer/traced-disk.ts'
-import { LinkProxies, type NodePorts, type SharedPort, type TrafficOptions } from '../../network/links.ts'
-import { tailOf } from '../../processes/children.ts'
-import { type ClockError, type Controls, clientLinks, type Link, peerLinks } from '../../system/controls.ts'
-import { CrashAtStart, isCrashAtStart } from '../../system/crashes.ts'
-import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
-import type { MemberState } from '../../system/members.ts'
+import { type ClockError, type Controls, clientLinks, type Link, peerLinks } from '../../interfaces/controls.ts'
+import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
+import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
+import type { MemberState } from '../../interfaces/members.ts'
 import {
   type AuditResult,
   type Connection,
@@ -25,8 +21,12 @@ import {
   type NodeId,
   replyToUnreachable,
   type System,
-} from '../../system/system.ts'
-import type { SystemEvent } from '../../system/system-event.ts'
+} from '../../interfaces/system.ts'
+import type { SystemEvent } from '../../interfaces/system-event.ts'
+import type { VulnerableFiles } from '../../machine/disk/damage.ts'
+import type { SyncWatcher } from '../../machine/disk/tracer/traced-disk.ts'
+import { LinkProxies, type NodePorts, type SharedPort, type TrafficOptions } from '../../machine/network/links.ts'
+import { tailOf } from '../../machine/processes/children.ts'
 import { changeControls } from '../change-controls.ts'
 import type { StopOptions } from '../exits.ts'
 import { lateAfterReady } from '../failed-start.ts'

@@ -12,7 +12,7 @@ import {
   SurelyFailed,
   type SystemDefinition,
 } from '../../definitions/definition.ts'
-import type { Json, TxnPart } from '../../system/operation.ts'
+import type { Json, TxnPart } from '../../interfaces/operation.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
 

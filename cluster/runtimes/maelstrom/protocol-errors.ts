@@ -1,5 +1,5 @@
 /** Output that breaks Maelstrom's protocol. Maelstrom fails such a program; faultline continues, and reports it. */
-import type { ProtocolError } from '../../system/system-event.ts'
+import type { ProtocolError } from '../../interfaces/system-event.ts'
 import type { Body } from './services.ts'
 
 const commonFields = ['type', 'msg_id', 'in_reply_to']

@@ -4,9 +4,9 @@
  */
 import { DefinitionError } from '../../base/definition-error.ts'
 import { setting, UsageError } from '../../base/usage.ts'
-import { readable } from '../../processes/program-output.ts'
-import type { NodeId } from '../../system/system.ts'
-import type { ProtocolError } from '../../system/system-event.ts'
+import type { NodeId } from '../../interfaces/system.ts'
+import type { ProtocolError } from '../../interfaces/system-event.ts'
+import { readable } from '../../machine/processes/program-output.ts'
 import { protocolErrorText } from './protocol-errors.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'

@@ -12,8 +12,8 @@ import {
   reasonIn,
   type SimulatedRuntime,
   type SimulatedSetup,
-} from '../../system/runtime.ts'
-import type { SystemKind } from '../../system/system-kind.ts'
+} from '../../interfaces/runtime.ts'
+import type { SystemKind } from '../../interfaces/system-kind.ts'
 import { processSystem } from '../local/system.ts'
 import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
 import { fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'

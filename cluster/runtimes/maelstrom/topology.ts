@@ -1,7 +1,7 @@
 /** The neighbours that the workload `broadcast` suggests to each node, under the names of Maelstrom's `--topology`. */
 
 import { lookUp, setting } from '../../base/usage.ts'
-import type { NodeId } from '../../system/system.ts'
+import type { NodeId } from '../../interfaces/system.ts'
 
 /** Whether the nodes at two places are neighbours, for `low < high`. */
 type Topology = (low: number, high: number, count: number) => boolean

@@ -1,7 +1,7 @@
 /** Reports the lines that the router carries between nodes as messages, and pairs replies with their requests. */
 import type { Clock } from '../../base/clock.ts'
+import type { WireListener, WireMessage } from '../../interfaces/wire.ts'
 import { parsedJson } from '../../messages/decode/reading/values.ts'
-import type { WireListener, WireMessage } from '../../messages/wire.ts'
 
 /** The number of requests that wait for a reply. Beyond it, the older half is forgotten. */
 const maxRequests = 10_000

@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, realpathSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { words } from '../../definitions/command-words.ts'
 import type { CommandLine } from '../../definitions/definition.ts'
-import { SimulationRefused } from '../../system/runtime.ts'
+import { SimulationRefused } from '../../interfaces/runtime.ts'
 import { areHarmless } from './guest/flags.ts'
 import type { Program } from './guest/process.ts'
 

@@ -1,7 +1,7 @@
 /** What a simulated node prints, with the virtual time of each line. */
 import { stripVTControlCharacters } from 'node:util'
 import type { Clock } from '../../base/clock.ts'
-import { lineSplitter } from '../../processes/program-output.ts'
+import { lineSplitter } from '../../machine/processes/program-output.ts'
 
 /** A longer log loses its older half. */
 const maxLength = 16_000_000

@@ -11,8 +11,8 @@ import {
   reasonIn,
   type SimulatedRuntime,
   SimulationRefused,
-} from '../../system/runtime.ts'
-import type { SystemKind } from '../../system/system-kind.ts'
+} from '../../interfaces/runtime.ts'
+import type { SystemKind } from '../../interfaces/system-kind.ts'
 import { unnamedSecondVersion } from '../third-party/second-version.ts'
 import { hiddenByTcp, noLinks, noPeerPort, requestMapping, unsupportedChanges } from '../unsupported-faults.ts'
 import { programOf } from './command.ts'

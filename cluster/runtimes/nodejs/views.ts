@@ -1,7 +1,7 @@
 /** The addresses and directories of simulated nodes. They are equal in every run, because programs put them into messages. */
 import type { DefinedNode, SystemDefinition } from '../../definitions/definition.ts'
 import { assignPorts, definedNodes, hasNumbers, type Roster } from '../../definitions/nodes.ts'
-import type { NodeId } from '../../system/system.ts'
+import type { NodeId } from '../../interfaces/system.ts'
 
 export const simulatedDirectory = '/faultline'
 

@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { http } from '../../clients/http.ts'
-import type { FaultContext } from '../../system/fault-code.ts'
+import { http } from '../../definitions/clients/http.ts'
+import type { FaultContext } from '../../interfaces/fault-code.ts'
 import { compact } from './etcd-compact.ts'
 
 test.each([

@@ -1,6 +1,6 @@
-import { type HttpClient, httpLines } from '../../clients/http.ts'
-import { defineFault } from '../../faults/define-fault.ts'
-import { isAttemptFailed } from '../../system/fault-code.ts'
+import { type HttpClient, httpLines } from '../../definitions/clients/http.ts'
+import { defineFault } from '../../definitions/define-fault.ts'
+import { isAttemptFailed } from '../../interfaces/fault-code.ts'
 
 /** The search for a delete goes back this many revisions, and waits this long for a new one. */
 const [recentRevisions, searchMs] = [100, 500]

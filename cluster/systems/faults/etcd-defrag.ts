@@ -1,5 +1,5 @@
-import type { HttpClient } from '../../clients/http.ts'
-import { defineFault } from '../../faults/define-fault.ts'
+import type { HttpClient } from '../../definitions/clients/http.ts'
+import { defineFault } from '../../definitions/define-fault.ts'
 
 /** The node copies its database into a new file, and neither reads nor applies entries meanwhile. */
 export const defrag = defineFault<{ readonly http: HttpClient }>({

@@ -1,6 +1,6 @@
-import type { HttpClient } from '../../clients/http.ts'
-import { defineFault } from '../../faults/define-fault.ts'
-import type { DefinedNode } from '../../system/defined-node.ts'
+import type { HttpClient } from '../../definitions/clients/http.ts'
+import { defineFault } from '../../definitions/define-fault.ts'
+import type { DefinedNode } from '../../interfaces/defined-node.ts'
 
 /** If it hits the leader, a random node that responds takes over. If it hits a follower, that one does. */
 export const moveLeader = defineFault<{ readonly http: HttpClient }>({

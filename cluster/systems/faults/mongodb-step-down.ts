@@ -1,5 +1,5 @@
 import type { MongoClient } from 'mongodb'
-import { defineFault } from '../../faults/define-fault.ts'
+import { defineFault } from '../../definitions/define-fault.ts'
 
 /** As `rs.stepDown()`. A secondary refuses it, and so does a primary with which no secondary catches up in time. */
 export const stepDown = defineFault<{ readonly mongo: MongoClient }>({

@@ -1,6 +1,6 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 
-import type { Mode } from '../../../cluster/system/runtime.ts'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { isIsolated } from '../../simulate/simulate.ts'
 import type { TaskName } from './task.ts'
 

@@ -2,7 +2,7 @@
  * The work of a campaign on its findings. The queue is not stored: the findings say which tasks are due, so a later
  * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
  */
-import type { Mode } from '../../../cluster/system/runtime.ts'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { findingNamed, isAmong } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'

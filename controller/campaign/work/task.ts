@@ -1,5 +1,5 @@
 /** The work that a campaign does on a finding. A task makes tries, and returns what they showed as events. */
-import type { Mode } from '../../../cluster/system/runtime.ts'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { CampaignRun, Finding } from '../../../results/findings/finding.ts'
 import type { CampaignRuns } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'

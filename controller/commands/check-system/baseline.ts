@@ -1,8 +1,8 @@
 /** The part of `check-system` that reports which nodes serve requests without faults. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Reply, Request } from '../../../cluster/system/operation.ts'
-import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
+import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
+import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/recovery/baseline.ts'
 import { cutMs } from '../../responses/experiments.ts'
 import type { Checklist } from './checklist.ts'

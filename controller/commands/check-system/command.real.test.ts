@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
-import { freePorts } from '../../../cluster/network/free-ports.ts'
+import { freePorts } from '../../../cluster/machine/network/free-ports.ts'
 import { launch } from '../../fixtures/launch.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-system-'))

@@ -1,10 +1,10 @@
 /** The part of `check-system` that measures how long a failover takes, and recommends settings that fit. */
 
 import type { RunSettings } from '../../../cluster/base/settings.ts'
-import type { Reply, Request } from '../../../cluster/system/operation.ts'
-import { type NodeId, servingNodesOf } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import { promisedProgress } from '../../../cluster/system/system-kind.ts'
+import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
+import { type NodeId, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { promisedProgress } from '../../../cluster/interfaces/system-kind.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import type { Checklist } from './checklist.ts'
 import { isRuledOut } from './faults.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { System } from '../../../cluster/system/system.ts'
+import type { System } from '../../../cluster/interfaces/system.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { cutLinks, isRuledOut, restart } from './faults.ts'
 import { recordingChecklist, testbedWith } from './testbed.fixture.ts'

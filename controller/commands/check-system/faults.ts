@@ -1,10 +1,10 @@
 /** The part of `check-system` that cuts the links, restarts a node, and tries the faults of the definition. */
 
 import type { Clock } from '../../../cluster/base/clock.ts'
-import { tailOf } from '../../../cluster/processes/children.ts'
-import type { Fault } from '../../../cluster/system/fault.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import type { Fault } from '../../../cluster/interfaces/fault.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import { tailOf } from '../../../cluster/machine/processes/children.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
 import { isExcluded } from '../../planner/candidates.ts'

@@ -1,9 +1,9 @@
 /** The step of `check-system` that looks for gRPC at the port for clients, after the system has failed to start. */
 import { readFileSync } from 'node:fs'
 import { isObject } from '../../../cluster/base/schema.ts'
-import { servesGrpc } from '../../../cluster/clients/grpc/connection.ts'
+import { servesGrpc } from '../../../cluster/definitions/clients/grpc/connection.ts'
 import { parseText } from '../../../cluster/definitions/yaml/read-fields.ts'
-import type { DefinedNode } from '../../../cluster/system/defined-node.ts'
+import type { DefinedNode } from '../../../cluster/interfaces/defined-node.ts'
 
 /** A server of gRPC may silently close other connections, so the error of an HTTP request does not reveal it. */
 export async function grpcAdvice(

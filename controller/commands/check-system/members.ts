@@ -1,10 +1,10 @@
 /** The part of `check-system` that removes one member, wipes it, and adds it again. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { tailOf } from '../../../cluster/processes/children.ts'
-import type { ChangeReply, Member, MembersControl, Via } from '../../../cluster/system/members.ts'
-import type { NodeId, System } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { ChangeReply, Member, MembersControl, Via } from '../../../cluster/interfaces/members.ts'
+import type { NodeId, System } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { tailOf } from '../../../cluster/machine/processes/children.ts'
 import type { Checklist } from './checklist.ts'
 
 const requestMs = 5_000

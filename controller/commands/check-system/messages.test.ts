@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { Script } from '../../../cluster/audit/messages/script.fixture.ts'
 import { parseYaml } from '../../../cluster/base/yaml-text.ts'
-import type { AuditSettings } from '../../../cluster/system/audit-settings.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { AuditSettings } from '../../../cluster/interfaces/audit-settings.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { Script } from '../../../cluster/messages/audit/script.fixture.ts'
 import { judgeMessages } from './messages.ts'
 
 test('traffic that looks like Raft suggests the protocol, and other traffic does not', () => {

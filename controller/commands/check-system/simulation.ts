@@ -1,6 +1,6 @@
 /** The simulated part of `check-system`: one step on Linux, and the whole check elsewhere. */
 import type { Obstacle } from '../../../cluster/base/platform.ts'
-import { SimulationRefused } from '../../../cluster/system/runtime.ts'
+import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'

@@ -1,8 +1,8 @@
 /** A testbed with a cluster in memory, whose limits are so short that a test can wait for them. */
 import { stripVTControlCharacters } from 'node:util'
-import type { Reply } from '../../../cluster/system/operation.ts'
-import type { NodeId, System } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { Reply } from '../../../cluster/interfaces/operation.ts'
+import type { NodeId, System } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { Checklist } from './checklist.ts'
 import { type Limits, Testbed, type TestbedOptions } from './testbed.ts'
 

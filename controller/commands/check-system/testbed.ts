@@ -1,11 +1,11 @@
 /** The cluster on which `check-system` tries its faults. Waits for it to serve, and knows when a fault has broken it. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { tailOf } from '../../../cluster/processes/children.ts'
-import type { Reply, Request } from '../../../cluster/system/operation.ts'
-import { type Connection, type NodeId, type System, servingNodesOf } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
+import { type Connection, type NodeId, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import { tailOf } from '../../../cluster/machine/processes/children.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import type { Checklist } from './checklist.ts'
 

@@ -1,7 +1,7 @@
 /** `faultline replay --inspect`: chooses where a debugger stops. */
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { crashesIn } from '../../../cluster/system/crashes.ts'
-import type { Inspection } from '../../../cluster/system/runtime.ts'
+import { crashesIn } from '../../../cluster/interfaces/crashes.ts'
+import type { Inspection } from '../../../cluster/interfaces/runtime.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { endOfRun } from '../../../results/report/page.ts'
 import { failureOf } from '../../../results/store/messages.ts'

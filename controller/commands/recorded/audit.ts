@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import {
   auditOf,
   type LineReader,
@@ -13,7 +14,6 @@ import {
   type TracedEvent,
   TraceError,
 } from '../../../cluster/raft-kv/index.ts'
-import type { AuditResult } from '../../../cluster/system/system.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { hintLines } from '../../../results/report/panels/audit.ts'

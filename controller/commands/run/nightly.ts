@@ -3,7 +3,7 @@
 import { Command, Option } from 'commander'
 import { type Obstacle, obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import type { Mode } from '../../../cluster/system/runtime.ts'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { canaryFor } from '../../../cluster/systems/index.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Canary, onlySimulatedText } from '../../../results/summaries/of-campaign.ts'

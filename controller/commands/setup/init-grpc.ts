@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Type } from 'protobufjs'
 import { type Method, methodsIn } from '../../../cluster/base/proto-files.ts'
-import { decodeMessage, messageTypeOf } from '../../../cluster/clients/grpc/messages.ts'
+import { decodeMessage, messageTypeOf } from '../../../cluster/definitions/clients/grpc/messages.ts'
 
 const verbs = { read: 'get|read|range|lookup', write: 'put|set|write', delete: 'delete|del|remove' }
 

@@ -21,7 +21,9 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
 })
 
 test('the requests of a .proto file are guessed, and can be loaded', () => {
-  const requests = grpcRequests(join(import.meta.dirname, '../../../cluster/clients/grpc/fixtures/kv.proto'))
+  const requests = grpcRequests(
+    join(import.meta.dirname, '../../../cluster/definitions/clients/grpc/fixtures/kv.proto'),
+  )
   expect(requests).toContain("Kv/Get\n    body: { key: '{key}' }\n    value: value|unjson\n")
   expect(requests).toContain("Kv/Put\n    body: { key: '{key}', value: '{value}' }\n    ok: { success: true }\n")
   const file = join(directory, 'kv.yaml')

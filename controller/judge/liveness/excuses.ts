@@ -3,9 +3,9 @@
  * clients and for a generous time, so split votes, backlogs, slow leaders and slow elections need no excuse.
  */
 import type { Matched } from 'porcupine-ts/formats'
-import { majorityOf } from '../../../cluster/audit/elections.ts'
-import type { NodeId } from '../../../cluster/system/system.ts'
-import { promisedProgress, type SystemKind } from '../../../cluster/system/system-kind.ts'
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import { promisedProgress, type SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import { majorityOf } from '../../../cluster/messages/audit/rules/elections.ts'
 import type { Absence, Excuse, Majority } from '../../../nemesis/plan/examination.ts'
 
 export type Promising = Pick<SystemKind, 'protocol' | 'promises' | 'audit'>

@@ -1,7 +1,7 @@
 /** Finds out whether a run shows a failover: in an examination, or in the writes that the clients sent during a fault. */
 import type { Matched } from 'porcupine-ts/formats'
-import type { NodeId } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type Absence, isOfExamination, type Majority, measuredFailoverUs } from '../../../nemesis/plan/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/schedule.ts'

@@ -1,7 +1,7 @@
 /** The facts about the main phase of a run that the checks of liveness share. */
 import type { Matched } from 'porcupine-ts/formats'
-import { majorityOf } from '../../../cluster/audit/elections.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { majorityOf } from '../../../cluster/messages/audit/rules/elections.ts'
 import type { Absence, Examined, Idleness } from '../../../nemesis/plan/examination.ts'
 import { type FaultEvidence, nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import { type Phase, peersOf, phasesOf } from '../../../results/timeline/phases.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { knowsVoters, settledVotersOf } from './settled-voters.ts'
 
 const member = (state: string, timeUs: number) => ({ type: 'member', node: 'n3', state, why: '', timeUs })

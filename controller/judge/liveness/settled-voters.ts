@@ -1,7 +1,7 @@
 /** Finds the periods in which the voters of a cluster are certain, although its members have changed. */
-import type { MemberState } from '../../../cluster/system/members.ts'
-import type { NodeId } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { MemberState } from '../../../cluster/interfaces/members.ts'
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Period } from '../../../results/timeline/timeline.ts'
 
 export interface SettledVoters extends Period {

@@ -2,8 +2,9 @@
  * Finds the faults during which a connected majority acknowledged no write for many failover times. A stall is only a
  * suspicion, because a correct system may need longer. An examination decides it.
  */
-import { majorityOf } from '../../../cluster/audit/elections.ts'
-import type { NodeId } from '../../../cluster/system/system.ts'
+
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import { majorityOf } from '../../../cluster/messages/audit/rules/elections.ts'
 import { stallMs } from '../../../nemesis/examinations/bound.ts'
 import type { Majority } from '../../../nemesis/plan/examination.ts'
 import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../results/timeline/phases.ts'

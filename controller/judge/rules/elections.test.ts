@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { EventWithoutTime } from '../../../cluster/system/events.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { EventWithoutTime } from '../../../cluster/interfaces/events.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { checkRules, withRules } from './rules.ts'
 
 const leads = (node: string, term: number, more = {}): EventWithoutTime => ({

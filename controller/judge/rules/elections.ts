@@ -4,10 +4,11 @@
  * Only reports of leaders count. A follower or candidate may show a term that is not on its disk yet, and lose it in a
  * crash. A leader has stored its term before it counted its own vote (Raft, figure 2).
  */
-import { Election, termWentBack } from '../../../cluster/audit/elections.ts'
-import { factsOf } from '../../../cluster/audit/rules.ts'
-import type { NodeId } from '../../../cluster/system/system.ts'
-import { isWipe, type SystemEvent } from '../../../cluster/system/system-event.ts'
+
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import { isWipe, type SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { Election, termWentBack } from '../../../cluster/messages/audit/rules/elections.ts'
+import { factsOf } from '../../../cluster/messages/audit/rules/rules.ts'
 import type { Suspicion } from './suspicion.ts'
 
 /** A node has reported that it leads a term. It did so at some moment before `timeUs`. */

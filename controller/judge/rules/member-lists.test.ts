@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { realClock } from '../../../cluster/processes/clock.ts'
-import { SystemEvents } from '../../../cluster/system/events.ts'
-import type { ChangeReply } from '../../../cluster/system/members.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import { SystemEvents } from '../../../cluster/interfaces/events.ts'
+import type { ChangeReply } from '../../../cluster/interfaces/members.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import { OddLists } from '../../../nemesis/membership/odd-lists.ts'
 import { checkRules } from './rules.ts'
 

@@ -9,10 +9,10 @@
  * A leader has no node to catch up with. If it has contradicted the earlier list for that long, only its own list can
  * correct that. A right list from its successor shows that the nodes disagree, not that the leader lagged.
  */
-import { LeaderTracker } from '../../../cluster/system/events.ts'
-import { isMember, type MemberList } from '../../../cluster/system/members.ts'
-import type { NodeId } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import { isMember, type MemberList } from '../../../cluster/interfaces/members.ts'
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { moment } from '../../../results/report/wording/figures.ts'
 import { spansAt, type Timeline, timelineOf } from '../../../results/timeline/timeline.ts'
 import type { Suspicion } from './suspicion.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Script } from '../../../cluster/audit/messages/script.fixture.ts'
+import { Script } from '../../../cluster/messages/audit/script.fixture.ts'
 import { auditNotes, coverageOf } from './message-notes.ts'
 
 test('a note gives the reason and the remedy before the rules', () => {

@@ -1,8 +1,9 @@
 /** Says which rules the audit of messages could not check in a run, and why. */
-import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
-import type { BlindSpot } from '../../../cluster/audit/messages/doubts/blind-spots.ts'
+
 import { masked } from '../../../cluster/base/secrets.ts'
-import { messageRules } from '../../../cluster/system/audit-settings.ts'
+import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
+import type { MessageAuditResult } from '../../../cluster/messages/audit/audit.ts'
+import type { BlindSpot } from '../../../cluster/messages/audit/doubts/blind-spots.ts'
 import { moment } from '../../../results/report/wording/figures.ts'
 import type { AuditCoverage } from '../../../results/store/outcome.ts'
 

@@ -2,10 +2,11 @@
  * Checks the rules that the events of any system can break, also without traces. A violation is proof; a suspicion is
  * only a note. The rules are pure functions of the events. The audits of messages and of traces add their results.
  */
-import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
-import type { AuditResult, BrokenInvariant } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
-import type { Protocol } from '../../../cluster/system/system-kind.ts'
+
+import type { AuditResult, BrokenInvariant } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Protocol } from '../../../cluster/interfaces/system-kind.ts'
+import type { MessageAuditResult } from '../../../cluster/messages/audit/audit.ts'
 import { moment } from '../../../results/report/wording/figures.ts'
 import { electionSuspicions, reportsTerms } from './elections.ts'
 import { memberSuspicions } from './member-lists.ts'

@@ -1,4 +1,4 @@
-import type { BrokenInvariant } from '../../../cluster/system/system.ts'
+import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 
 /** What looks like a violation. It is one unless it has an excuse. */
 export interface Suspicion extends BrokenInvariant {

@@ -6,7 +6,7 @@
 
 import type { Picker, Random } from '../../../cluster/base/random.ts'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
-import { drawTarget } from '../../../cluster/system/fault.ts'
+import { drawTarget } from '../../../cluster/interfaces/fault.ts'
 import { type DrawFaultsOptions, drawFaults } from '../../../nemesis/draw.ts'
 import { weather } from '../../../nemesis/faults/link-faults.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'

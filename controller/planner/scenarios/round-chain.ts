@@ -1,5 +1,5 @@
 /** The parts from which rounds are drawn. Nothing heals between two rounds, so a fault may last for several of them. */
-import type { HeldMessage } from '../../../cluster/system/hold.ts'
+import type { HeldMessage } from '../../../cluster/interfaces/hold.ts'
 import type { Label } from '../../../nemesis/plan/scenario.ts'
 import type { Script } from './script.ts'
 

@@ -1,9 +1,9 @@
 /** The language in which scenarios write their steps. */
 
 import type { Random } from '../../../cluster/base/random.ts'
-import { drawTarget, type MemberChange } from '../../../cluster/system/fault.ts'
-import type { Place, Target } from '../../../cluster/system/fault-target.ts'
-import type { HeldMessage, HoldExtent } from '../../../cluster/system/hold.ts'
+import { drawTarget, type MemberChange } from '../../../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../../../cluster/interfaces/fault-target.ts'
+import type { HeldMessage, HoldExtent } from '../../../cluster/interfaces/hold.ts'
 import type { Label, Step } from '../../../nemesis/plan/scenario.ts'
 import { type FaultNames, nameIn, parseFault } from '../../../nemesis/registry.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import { type Random, weighted } from '../../../cluster/base/random.ts'
-import type { Target } from '../../../cluster/system/fault-target.ts'
+import type { Target } from '../../../cluster/interfaces/fault-target.ts'
 import type { PlannedFault } from '../../../nemesis/plan/plan.ts'
 import type { faults } from '../../../nemesis/registry.ts'
 

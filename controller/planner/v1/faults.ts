@@ -1,6 +1,6 @@
 /** The faults and scenarios of version 1, and which of them it took to be supported. */
 
-import type { Fault } from '../../../cluster/system/fault.ts'
+import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults, changes, type FaultNames, nameIn, restartFaults } from '../../../nemesis/registry.ts'
 import { refuseUnsupported, type Subject, supportOf, unsupportedTargets, type WhyNot } from '../../plan/subject.ts'

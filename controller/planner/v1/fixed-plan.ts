@@ -1,7 +1,7 @@
 /** Version 1 without `--vary`: the settings are the given ones, those of the bug or system, or the defaults. */
 
 import { seededRandom } from '../../../cluster/base/random.ts'
-import { reportsLeaders } from '../../../cluster/system/system-kind.ts'
+import { reportsLeaders } from '../../../cluster/interfaces/system-kind.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn, parseFault } from '../../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { assumeMachine } from '../../../cluster/system/runtime.ts'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { planOf } from '../planner.ts'

@@ -1,8 +1,8 @@
 /** Version 1 of faults at fixed times. Each chosen fault occurs; some overlap, and some wait for an event. */
 
 import type { Random } from '../../../cluster/base/random.ts'
-import { drawTarget } from '../../../cluster/system/fault.ts'
-import type { Target } from '../../../cluster/system/fault-target.ts'
+import { drawTarget } from '../../../cluster/interfaces/fault.ts'
+import type { Target } from '../../../cluster/interfaces/fault-target.ts'
 import type { DrawFaultsOptions as CurrentOptions } from '../../../nemesis/draw.ts'
 import type { PlannedFault, Trigger } from '../../../nemesis/plan/plan.ts'
 import { isMembership, parseFault } from '../../../nemesis/registry.ts'

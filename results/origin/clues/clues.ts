@@ -1,6 +1,7 @@
 /** Looks for the cause of a failure in the messages and logs of the nodes. */
-import { quoteOf } from '../../../cluster/audit/messages/quote.ts'
-import type { NodeMessage, QuotedLine } from '../../../cluster/system/system.ts'
+
+import type { NodeMessage, QuotedLine } from '../../../cluster/interfaces/system.ts'
+import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
 import type { Clues, Loop } from '../../store/clues.ts'
 import type { Fact } from '../../store/origin.ts'
 import { brokenBefore, nearUs, type Records } from '../records/records.ts'

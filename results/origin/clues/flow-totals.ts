@@ -1,6 +1,7 @@
 /** Adds up the counted requests of a flow over a period. */
+
+import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { Answer, Flow, Range, Second } from '../../../cluster/messages/record/flows.ts'
-import type { NodeMessage } from '../../../cluster/system/system.ts'
 import type { Loop } from '../../store/clues.ts'
 import type { Period } from '../../timeline/timeline.ts'
 

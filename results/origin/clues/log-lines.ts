@@ -1,7 +1,7 @@
 /** Finds the line that the nodes kept logging during a stall. */
 import { stripVTControlCharacters } from 'node:util'
-import { readable } from '../../../cluster/processes/program-output.ts'
-import type { QuotedLine } from '../../../cluster/system/system.ts'
+import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
+import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Clues } from '../../store/clues.ts'
 import type { Period } from '../../timeline/timeline.ts'
 

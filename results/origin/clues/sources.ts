@@ -2,7 +2,7 @@
  * Chooses the places in the user's code that a report shows. Each is the stack of one event of the failure. A ranking of
  * lines by their coverage would mislead, because a wrong line also runs in all harmless cases.
  */
-import type { NodeMessage } from '../../../cluster/system/system.ts'
+import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import { isKind, lostWrites } from '../../store/anomaly-kinds.ts'
 import type { Source } from '../../store/clues.ts'
 import { decisiveDeaths, type Fact, isAtWrongNode, type NodeIncidents } from '../../store/origin.ts'

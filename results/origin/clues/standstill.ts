@@ -10,8 +10,8 @@
  * with the time before the first fault.
  */
 
+import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { Range } from '../../../cluster/messages/record/flows.ts'
-import type { NodeMessage } from '../../../cluster/system/system.ts'
 import type { Loop, Silence, Standstill } from '../../store/clues.ts'
 import type { Period } from '../../timeline/timeline.ts'
 import {

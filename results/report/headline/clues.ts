@@ -1,7 +1,8 @@
 /** Writes what the messages, logs and stacks of the nodes show about a failure. */
+
+import { stackText } from '../../../cluster/interfaces/stacks.ts'
+import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { Range } from '../../../cluster/messages/record/flows.ts'
-import { stackText } from '../../../cluster/system/stacks.ts'
-import type { QuotedLine } from '../../../cluster/system/system.ts'
 import type { Clues, Handling, Loop, Replication, Silence, Source, Standstill, Votes } from '../../store/clues.ts'
 import { count, moment, plural, shortened } from '../wording/figures.ts'
 import { operationName } from './incidents.ts'

@@ -1,8 +1,8 @@
 /** Writes what had happened to a node. */
 
-import type { DiskFault } from '../../../cluster/system/controls.ts'
-import { heldMessages } from '../../../cluster/system/hold.ts'
-import type { MemberState } from '../../../cluster/system/members.ts'
+import type { DiskFault } from '../../../cluster/interfaces/controls.ts'
+import { heldMessages } from '../../../cluster/interfaces/hold.ts'
+import type { MemberState } from '../../../cluster/interfaces/members.ts'
 import { type Deaths, type Incident, lateUs, type NodeIncidents } from '../../store/origin.ts'
 import { count, duration, moment, shortened } from '../wording/figures.ts'
 

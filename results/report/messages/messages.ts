@@ -1,6 +1,6 @@
 /** The panel with the messages between the nodes. It shows the moment of the failure, until the page's program takes over. */
-import type { QuotedLine } from '../../../cluster/system/system.ts'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Failure } from '../../store/messages.ts'
 import { actorOf } from '../../store/operations.ts'
 import type { Outcome } from '../../store/outcome.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { illegalRun, stuckRun } from '../../store/examples.fixture.ts'
 import type { Outcome } from '../../store/outcome.ts'

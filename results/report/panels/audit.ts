@@ -1,6 +1,7 @@
 /** The report's section on the audits of traces and of messages: proven violations first, then hints. */
-import { ruleNamed } from '../../../cluster/audit/rules.ts'
-import type { AuditResult, QuotedLine } from '../../../cluster/system/system.ts'
+
+import type { AuditResult, QuotedLine } from '../../../cluster/interfaces/system.ts'
+import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import type { LogError, Outcome } from '../../store/outcome.ts'
 import { moment, plural } from '../wording/figures.ts'
 import { type Html, html } from '../wording/html.ts'

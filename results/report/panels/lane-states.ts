@@ -1,5 +1,5 @@
 /** The periods in which nodes were dead, paused or leaders, and their events in words. */
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { describeEvent, describeRole, nodeOf } from '../../store/describe-event.ts'
 import { hasTerms } from '../../timeline/reigns.ts'
 import { byBeginning, endedAt, type Timeline } from '../../timeline/timeline.ts'

@@ -1,5 +1,5 @@
 /** Who was a member when, for the report's chart. */
-import { isMember, type MemberState } from '../../../cluster/system/members.ts'
+import { isMember, type MemberState } from '../../../cluster/interfaces/members.ts'
 import { endedAt, type Timeline } from '../../timeline/timeline.ts'
 
 /** A period in which the members stayed the same. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { originOf } from '../../origin/origin.ts'
 import { explain } from '../headline/why.ts'
 import { upgradeOf, upgradeText, versionPeriods } from './versions.ts'

@@ -1,5 +1,5 @@
 /** Which node ran which version of the system, and when. */
-import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Upgrade } from '../../store/origin.ts'
 import { duration, moment } from '../wording/figures.ts'
 

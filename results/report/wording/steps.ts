@@ -1,5 +1,5 @@
 /** Words the faults of a plan as a few steps that a person can follow. */
-import { heldMessages, holdText } from '../../../cluster/system/hold.ts'
+import { heldMessages, holdText } from '../../../cluster/interfaces/hold.ts'
 import { holdOf, isHold } from '../../../nemesis/faults/hold-fault.ts'
 import { scenarioOf } from '../../../nemesis/plan/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'

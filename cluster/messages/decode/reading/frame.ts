@@ -1,7 +1,7 @@
 /** What the readers of the transports have in common. They find the bodies in a stream, and `bodies.ts` decodes these. */
 
-import type { DecodeContext, Decoded } from '../../formats.ts'
-import type { WireMessage } from '../../wire.ts'
+import type { DecodeContext, Decoded } from '../../../interfaces/message-formats.ts'
+import type { WireMessage } from '../../../interfaces/wire.ts'
 import type { Input, Reading } from './input.ts'
 
 export type Frame = RawFrame | DecodedFrame

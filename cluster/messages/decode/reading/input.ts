@@ -2,7 +2,7 @@
  * The unread bytes of one direction of a connection. The readers of the formats are generators that yield when they need
  * more bytes, so their results cannot depend on how the stream was split.
  */
-import type { Gap } from '../../wire.ts'
+import type { Gap } from '../../../interfaces/wire.ts'
 
 /** Yields until enough bytes have arrived. */
 export type Reading<Result = void> = Generator<void, Result, void>

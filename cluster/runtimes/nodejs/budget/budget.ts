@@ -3,8 +3,8 @@
  * counts the callbacks, and connects the other parts to the loop. `watchdog.ts` notices a callback that never returns.
  */
 import type { Clock } from '../../../base/clock.ts'
-import type { Link } from '../../../system/controls.ts'
-import type { Cutoff } from '../../../system/runtime.ts'
+import type { Link } from '../../../interfaces/controls.ts'
+import type { Cutoff } from '../../../interfaces/runtime.ts'
 import type { FailedCall, Meter } from '../guest/meter.ts'
 import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'

@@ -1,6 +1,6 @@
 /** Tells whether a loop may still be waiting for the end of a fault. */
 import type { Clock } from '../../../base/clock.ts'
-import type { SystemEvent } from '../../../system/system-event.ts'
+import type { SystemEvent } from '../../../interfaces/system-event.ts'
 
 /** Shorter than the quiet second before the final reads, so each run that recovers gets there. */
 const settleUs = 800_000

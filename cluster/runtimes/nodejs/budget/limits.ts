@@ -1,9 +1,9 @@
 /** Ends a simulated run early: when a node exceeds the budget of work, or when the tester interrupts the run. */
 import { basename } from 'node:path'
-import { readable } from '../../../processes/program-output.ts'
-import type { EventWithoutTime } from '../../../system/events.ts'
-import type { Cutoff, EarlyEnding } from '../../../system/runtime.ts'
-import type { NodeId } from '../../../system/system.ts'
+import type { EventWithoutTime } from '../../../interfaces/events.ts'
+import type { Cutoff, EarlyEnding } from '../../../interfaces/runtime.ts'
+import type { NodeId } from '../../../interfaces/system.ts'
+import { readable } from '../../../machine/processes/program-output.ts'
 import type { Limits, Loop } from '../guest/loop.ts'
 import type { Runaway } from '../guest/meter.ts'
 import { type Frame, frameText } from '../guest/own-code.ts'

@@ -1,6 +1,7 @@
 /** Collects the messages that the budget has charged, and says which node kept sending what. */
-import { readable } from '../../../processes/program-output.ts'
-import type { Link } from '../../../system/controls.ts'
+
+import type { Link } from '../../../interfaces/controls.ts'
+import { readable } from '../../../machine/processes/program-output.ts'
 import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 import { figure } from './figure.ts'

@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs'
 import Inspector from 'node:inspector'
-import type { CoveredFile, CoveredFunction } from '../../../system/functions.ts'
+import type { CoveredFile, CoveredFunction } from '../../../interfaces/functions.ts'
 import { isInPackage, pathOfUrl, shownPath } from './own-code.ts'
 import { outside } from './replace.ts'
 import { codeOf, type Position, SourceMaps } from './source-maps.ts'

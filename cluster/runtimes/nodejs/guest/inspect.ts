@@ -1,7 +1,7 @@
 /** Stops a simulation in the code of a node, and waits for a debugger. Virtual time passes only while code runs. */
 import type Inspector from 'node:inspector'
 import type { Clock } from '../../../base/clock.ts'
-import type { Inspection } from '../../../system/runtime.ts'
+import type { Inspection } from '../../../interfaces/runtime.ts'
 import { builtin } from './internals.ts'
 import { ownCode, patternOf } from './own-code.ts'
 import { Process } from './process.ts'

@@ -1,5 +1,5 @@
 /** Drives the scheduler of a simulation from the real event loop, and starts its processes. */
-import { SimulationRefused } from '../../../system/runtime.ts'
+import { SimulationRefused } from '../../../interfaces/runtime.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { missedAddon } from './addons.ts'
 import { FunctionCoverage } from './coverage.ts'

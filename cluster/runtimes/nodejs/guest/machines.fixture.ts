@@ -1,7 +1,7 @@
 /** Simulated machines without a system around them. */
 import { seededRandom } from '../../../base/random.ts'
 import { hostnamesOf, hostTable } from '../../../definitions/host-names.ts'
-import type { DefinedNode } from '../../../system/defined-node.ts'
+import type { DefinedNode } from '../../../interfaces/defined-node.ts'
 import { Disk } from '../machine/disk.ts'
 import { FileTree } from '../machine/files.ts'
 import { Network } from '../machine/network.ts'

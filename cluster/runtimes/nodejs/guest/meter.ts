@@ -1,5 +1,5 @@
 /** What simulated processes tell the budget of their run, which `../budget/` implements. */
-import type { Link } from '../../../system/controls.ts'
+import type { Link } from '../../../interfaces/controls.ts'
 import type { Socket } from '../machine/network.ts'
 import type { Frame } from './own-code.ts'
 

@@ -1,6 +1,6 @@
 /** Tells the code of the simulator from that of the programs. */
 import { fileURLToPath } from 'node:url'
-import { type SourceLine, sourceText } from '../../../system/stacks.ts'
+import { type SourceLine, sourceText } from '../../../interfaces/stacks.ts'
 
 /** This file is in `cluster/runtimes/nodejs/guest`, or in a chunk of the bundle. */
 const root = import.meta.dirname.replace(/\/cluster\/runtimes\/nodejs\/guest$|\/dist\/chunks$/, '')

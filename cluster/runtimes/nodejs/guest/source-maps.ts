@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 import { pathToFileURL } from 'node:url'
-import type { SourceLine } from '../../../system/stacks.ts'
+import type { SourceLine } from '../../../interfaces/stacks.ts'
 import { pathOfUrl } from './own-code.ts'
 import { compiledCode } from './typescript.ts'
 

@@ -1,5 +1,5 @@
 /** Finds the frames of the user's own files in a stack, and maps them to the source that the user has written. */
-import type { SourceLine, Stack } from '../../../system/stacks.ts'
+import type { SourceLine, Stack } from '../../../interfaces/stacks.ts'
 import { builtin } from './internals.ts'
 import { functionName, isInPackage, ownCode, pathOfUrl, positionsIn, shownPath } from './own-code.ts'
 import { outside } from './replace.ts'

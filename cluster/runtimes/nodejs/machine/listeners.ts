@@ -1,5 +1,5 @@
 /** The listening sockets of all machines, and the addresses that each of them covers. */
-import type { Endpoint } from '../../../system/controls.ts'
+import type { Endpoint } from '../../../interfaces/controls.ts'
 
 export interface Address {
   readonly address: string

@@ -1,8 +1,8 @@
 /** What the processes of one simulated node share, and what outlives them. */
 import type { Clock } from '../../../base/clock.ts'
 import type { HostTable } from '../../../definitions/host-names.ts'
-import type { CrashPoint, Endpoint } from '../../../system/controls.ts'
-import type { FileCall } from '../../../system/disk-steps.ts'
+import type { CrashPoint, Endpoint } from '../../../interfaces/controls.ts'
+import type { FileCall } from '../../../interfaces/disk-steps.ts'
 import type { Disk } from './disk.ts'
 import type { FileTree } from './files.ts'
 import type { Network } from './network.ts'

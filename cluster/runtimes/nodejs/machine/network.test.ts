@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
-import { append } from '../../../faults/fixtures/requests.ts'
-import { MessageHolds } from '../../../faults/message-holds.ts'
+import { WireLog } from '../../../machine/network/fixtures/wire-log.ts'
 import { decodingTap } from '../../../messages/decode/tap.ts'
+import { append } from '../../../messages/delivery/fixtures/requests.ts'
+import { MessageHolds } from '../../../messages/delivery/message-holds.ts'
 import { RaftReader } from '../../../messages/raft/reader.ts'
-import { WireLog } from '../../../network/fixtures/wire-log.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { Network, type NetworkOptions, type Socket } from './network.ts'
 

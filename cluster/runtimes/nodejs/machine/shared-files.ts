@@ -3,8 +3,8 @@
  * log that is only appended to and never read, and files beside or below a lock that the nodes take in turns.
  */
 import { dirname, join } from 'node:path'
-import type { Endpoint } from '../../../system/controls.ts'
-import type { SharedFile } from '../../../system/runtime.ts'
+import type { Endpoint } from '../../../interfaces/controls.ts'
+import type { SharedFile } from '../../../interfaces/runtime.ts'
 
 interface Use {
   readonly writers: Set<Endpoint>

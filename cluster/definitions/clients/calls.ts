@@ -1,0 +1,39 @@
+/** Requests with their responses. The trial and the tests of responses collect them, and derive their advice from them. */
+import {
+  type Json,
+  type NodeId,
+  type Received,
+  type Reply,
+  type Request,
+  type Response,
+  resultOf,
+} from '../../interfaces/operation.ts'
+import { looksRefused } from './yaml-advice.ts'
+
+/** A request, its reply, and what the node has responded. */
+export interface Sent {
+  readonly request: Request
+  readonly reply: Reply
+  readonly response: Response | undefined
+}
+
+export interface Call extends Sent {
+  readonly node: NodeId
+}
+
+export function resultIn({ reply }: Sent): Json | undefined {
+  return reply.type === 'ok' ? resultOf(reply.output) : undefined
+}
+
+export function isRefusal({ response }: Sent): boolean {
+  return looksRefused(response?.last)
+}
+
+/** Leaves out the calls whose client has noted no response. */
+export function responsesOf(calls: readonly Sent[]): Received[] {
+  return calls.flatMap(({ response }) => response?.last ?? [])
+}
+
+export function namesOf(calls: readonly Call[]): string {
+  return [...new Set(calls.map(({ node }) => node))].sort().join(', ')
+}

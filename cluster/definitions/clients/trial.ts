@@ -1,0 +1,308 @@
+/** Tries each operation of a definition once, so that mistakes in it are found before the run begins. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { DefinitionError, MalformedResult } from '../../base/definition-error.ts'
+import { setting, UsageError } from '../../base/usage.ts'
+import { type Json, type Reply, type Request, resultOf } from '../../interfaces/operation.ts'
+import type { Setup } from '../../interfaces/runtime.ts'
+import { OtherWorkload, trialValues, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
+import { realClock } from '../../machine/processes/clock.ts'
+import type { DefinedNode, SystemDefinition } from '../definition.ts'
+import { servingNodes } from '../nodes.ts'
+import { type Call, isRefusal } from './calls.ts'
+import { membersIn, sendChange } from './change-requests.ts'
+import { ClientConnection, type ClientConnectionOptions, closeClient } from './client-connection.ts'
+import { RawResponses } from './raw-responses.ts'
+import { refuseRetries } from './retries.ts'
+import { operationNames } from './signatures.ts'
+import { performSteps, type StepsOptions } from './steps.ts'
+import {
+  changedValue,
+  failuresAdvice,
+  missingValue,
+  quoted,
+  unreadError,
+  unwrittenValue,
+  wrongForm,
+  wrongRole,
+} from './trial-messages.ts'
+
+/** A system, and the workload whose operations are tried. */
+interface Subject {
+  readonly definition: SystemDefinition
+  readonly workload: WorkloadSpec
+  /** Aborted when the system is stopped. */
+  readonly signal?: AbortSignal
+  /** The time for the first election, if more than the usual one is affordable. */
+  readonly patienceMs?: number
+  /** Whether the caller knows why no node serves. The error then leaves out its own guesses. */
+  hasKnownCause?(): boolean
+  /** The timeout of operations in the run. */
+  readonly opTimeoutMs?: number | undefined
+}
+
+/** One attempt to complete each operation at a node. */
+interface Attempt {
+  readonly node: DefinedNode
+  readonly number: number
+  readonly timeoutMs: number
+}
+
+/** Why an attempt at one node has failed. */
+interface Failure {
+  readonly text: string
+  /** The call that ended with an error. */
+  readonly call?: Call
+  /** An operation ignored a value that was written before. */
+  readonly isMissing?: boolean
+}
+
+/** A read has returned a value for a key that was never written. */
+interface Unwritten {
+  readonly unwritten: Call
+}
+
+/** The first election may take this long, or as long as the definition allows for a recovery. */
+const limitMs = 15_000
+/** The first timeout of a request. It is short, so that a node that never responds leaves time for the others. */
+const callMs = 2_000
+/** A read must return a write to the same node within this time. */
+const visibleMs = 3_000
+
+/** Prepares the system for a run. All nodes must be ready. */
+export async function prepareSystem(subject: Subject, nodes: readonly DefinedNode[]): Promise<void> {
+  const { definition, workload, signal = new AbortController().signal } = subject
+  const options = { definition, signal, limitMs: Math.max(usualLimitMs(subject), subject.patienceMs ?? 0) }
+  if (definition.steps) await performSteps(options, nodes)
+  if (definition.members && !definition.members.add) await awaitVoters(options, nodes)
+  await definition.prepare?.(nodes, workload)
+  const { node, timeoutMs } = await tryOperations(subject, servingNodes(definition, nodes))
+  await refuseRetries(subject, node, timeoutMs > callMs ? timeoutMs : 0)
+}
+
+/** The time that a start needs in addition if operations may be slow: a timeout at each node, and about ten requests. */
+export function slowTrialMs({ nodes, opTimeoutMs = 0 }: Pick<Setup, 'nodes' | 'opTimeoutMs'>): number {
+  const dayMs = 86_400_000 // Far below the limit of timers.
+  return opTimeoutMs > callMs ? Math.min((nodes.length + 10) * opTimeoutMs, dayMs) : 0
+}
+
+function usualLimitMs({ definition }: Subject): number {
+  return Math.max(limitMs, definition.defaults?.recoveryMs ?? 0)
+}
+
+/** Nodes that join by themselves may have no vote at first, and could not replace the leader. */
+async function awaitVoters(
+  { definition, limitMs, signal }: StepsOptions & { readonly limitMs: number },
+  nodes: readonly DefinedNode[],
+): Promise<void> {
+  let problem = 'no node responded'
+  // A list may be empty or incomplete while the cluster forms. A lasting mistake shows as the last error.
+  const onMistake = (): void => undefined
+  const list = async (client: unknown, node: DefinedNode) =>
+    membersIn(await definition.members?.list(client, node), nodes)
+  const endMs = performance.now() + limitMs
+  while (performance.now() < endMs) {
+    for (const { id } of nodes) {
+      const via = { node: id, timeoutMs: callMs }
+      const response = await sendChange(
+        { definition, nodes, clock: realClock(), signal, onMistake },
+        'members.list',
+        via,
+        list,
+      )
+      const voters = response.type === 'ok' ? response.value.flatMap((each) => (each.isLearner ? [] : each.node)) : []
+      if (nodes.every((node) => voters.includes(node.id))) return
+      problem = response.type === 'ok' ? `${id} listed the voters ${voters.join(', ')}` : `${id}: ${response.error}`
+      await sleep(100, undefined, { signal })
+    }
+  }
+  throw new TrialError(`members.list did not show all nodes as voters within ${limitMs / 1000} s. At last, ${problem}`)
+}
+
+/** The nodes have started, but their operations fail. */
+export class TrialError extends Error {}
+
+/**
+ * Returns the first attempt that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
+ * never written, and an error with the last responses if no node completes them in time.
+ */
+async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<Attempt> {
+  const usualMs = usualLimitMs(subject)
+  const withinMs = Math.max(usualMs, subject.patienceMs ?? 0)
+  const startMs = performance.now()
+  const endMs = startMs + withinMs
+  const failures = new Map<DefinedNode, Failure>()
+  /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
+  const missing = new Set<DefinedNode>()
+  const longMs = Math.max(callMs, subject.opTimeoutMs ?? 0)
+  /** Nodes whose last attempt has timed out sooner than a run would. Their next one waits longer, even after `endMs`. */
+  const slow = new Set<DefinedNode>()
+  // A simulation uses up its short attempts first, because the history of a seed depends on the length of the trial.
+  const longFromMs = subject.patienceMs === undefined ? startMs : endMs
+  for (let number = 0; (performance.now() < endMs || slow.size > 0) && missing.size < nodes.length; number++) {
+    const node = nodes[number % nodes.length]
+    if (node === undefined) throw new Error('the system has no nodes')
+    const isLong = slow.delete(node) && performance.now() >= longFromMs
+    if (!isLong && performance.now() >= endMs) continue
+    const attempt = { node, number, timeoutMs: isLong ? longMs : callMs }
+    const failure = await attemptAt(subject, attempt)
+    if (failure === undefined) return attempt
+    if ('unwritten' in failure) {
+      const others = await readEverywhere(subject, nodes, failure.unwritten, endMs)
+      throw new DefinitionError(unwrittenValue([failure.unwritten, ...others]))
+    }
+    if (failure.isMissing) missing.add(node)
+    if (attempt.timeoutMs < longMs && isTimeout(failure.call)) slow.add(node)
+    failures.set(node, failure)
+    await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
+  }
+  const errors = Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`)
+  const calls = subject.hasKnownCause?.() ? [] : [...failures.values()].flatMap(({ call }) => call ?? [])
+  const advice = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : ''
+  const slowAdvice = calls.some(isTimeout)
+    ? `\n  If an operation takes longer than ${longMs / 1000} s, raise --op-timeout or defaults.opTimeoutMs`
+    : ''
+  throw new TrialError(
+    `no node completed each operation once. The last errors were:${errors.join('')}${advice}${slowAdvice}`,
+  )
+}
+
+function isTimeout(call: Call | undefined): boolean {
+  return call !== undefined && call.reply.type !== 'ok' && call.reply.error === 'time-out'
+}
+
+/**
+ * Repeats a read at all nodes until one of them serves it. A single response does not show which of its fields tells a
+ * refusal from an absent key.
+ */
+async function readEverywhere(
+  subject: Subject,
+  nodes: readonly DefinedNode[],
+  first: Call,
+  endMs: number,
+): Promise<Call[]> {
+  if (first.response?.last === undefined) return []
+  const clients = nodes.map((node) => trialClient(subject, { node, timeoutMs: callMs }, () => undefined))
+  const isServed = (read: Call): boolean => read.reply.type === 'ok' && !isRefusal(read)
+  try {
+    for (; ; await sleep(50, undefined, { signal: subject.signal })) {
+      const reads = await Promise.all(clients.map(({ send }) => send(first.request)))
+      if ([first, ...reads].some(isServed) || performance.now() >= endMs) return reads
+    }
+  } finally {
+    for (const { close } of clients) close()
+  }
+}
+
+function trialClient(
+  { definition, workload }: Subject,
+  { node, timeoutMs }: Omit<Attempt, 'number'>,
+  onMistake: ClientConnectionOptions['onMistake'],
+) {
+  const connection = new ClientConnection({ definition, workload, node, clock: realClock(), isTrial: true, onMistake })
+  const send = (request: Request): Promise<Call> =>
+    new Promise((resolve) =>
+      connection.call(request, timeoutMs, (reply, response) => resolve({ node: node.id, request, reply, response })),
+    )
+  return { send, close: () => connection.close() }
+}
+
+/** Returns `undefined` if the node has completed all operations. */
+async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | Unwritten | undefined> {
+  const { definition, workload } = subject
+  const { node, number } = attempt
+  let mistake: { readonly what: string; readonly error: Error | undefined } | undefined
+  const { close, send } = trialClient(subject, attempt, (what, error) => {
+    mistake = { what, error }
+  })
+  const values = trialValues(number)
+  try {
+    const results: Json[] = []
+    let change: Call | undefined
+    for (const step of workload.trial?.(`faultline-trial-${number}`, operationNames(definition), values) ?? []) {
+      const { request, expected, accepts, otherwise } = typeof step === 'function' ? step(results) : step
+      let sent = await send(request)
+      const endMs = performance.now() + visibleMs
+      const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(sent.reply)
+      const isRefused = (): boolean => sent.reply.type === 'ok' && accepts?.(resultOf(sent.reply.output)) === false
+      // A replica may show a write late, but it must show it at some time.
+      while ((isMissing() || isRefused()) && performance.now() < endMs) {
+        await sleep(50)
+        sent = await send(request)
+      }
+      const { reply } = sent
+      if (mistake !== undefined) {
+        const advice = mistake.error instanceof MalformedResult ? wrongForm(sent) : ''
+        throw errorOfMistake(workload, `${mistake.what}${advice}`, mistake.error?.cause)
+      }
+      if (reply.type !== 'ok') return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent }
+      if (isMissing())
+        return { text: otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent }), isMissing: true }
+      const result = resultOf(reply.output)
+      results.push(result ?? null)
+      if (!workload.operations[request.f]?.readOnly) change = sent
+      if (isRefused()) {
+        const why = otherwise ?? 'The workload expects a different result'
+        return { text: `${request.f} returned ${JSON.stringify(result)}. ${why}`, isMissing: true }
+      }
+      // A set may contain other elements.
+      const found = [result, ...(Array.isArray(result) ? result : [])]
+      if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue
+      if (otherwise !== undefined) return { text: `${otherwise}${quoted(sent)}`, isMissing: true }
+      if (expected?.[0] === null) return { unwritten: sent }
+      throw new DefinitionError(changedValue(result, expected?.[0], sent))
+    }
+    const text = await tryQuestions(definition, node)
+    return text === undefined ? undefined : { text }
+  } finally {
+    close()
+  }
+}
+
+/** If a result has the form that another workload expects, the definition is probably right, and the choice is wrong. */
+function errorOfMistake({ name }: WorkloadSpec, what: string, cause: unknown): Error {
+  if (!(cause instanceof OtherWorkload)) return new DefinitionError(what)
+  return new UsageError({
+    given: `the workload '${name}', which the system cannot run: ${what}`,
+    expected: 'a workload that fits the results of its operations',
+    type: setting('workload', cause.workload),
+  })
+}
+
+/** Later, an error of `leads`, `group` or `applied` would not be noticed, as a node under faults may not answer. */
+async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Promise<string | undefined> {
+  const { applied, connect, group, leads } = definition
+  if (leads === undefined && applied === undefined) return undefined
+  const client = Promise.resolve(connect(node))
+  try {
+    const responses = new RawResponses(node)
+    const leadership = await responses.during(async () => leads?.(await client, node))
+    const isNumbered = typeof leadership === 'object' && leadership !== null && 'term' in leadership
+    if (!(isNumbered || typeof leadership === 'boolean' || leadership === undefined)) {
+      throw new DefinitionError(wrongRole(leadership, responses.last))
+    }
+    const shard: unknown = await group?.(await client, node)
+    if (group && shard === undefined) return 'group returned nothing'
+    if (group && typeof shard !== 'string' && typeof shard !== 'number') {
+      throw new DefinitionError(`group returned ${JSON.stringify(shard)}, not a string or a number`)
+    }
+    const count: unknown = await applied?.(await client, node)
+    if (applied && typeof count !== 'number') {
+      const advice = /^"\d+"$/.test(JSON.stringify(count)) ? '. In YAML, end its `value` with `|unjson`' : ''
+      throw new DefinitionError(`applied returned ${JSON.stringify(count)}, not a number${advice}`)
+    }
+    return undefined
+  } catch (error) {
+    if (error instanceof DefinitionError) throw error
+    return `leads, group or applied: ${error instanceof Error ? error.message : String(error)}`
+  } finally {
+    closeClient(definition, client)
+  }
+}
+
+/** An absent key may also be read as an empty string or list. */
+function isAbsent(reply: Reply): boolean {
+  if (reply.type !== 'ok' || !('value' in reply.output)) return false
+  const { value } = reply.output
+  return value === null || value === '' || (Array.isArray(value) && value.length === 0)
+}

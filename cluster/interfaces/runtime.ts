@@ -1,0 +1,276 @@
+/**
+ * A runtime is one way to run the nodes of a system: as processes, as a cluster that already runs, or in simulation. It
+ * creates the system, and says which faults it cannot inject. `controller/conformance/runtime.suite.ts` tests this contract.
+ */
+
+import type { Clock } from '../base/clock.ts'
+import type { Random } from '../base/random.ts'
+import type { Options, Scalar } from '../base/settings.ts'
+import type { Fault } from './fault.ts'
+import type { CoveredFile } from './functions.ts'
+import type { SourceLine, Stacks } from './stacks.ts'
+import type { NodeId, NodeMessage, System } from './system.ts'
+import type { Wire } from './wire.ts'
+import type { WorkloadSpec } from './workload-spec.ts'
+
+/** Whether a run takes real or simulated time. */
+export type Mode = 'real' | 'sim'
+
+export interface Runtime {
+  /**
+   * Returns why the runtime cannot inject a built-in fault, given as `NAME` or `NAME:TARGET`. Returns `undefined` if it
+   * can. The answer may depend on this machine, and may take a trial to find.
+   */
+  whyNot(fault: string, cluster: ClusterSettings): string | undefined
+}
+
+export interface ClusterSettings {
+  readonly nodes: number
+  readonly options: Options
+}
+
+/** A runtime in real time. */
+export interface RealRuntime extends Runtime {
+  /** False for a cluster that already runs. Its faults outlive the tester, so they must be commands that can be undone. */
+  readonly startsNodes: boolean
+  /** Its clusters are known to share no state, so several run at once without `--jobs`. Default: false. */
+  readonly isParallel?: boolean
+  /** A path at which each node reports its state over HTTP. */
+  readonly statusPath?: string
+  /** Describes what a run will do to the nodes. The user must agree to it first. Default faults: those of the definition. */
+  consent?(options: Options, faults?: readonly Fault[]): string
+  /** Describes how the nodes are connected in a run with these kinds of faults. Absent if there is only one way. */
+  network?(faults: readonly string[], recordsMessages?: boolean): string
+  /**
+   * Checks whether the system can run on this machine, and throws a `DefinitionError` if not. Returns the version of its
+   * program, unless that is part of faultline.
+   */
+  prepare?(cluster: ClusterSettings): string | undefined
+  /** Creates the system, but does not start it. */
+  create(setup: RealSetup): System | Promise<System>
+}
+
+/** A runtime in virtual time. Equal setups must give equal runs. */
+export interface SimulatedRuntime extends Runtime {
+  /** It runs faults with code, as far as that only sends requests. Default: false. */
+  readonly runsCode?: boolean
+  /** It only imitates the real runtime, to measure faultline itself. Nightly campaigns leave it out. Default: false. */
+  readonly isImitation?: boolean
+  /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */
+  readonly search?: Search
+  /** The rates per client that varied runs draw, if there is no `search`. Default: those of real processes. */
+  readonly rates?: readonly number[]
+  /** Draws the world of a varied run, if there is no `search`. */
+  drawWorld?(random: Random): World
+  /** Present if the runtime changes Node.js itself. `create` then works only in a process that was started for it. */
+  readonly isolation?: {
+    /** The flags of Node.js for that process. */
+    readonly flags: readonly string[]
+    /** Throws `SimulationRefused` if it is clear without a run that the nodes cannot be simulated. */
+    check(cluster: ClusterSettings): void
+  }
+  /** Creates the simulation, but does not start its system. */
+  create(setup: SimulatedSetup): Simulation | Promise<Simulation>
+}
+
+/** A program does something that cannot be simulated. Its message says what, as a clause. This is never a finding. */
+export class SimulationRefused extends Error {}
+
+export interface Setup {
+  readonly nodes: readonly NodeId[]
+  /** With the name of a known bug in `bug`, if the nodes have one. */
+  readonly options: Options
+  readonly seed: string
+  /** Says what the operations of a definition return. */
+  readonly workload: WorkloadSpec
+  /** The kinds of the planned faults. Some of them require the nodes to be started differently. Default: none. */
+  readonly faults?: readonly string[]
+  /** The timeout of the plan's operations, which the trial before the run allows too. */
+  readonly opTimeoutMs?: number | undefined
+  /** Present if the clients use sessions and retry. */
+  readonly sessions?: SessionSettings | undefined
+}
+
+/** Even a fast system may miss a shorter timeout, so no check of the recovery relies on one. Campaigns draw longer ones. */
+export const tinyTimeoutMs = 100
+
+/** The settings of clients that retry in sessions. */
+export interface SessionSettings {
+  /** The number of log entries after which an idle session expires. */
+  readonly ttl: number
+  /** The timeout of a whole op in the plan. A first attempt gets a part of it. */
+  readonly opTimeoutMs: number
+}
+
+export interface RealSetup extends Setup {
+  /** Each node keeps its data in a sub-directory of it. */
+  readonly directory: string
+  readonly logDirectory: string
+  readonly clock: Clock
+  /** Receives the traffic between the nodes, if the runtime records it. The last call comes before the system has stopped. */
+  readonly wire?: Wire | undefined
+  /** Records also where that costs extra, unless the definition forbids it. Default: false. */
+  readonly recordsMessages?: boolean
+}
+
+export interface SimulatedSetup extends Setup, Observers {
+  readonly world: Omit<World, 'seed' | 'branches'>
+  /** The source of all random decisions. Default: the stream of the seed. */
+  readonly random?: Random | undefined
+  /** Length of the main phase. */
+  readonly durationMs: number
+  /** Without it, only a node's death shows that it has exceeded the budget of work, and an endless loop is refused. */
+  readonly ending?: EarlyEnding | undefined
+}
+
+/** How a simulation of the user's programs ends before its plan does. */
+export interface EarlyEnding {
+  /** That of an earlier run, which this one repeats. */
+  readonly cutoff?: Cutoff | undefined
+  /** The run must end at once, because the tester was interrupted. */
+  onInterrupt(): void
+  /** The run has ended within a callback that does not return. This function must hand over the result and end the process. */
+  onAbandoned(end: { readonly steps: number; readonly loop: SourceLine | undefined }): void
+}
+
+/** The number of events after which a run was interrupted, or after which the memory leak of a node was certain. */
+export interface Cutoff {
+  readonly step: number
+  readonly leaker?: NodeId
+  /** The step from which the memory of that node was measured. */
+  readonly measuredFrom?: number | undefined
+  /** A sentence about the node whose callback had not returned when the run was interrupted. */
+  readonly inCallback?: string
+}
+
+/** Observers of a simulation, with times on its clock. They must not change the run. */
+export interface Observers {
+  /** Receives every event of every node, in order. The hash of these events is the fingerprint of the run. */
+  readonly onTrace?: ((timeUs: number, node: NodeId, what: string) => void) | undefined
+  /** Receives a message between nodes when it is lost, or right before the trace shows its arrival. */
+  readonly onMessage?: ((message: NodeMessage) => void) | undefined
+  /** Receives the traffic between the nodes. */
+  readonly wire?: Wire | undefined
+  readonly inspect?: Inspection | undefined
+  /** Take the stacks of the user's programs, which makes the run slower. Default: false. */
+  readonly takesStacks?: boolean | undefined
+  /** Record which functions of the user's programs run. Default: false. */
+  readonly coversFunctions?: boolean | undefined
+}
+
+/** Where a simulation of the user's programs stops for a debugger. */
+export interface Inspection {
+  readonly atUs: number
+  /** Default: the next node that runs. */
+  readonly node?: NodeId
+  readonly port: number
+}
+
+export interface Simulation {
+  readonly system: System
+  readonly clock: Clock
+  /** Advances the virtual time until `isOver`, and returns the number of events so far. Fails if it cannot get there. */
+  runUntil(isOver: () => boolean): number | Promise<number>
+  /** What each node has printed, with times since `startUs`. */
+  logs?(startUs: number): Record<string, string>
+  /** Present if the setup has asked for them, and the nodes are the user's programs. */
+  readonly stacks?: Stacks | undefined
+  /** See `Outcome`. */
+  ignoredError?(): string | undefined
+  /** Says where the simulation has let time pass for a program. */
+  notes?(): readonly string[]
+  /** Present if the run has ended at a moment that its plan does not determine. */
+  cutoff?(): Cutoff | undefined
+  /** A file that several nodes have written by mistake. */
+  sharedFile?(): SharedFile | undefined
+  /** The real files that the programs have opened, such as their modules. */
+  openedFiles?(): readonly string[]
+  /** Present if the setup has asked for it. It includes the earlier runs of this process. */
+  functions?(): readonly CoveredFile[]
+  /** Frees what the simulation holds outside this process. The system is not stopped first. */
+  close?(): Promise<void>
+}
+
+export interface SharedFile {
+  readonly path: string
+  readonly writers: readonly NodeId[]
+  /** Whether a node has seen the change of another, which may explain any failure. */
+  readonly hasEffect: boolean
+}
+
+/** Settings that only a simulation can control. */
+export interface World {
+  /** Seed of everything but ops and faults: latencies, time-outs, torn writes. Default: the plan's seed. */
+  readonly seed?: string
+  /** In the order of time. Default: none. */
+  readonly branches?: readonly Branch[]
+  /** Whether messages are encoded as text on their way, as on a real network. Default: false. */
+  readonly encodesMessages?: boolean
+  /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
+  readonly crashPoints?: number
+  /** Whether a node may receive one write of another node in several reads. Default: false. */
+  readonly splitsSegments?: boolean
+  /** Whether a node may receive several writes of another node in one read. Default: false. */
+  readonly mergesSegments?: boolean
+  /** Half of the connections between nodes have an extra delay of up to this. Default: 0. */
+  readonly connectionDelayUs?: number
+}
+
+/** From this time on the history's clock, operations and timings are drawn from another seed. */
+export interface Branch {
+  readonly atMs: number
+  readonly seed: string
+}
+
+/** The values from which a simulated campaign draws. A value that is listed twice is twice as likely. */
+export interface Search {
+  readonly nodes: readonly number[]
+  readonly durationsMs: readonly number[]
+  readonly clients: readonly number[]
+  readonly opTimeoutsMs: readonly number[]
+  /** The values of each option, by workload. */
+  readonly workloadOptions: Readonly<Record<string, Readonly<Record<string, readonly Scalar[]>>>>
+  /** Draws options of the system. They may depend on each other. */
+  drawOptions(random: Random): Options
+  drawWorld(random: Random, nodes: number): World
+}
+
+/**
+ * Why faults do not work, by `NAME` or `NAME:TARGET`. A function is a trial on this machine, which runs only if its fault
+ * is wanted. All other reasons must hold on every machine.
+ */
+export type Reasons = Readonly<Record<string, string | undefined | (() => string | undefined)>>
+
+/** The reasons of the trials that fail on a machine, by the name of the fault. */
+export type FailedTrials = Readonly<Record<string, string>>
+
+let assumed: FailedTrials | undefined
+
+/** Makes all runtimes respond as on a machine where only these trials fail, until the returned function is called. */
+export function assumeMachine(failed: FailedTrials): () => void {
+  const before = assumed
+  assumed = failed
+  return () => {
+    assumed = before
+  }
+}
+
+/** The same for the duration of one synchronous call. */
+export function onMachine<Result>(failed: FailedTrials, call: () => Result): Result {
+  const restore = assumeMachine(failed)
+  try {
+    return call()
+  } finally {
+    restore()
+  }
+}
+
+/** Implements `whyNot` with a table. The reason for a name applies to all its targets. */
+export function reasonIn(reasons: Reasons, fault: string): string | undefined {
+  const lookUp = (key = ''): string | undefined => {
+    const reason = Object.hasOwn(reasons, key) ? reasons[key] : undefined
+    if (typeof reason !== 'function') return reason
+    return assumed ? assumed[key] : reason()
+  }
+  return lookUp(fault) ?? lookUp(fault.split(':', 1)[0])
+}

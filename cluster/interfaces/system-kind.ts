@@ -1,0 +1,125 @@
+/** A kind of system under test: its options, what its nodes report, and the runtimes that can run them. */
+
+import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
+import type { AuditSettings } from './audit-settings.ts'
+import type { Fault } from './fault.ts'
+import type { MessageFormats } from './message-formats.ts'
+import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
+import type { NodeId } from './system.ts'
+
+export interface SystemKind {
+  readonly summary: string
+  /** The repository with the code of a built-in system: faultline's, or that of the current directory. Default: neither. */
+  readonly source?: 'faultline' | 'project'
+  /** At least one, by the `Mode` of its runs. */
+  readonly runtimes: { readonly real?: RealRuntime; readonly sim?: SimulatedRuntime }
+  readonly nodes: { readonly default: number; readonly min: number; readonly max: number }
+  /** The names of its nodes. Default: `n1`, `n2` … */
+  readonly names?: readonly NodeId[]
+  /** The number in the name of its first node. Default: 1. */
+  firstNumber?(options: Options): number
+  readonly options: Readonly<Record<string, OptionSpec>>
+  readonly operations: readonly string[]
+  /** The only workloads that it serves. Default: all that its operations allow. */
+  readonly workloads?: readonly string[]
+  /** The faults of its definition. */
+  readonly faults?: readonly Fault[]
+  /** The bugs that `--bug` can switch on in its nodes. */
+  readonly bugs?: Readonly<Record<string, KnownBug>>
+  /**
+   * Whether the tester knows the system only through a definition. It then polls the nodes for their roles, and expects
+   * after the faults only what the system did before them.
+   */
+  readonly isBlackBox: boolean
+  /** The protocol whose rules its nodes promise to keep. Default: none, so only their responses are checked. */
+  readonly protocol?: Protocol
+  readonly promises?: Promises
+  /** How its messages are audited with `protocol: raft`. `false`: only if the plan asks for that. */
+  readonly audit?: AuditSettings | false
+  /** How to decode the messages between its nodes. Default: as JSON. */
+  readonly messageFormats?: MessageFormats
+  /** Its definition turns the recording of messages off. */
+  readonly isUnrecorded?: boolean
+  /** Whether campaigns reorder and duplicate whole requests between its nodes. Default: false. */
+  readonly hasRequestFaults?: boolean
+  /** The events that the tester learns of. */
+  readonly reports: readonly Report[]
+  /** The fields that would let its definition report more. Default: none. */
+  readonly reportingFields?: readonly ('leads' | 'logEvents')[]
+  /** The field that its definition lacks for a fault, by the name of that fault. Default: none. */
+  readonly lackingFields?: Readonly<Record<string, string>>
+  /** What its nodes never do, so that no run can reach the situations that need it. */
+  readonly lacks?: readonly ('failover' | 'snapshots' | 'disk' | 'crash points')[]
+  /** Options with which its nodes take snapshots often. `sentOnlyIf` is a clause with a further condition for sending one. */
+  readonly frequentSnapshots?: { readonly options: Options; readonly sentOnlyIf?: string }
+  /** Its clients may repeat a request by themselves. Default: false. */
+  readonly retries?: boolean
+  /** Present if its clients can retry in sessions. They make this many attempts within the timeout of an operation. */
+  readonly sessions?: { readonly attempts: number }
+  /** The settings of its runs, where they differ from those of other systems. */
+  readonly defaults?: RunSettings
+  /** Its own defaults for the options of single workloads, by their names. */
+  readonly workloadDefaults?: Readonly<Record<string, Options>>
+  /** What campaigns vary, beyond what the defaults leave open. */
+  readonly vary?: Variations
+  /** Its definition leaves the number of nodes open, so campaigns also try four. Default: false. */
+  readonly hasOpenSize?: boolean
+  /** The faults from which runs draw if none are named. Default: those that every correct store survives. */
+  readonly usualFaults?: readonly string[]
+  /** The workloads of campaigns that name none. Default: those that its operations allow. */
+  readonly usualWorkloads?: readonly string[]
+  /** The isolation level that these settings promise; `undefined` if they promise none. Default: strict serializability. */
+  isolation?(options: Options, nodes: number): PromisedIsolation | undefined
+  /** The levels that `isolation` returns for any settings, if the definition lists them. */
+  readonly isolationLevels?: readonly string[]
+  /** Warnings about its definition, such as an unknown field. Each run has them in its notes. */
+  definitionWarnings?(): readonly string[]
+}
+
+/** `raft`: the reported leaders and the messages between the nodes keep the rules of Raft. */
+export type Protocol = 'raft'
+
+/** What a system promises while faults last. A broken promise fails the run. `false` also turns the warning off. */
+export interface Promises {
+  /** The partitions under which a connected majority acknowledges writes. Default: clean ones with `protocol: raft`. */
+  readonly progress?: 'clean-partitions' | 'partial-partitions' | false | undefined
+  /** A leader stays while it reaches a majority, as with pre-votes. */
+  readonly stableLeader?: boolean | undefined
+  /** All members apply every committed entry without any further request. */
+  readonly catchesUpIdle?: boolean | undefined
+  /** A member that has lost all its data catches up again under its old name. This enables the fault `wipe`. */
+  readonly rejoinsEmpty?: boolean | undefined
+  /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
+  readonly syncsDirectories?: boolean | undefined
+  /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Only YAML can promise it. */
+  readonly exactlyOnce?: boolean | undefined
+}
+
+export const leaderReports = ['leader-elected', 'leader-deposed'] as const
+export const allReports = [...leaderReports, 'snapshot-taken', 'snapshot-installed'] as const
+
+export type Report = (typeof allReports)[number]
+
+/** The isolation level that a system promises for its settings. */
+export interface PromisedIsolation {
+  /** One of the checker's `isolationLevels`, such as `read-committed` or `strong-session-snapshot-isolation`. */
+  readonly level: string
+  /** The reason, as a clause for the report: `PostgreSQL implements repeatable read as snapshot isolation`. */
+  readonly why: string
+}
+
+/** The partitions under which a system promises that a connected majority acknowledges writes, if any. */
+export function promisedProgress({
+  audit,
+  promises,
+  protocol,
+}: Pick<SystemKind, 'audit' | 'promises' | 'protocol'>): Promises['progress'] {
+  const { durable = true, skip = [] } = audit || {}
+  const isPlainRaft = protocol === 'raft' && durable && !skip.some((rule) => rule.endsWith('-majority'))
+  return promises?.progress ?? (isPlainRaft && 'clean-partitions')
+}
+
+/** Whether a fault can wait for an election. */
+export function reportsLeaders({ reports }: SystemKind): boolean {
+  return reports.includes('leader-elected')
+}

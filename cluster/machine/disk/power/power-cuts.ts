@@ -1,0 +1,165 @@
+/**
+ * The disk of a third-party program: what a power cut takes from its files, and what damages them.
+ *
+ * | file in `disk/`    | job                                                                      |
+ * |--------------------|--------------------------------------------------------------------------|
+ * | `strace.ts`        | starts the program under `strace`, and turns its lines into events       |
+ * | `open-files.ts`    | finds out what the program has opened during a gap in the trace          |
+ * | `sync-ledger.ts`   | knows from the events when each file was last synced                     |
+ * | `unsynced-data.ts` | keeps a later state of each file, and says why a disk could hold it      |
+ * | `file-copy.ts`     | copies a file, and rolls it back                                         |
+ * | `worker.ts`        | runs the last three in a thread                                          |
+ *
+ * In a run that also has disk faults or crash points, the lines come from their `strace`: see `../tracer/traced-disk.ts`.
+ */
+import { realpathSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Clock } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import { damageFile, noLoss, type PowerLoss, type VulnerableFiles } from '../damage.ts'
+import { filesIn } from '../node-files.ts'
+import type { SyncWatcher, Trace } from '../tracer/traced-disk.ts'
+import { unseenSyncs } from './open-files.ts'
+import { calls, type FileEvent, TraceReader } from './strace.ts'
+import { DiskWorker } from './worker.ts'
+
+export { tracer, whyNoPower } from './strace.ts'
+
+/** Only some of a program's files matter during a run: those that it has changed last. */
+const newestCount = 5
+/** How long a power cut waits for the last lines of the tracers. */
+const lastLinesUs = 5_000_000
+
+export class ProgramDisk implements VulnerableFiles, SyncWatcher {
+  readonly calls = calls
+  readonly #directory: string
+  readonly #clock: Clock
+  readonly #random: Random
+  /** Exists only in runs with power cuts. */
+  #worker: DiskWorker | undefined
+  /** Each resolves after the last line of a tracer. */
+  readonly #openTraces = new Set<Promise<void>>()
+  #begun: Promise<unknown> | undefined
+  #isStopped = false
+  /** Whether the node has not been ready since it was wiped. */
+  #isBootstrapping = false
+  #undo = (): void => undefined
+
+  /** `directory` contains the files of the node. */
+  constructor(directory: string, clock: Clock, random: Random) {
+    this.#directory = directory
+    this.#clock = clock
+    this.#random = random
+  }
+
+  /**
+   * The system is ready. All that the node has written so far counts as synced, because hardly any machine fails in its
+   * first seconds. Resolves when the files have been copied.
+   */
+  async begin(): Promise<void> {
+    this.#begun ??= this.#startWorker()?.run('begin')
+    await this.#begun
+  }
+
+  /** The files of the node were deleted. Neither a power cut nor a repair may bring their data back. */
+  wiped(): void {
+    this.#undo = () => undefined
+    this.#isBootstrapping = true
+    this.#worker?.record({ type: 'synced' })
+  }
+
+  /** As in `begin`, all that a wiped node writes until it is ready counts as synced. */
+  nodeReady(): void {
+    if (this.#isBootstrapping) this.#worker?.record({ type: 'synced' })
+    this.#isBootstrapping = false
+  }
+
+  /** Must be called for each `strace` that follows processes of the node. */
+  trace(): Trace {
+    const worker = this.#startWorker()
+    const reader = new TraceReader((event) => worker?.record(event))
+    let onEnd = (): void => undefined
+    const ended = new Promise<void>((resolve) => {
+      onEnd = resolve
+    })
+    this.#openTraces.add(ended)
+    return {
+      read: (line) => reader.read(line),
+      end: () => {
+        reader.end()
+        this.#openTraces.delete(ended)
+        onEnd()
+      },
+    }
+  }
+
+  endGap(pids: readonly number[]): void {
+    const worker = this.#startWorker()
+    const unseen = pids.flatMap(unseenSyncs)
+    worker?.record({ type: 'gap', ...(pids.length === 0 && { doubt: 'another fault had interrupted the trace' }) })
+    for (const event of unseen) worker?.record(event)
+  }
+
+  /** The tester itself has written this file, so a power cut must keep it. `name` is relative to the directory. */
+  keep(name: string): void {
+    this.#worker?.record({ type: 'synced', path: join(realpathSync(this.#directory), name) })
+  }
+
+  async losePower(): Promise<PowerLoss> {
+    if (this.#worker === undefined || this.#begun === undefined) return noLoss
+    if (!(await this.#tracesEnd())) this.#worker.record(linesMissing)
+    if (this.#isBootstrapping) this.#worker.record({ type: 'synced' })
+    return await this.#worker.run('lose-power')
+  }
+
+  /** Damages one of the files that the program changed last. */
+  damage(how: 'flip' | 'truncate'): string | undefined {
+    const newest = filesIn(this.#directory).sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)
+    for (const file of this.#random.shuffle(newest.slice(0, newestCount))) {
+      const damage = damageFile(this.#directory, file, { endOf: endOfData, how, random: this.#random })
+      if (damage === undefined) continue
+      this.keep(file.name)
+      this.#undo = () => {
+        damage.undo()
+        this.keep(file.name)
+      }
+      return `${file.name} byte ${damage.at}`
+    }
+    return undefined
+  }
+
+  repair(): void {
+    this.#undo()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#worker?.stop()
+  }
+
+  #startWorker(): DiskWorker | undefined {
+    if (!this.#isStopped) this.#worker ??= new DiskWorker({ directory: this.#directory, seed: this.#random.uint32() })
+    return this.#worker
+  }
+
+  /** Resolves with whether all tracers have ended in time. */
+  #tracesEnd(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const cancel = this.#clock.after(lastLinesUs, () => resolve(false))
+      void Promise.all(this.#openTraces).then(() => {
+        cancel()
+        resolve(true)
+      })
+    })
+  }
+}
+
+const linesMissing: FileEvent = { type: 'untraceable', why: 'the last lines of strace did not arrive' }
+
+/** Many programs reserve space at the end of their files. */
+function endOfData(content: Buffer): number {
+  const step = 65_536
+  let end = content.length
+  while (end > step && content.subarray(end - step, end).equals(Buffer.alloc(step))) end -= step
+  return content.subarray(0, end).findLastIndex((byte) => byte !== 0) + 1
+}

@@ -1,0 +1,156 @@
+/** Starts a program under `strace`, and turns the lines of `strace` into events about the program's files. */
+import { execaSync } from '../../../base/lazy-packages.ts'
+import { decode } from '../tracer/calls.ts'
+import { outputOptions, withoutIoUring } from '../tracer/options.ts'
+
+/** A `path` is absolute, as the kernel knows it. `from` and `to` are as the program gave them, so they may be relative. */
+export type FileEvent =
+  /** Without a path, all files were synced. */
+  | { readonly type: 'synced'; readonly path?: string }
+  /** The file was opened so that each write is synced. */
+  | { readonly type: 'always-synced'; readonly path: string }
+  /** The file or folder that had the name `from` may have the name `to` now. */
+  | { readonly type: 'renamed'; readonly from: string; readonly to: string }
+  /** `msync` has synced some file. It names only an address in memory. */
+  | { readonly type: 'mapping-synced' }
+  /** The node has run without a complete trace until now. `doubt` exists if that lasted until its death. */
+  | { readonly type: 'gap'; readonly doubt?: string }
+  /** From now on, the trace may miss syncs of this file; without a path, of any file. */
+  | { readonly type: 'untraceable'; readonly path?: string; readonly why: string }
+
+/** `?`: the call does not exist on every kind of processor. `sync_file_range` is absent, as it promises no durability. */
+export const calls = [
+  ...['fsync', 'fdatasync', 'syncfs', 'sync', 'msync', 'pwritev2', 'io_submit', 'io_uring_setup'],
+  ...['?rename', '?renameat', 'renameat2', '?link', 'linkat', '?open', 'openat', '?openat2', 'open_by_handle_at'],
+]
+
+/** The words before a command. The program stops only at the traced calls. */
+export const tracer = [
+  ...['strace', '--seccomp-bpf', '-e', `trace=${calls.join()}`, ...outputOptions, ...withoutIoUring],
+  // The standard error of `strace` goes to the tester, and that of the program to its log.
+  ...['sh', '-c', 'exec "$@" 2>&1', 'sh'],
+]
+
+/**
+ * Reads the output of one `strace`. It prints a call's arguments before the kernel runs the call, and the result before the
+ * program sees it. If another thread makes a call in between, the two halves are on separate lines.
+ */
+export class TraceReader {
+  readonly #emit: (event: FileEvent) => void
+  /** The first half of each call that has not returned, by thread. */
+  readonly #unfinished = new Map<string, string>()
+
+  constructor(emit: (event: FileEvent) => void) {
+    this.#emit = emit
+  }
+
+  /** Returns false if the line is an error message. */
+  read(line: string): boolean {
+    const [, thread = '', resumed, text = ''] = /^(?:\[pid +(\d+)\] )?(?:<\.\.\. (\w+) resumed>)?(.*)/.exec(line) ?? []
+    if (resumed === undefined && !/^\w+\(/.test(text)) return false
+    if (text.includes('strace: ')) {
+      this.#emit(unreadable)
+      return false
+    }
+    if (resumed !== undefined) this.#resume(thread, resumed, text)
+    else if (/ = /.test(text)) this.#report(text)
+    else {
+      this.#report(this.#unfinished.get(thread) ?? '')
+      this.#unfinished.set(thread, text)
+    }
+    return true
+  }
+
+  /** Must be called after the last line. Reports the calls that the end of the program interrupted. */
+  end(): void {
+    for (const call of this.#unfinished.values()) this.#report(call)
+    this.#unfinished.clear()
+  }
+
+  /** Lines have no thread number while the program has only one thread, which can change during a call. */
+  #resume(thread: string, name: string, rest: string): void {
+    const candidates = [...this.#unfinished].filter(
+      ([each, call]) => call.startsWith(`${name}(`) && (each === thread || each === '' || thread === ''),
+    )
+    if (candidates.length === 0 && !/ = \?/.test(rest)) this.#emit(unreadable)
+    for (const [each, call] of candidates) {
+      this.#unfinished.delete(each)
+      this.#report(call + rest)
+    }
+  }
+
+  #report(call: string): void {
+    for (const event of eventsOf(call)) this.#emit(event)
+  }
+}
+
+const unreadable: FileEvent = { type: 'untraceable', why: 'a line of strace could not be read' }
+
+function eventsOf(call: string): FileEvent[] {
+  const name = call.slice(0, call.indexOf('('))
+  // Other faults add their own calls to the trace.
+  if (/ = -1 /.test(call) || !(calls.includes(name) || calls.includes(`?${name}`))) return []
+  // These may have had their effect even if they never returned.
+  if (/^(rename|link)/.test(name)) return nameEvents(name, call)
+  if (name === 'io_submit') return asynchronousEvents(call)
+  // A program cannot rely on any other call before it has returned.
+  const result = / = \d.*/.exec(call)?.[0]
+  if (result === undefined) return []
+  if (name.startsWith('open')) {
+    if (!/\bO_D?SYNC\b/.test(call)) return []
+    const [path] = pathsIn(result)
+    return [path === undefined ? unreadable : { type: 'always-synced', path }]
+  }
+  if (name === 'io_uring_setup') return [{ type: 'untraceable', why: 'the program uses io_uring' }]
+  if (name === 'msync') return call.includes('MS_SYNC') ? [{ type: 'mapping-synced' }] : []
+  if (name === 'pwritev2' && !/\bRWF_D?SYNC\b/.test(call)) return []
+  const [path] = name === 'syncfs' ? [] : pathsIn(call)
+  return [path === undefined ? { type: 'synced' } : { type: 'synced', path }]
+}
+
+function nameEvents(name: string, call: string): FileEvent[] {
+  const [from, to] = decodeAll(call, /"((?:\\x..)*)"/g)
+  // The last line may end within the arguments. The kernel has not run that call.
+  if (from === undefined || to === undefined) return call.includes(' = ') ? [unreadable] : []
+  if (/AT_SYMLINK_FOLLOW|AT_EMPTY_PATH/.test(call))
+    return [{ type: 'untraceable', path: to, why: 'linked to a file of unknown name' }]
+  const forward: FileEvent = { type: 'renamed', from, to }
+  const isMutual = name.startsWith('link') || call.includes('RENAME_EXCHANGE')
+  return isMutual ? [forward, { type: 'renamed', from: to, to: from }] : [forward]
+}
+
+/** Asynchronous writes and syncs complete at some time after their line. */
+function asynchronousEvents(call: string): FileEvent[] {
+  const why = 'written with asynchronous I/O'
+  const requests = call.split('aio_lio_opcode=').slice(1)
+  return requests
+    .filter((request) => !/^IOCB_CMD_(PREAD|POLL)/.test(request))
+    .map((request) => {
+      const [path] = pathsIn(request)
+      return path === undefined ? { type: 'untraceable', why } : { type: 'untraceable', path, why }
+    })
+}
+
+/** The paths of the descriptors: `3<\x2f\x61>`. */
+function pathsIn(text: string): string[] {
+  const paths = text.matchAll(/<((?:\\x..)+)(>\(deleted\))?/g)
+  return Array.from(paths, ([, hex = '', deleted]) => decode(hex) + (deleted ? ' (deleted)' : ''))
+}
+
+function decodeAll(text: string, pattern: RegExp): string[] {
+  return Array.from(text.matchAll(pattern), ([, hex = '']) => decode(hex))
+}
+
+let trial: { readonly problem: string | undefined } | undefined
+
+/** Returns why the tester cannot see what programs sync on this machine; `undefined` if it can. */
+export function whyNoPower(): string | undefined {
+  trial ??= { problem: tryTracer() }
+  return trial.problem
+}
+
+function tryTracer(): string | undefined {
+  const [file = '', ...words] = tracer
+  const { failed, stderr, shortMessage } = execaSync(file, [...words, 'true'], { reject: false })
+  return failed ? `strace cannot start programs (${stderr || shortMessage}); apt-get install strace` : undefined
+}

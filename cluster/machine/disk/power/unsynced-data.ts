@@ -1,0 +1,213 @@
+/**
+ * Keeps an earlier state of each file of a node, its baseline, and rolls the files back to these states at a power cut.
+ *
+ * A disk must hold what a file contained when its last completed sync began. Of all later changes it may hold any part, as
+ * the kernel writes the size and each page at a time of its own choice. So a disk may hold a state if its size and each of
+ * its blocks were observed after the last sync had returned. A cut produces only such states:
+ *
+ * 1. A baseline has a time, and its size and blocks are read after that time. The exception is the baseline of a new file,
+ *    which is empty and has a time before the file's creation.
+ * 2. The ledger dates each sync by the arrival of its line, which is after its return. A late line, or one that may be
+ *    about another file, only makes the last sync seem later.
+ * 3. A cut uses a baseline only if it is later than the file's last sync in the ledger. It decides that after the last line
+ *    of every tracer, so the ledger has all syncs whose return the program can have seen. A sync that was still running
+ *    has promised nothing.
+ * 4. A baseline belongs to an inode and its time of birth, so a file never gets the content of another one.
+ * 5. A gap in the trace counts as a sync of every file at its end. It ends when the node is dead, or when all its threads
+ *    are traced again and `open-files.ts` has reported what can sync later without a line.
+ *
+ * Nothing here depends on how the data was written, so it includes memory mappings. Baselines and ledger outlive a plain
+ * kill, as the page cache does. Names are never rolled back: each creation, rename and removal stays.
+ */
+import { closeSync, fstatSync, realpathSync, type Stats } from 'node:fs'
+import { join, relative } from 'node:path'
+import type { Random } from '../../../base/random.ts'
+import type { PowerLoss } from '../damage.ts'
+import { entriesIn, type NodeEntry, openFile, statsOf, withFile } from '../node-files.ts'
+import { copyFile, type FileCopy, rollBack } from './file-copy.ts'
+import type { FileEvent } from './strace.ts'
+import { SyncLedger } from './sync-ledger.ts'
+
+export interface Limits {
+  /** The memory for copies. While a scan replaces old copies with new ones, they may take twice as much. */
+  readonly copyBytes: number
+  /** Larger files are not copied, even if they are nearly empty. */
+  readonly fileBytes: number
+  /** Linux writes data to the disk by itself when it is this old: see `vm.dirty_expire_centisecs`. */
+  readonly writtenAfterMs: number
+}
+
+const defaultLimits: Limits = { copyBytes: 128 * 2 ** 20, fileBytes: 512 * 2 ** 20, writtenAfterMs: 30_000 }
+
+/** The longest tick of the clock that dates files, with a margin. */
+const clockTickMs = 20
+
+/** A routine scan copies a larger file only if it was not synced for 4 ms per further megabyte. */
+const smallBytes = 4 * 2 ** 20
+const waitBytesPerMs = 2 ** 18
+
+interface Baseline {
+  readonly timeMs: number
+  readonly size: number
+  /** The file's time of modification when the baseline was made. */
+  readonly modifiedMs: number
+  /** Needed to undo overwrites. Without it, a power cut removes only appended bytes. */
+  copy?: FileCopy
+  isTooLarge?: boolean
+}
+
+/** `record` may be called at any time. The other methods must not overlap. */
+export class UnsyncedData {
+  readonly #directory: string
+  readonly #random: Random
+  readonly #limits: Limits
+  #ledger: SyncLedger
+  /** By `identityOf` the file. */
+  #baselines = new Map<string, Baseline>()
+  /** When the last scan began. */
+  #scannedMs = -Infinity
+
+  constructor(directory: string, random: Random, limits: Partial<Limits> = {}) {
+    this.#directory = realpathSync(directory)
+    this.#random = random
+    this.#limits = { ...defaultLimits, ...limits }
+    this.#ledger = new SyncLedger(this.#directory, performance.now())
+  }
+
+  record(event: FileEvent): void {
+    this.#ledger.record(event, performance.now())
+    if (event.type === 'gap') this.#renewBaselines() // A crash point can follow at once.
+    if (event.type !== 'synced' || !event.path?.startsWith(`${this.#directory}/`)) return
+    // The next scan would be too late for a program that syncs many times a second.
+    const timeMs = performance.now()
+    const stats = statsOf(event.path)
+    const name = relative(this.#directory, event.path)
+    if (stats?.isFile()) this.#baselines.set(identityOf({ name, stats }), baselineOf(stats, timeMs))
+  }
+
+  /**
+   * Renews outdated baselines and copies their files. The files that changed last get the memory first. A routine scan
+   * leaves out a large file that was just synced, because the next sync would probably outdate the copy before it is done.
+   */
+  async scan({ isRoutine = false } = {}): Promise<void> {
+    let freeBytes = this.#limits.copyBytes
+    for (const file of this.#renewBaselines().sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)) {
+      const baseline = this.#baselines.get(identityOf(file))
+      if (baseline === undefined || baseline.isTooLarge) continue
+      const isFresh = performance.now() - baseline.timeMs < (baseline.size - smallBytes) / waitBytesPerMs
+      if (isRoutine && isFresh && baseline.copy === undefined) continue
+      const copy = baseline.copy ?? (await this.#copy(file, baseline, freeBytes))
+      if (copy === undefined) continue
+      if (copy === 'too large' || copy.bytes > freeBytes) {
+        baseline.isTooLarge = true
+        delete baseline.copy
+      } else {
+        baseline.copy = copy
+        freeBytes -= copy.bytes
+      }
+    }
+  }
+
+  /** The node must have no process, and all lines of its tracers must have been recorded. */
+  losePower(): PowerLoss {
+    let lostBytes = 0
+    const spared: { readonly name: string; readonly why: string }[] = []
+    for (const file of this.#renewBaselines()) {
+      const { name, stats } = file
+      const { doubt } = this.#ledger.lastSync(name)
+      if (doubt !== undefined) spared.push({ name, why: doubt })
+      const baseline = this.#baselines.get(identityOf(file))
+      if (baseline === undefined) continue
+      const lost = withFile(this.#directory, file, 'write', (fd) => rollBack(fd, baseline, this.#random))
+      lostBytes += lost ?? 0
+      if (stats.mtimeMs === baseline.modifiedMs) continue
+      if (lost === undefined) spared.push({ name, why: 'faultline cannot write to it' })
+      else if (baseline.isTooLarge) spared.push({ name, why: 'too large to copy, so only appended data can be lost' })
+    }
+    if (this.#ledger.hasMappingSyncs) spared.push({ name: 'all writes before an msync', why: 'it names no file' })
+    // Start again: the data that survived the cut counts as synced, and the dead node has no open files.
+    this.#ledger = new SyncLedger(this.#directory, performance.now())
+    this.#baselines.clear()
+    return spared.length === 0 ? { lostBytes } : { lostBytes, spared: listOf(spared) }
+  }
+
+  /** Returns all files. Afterwards, those that can lose data have a baseline that is later than their last sync. */
+  #renewBaselines(): NodeEntry[] {
+    const timeMs = performance.now()
+    const files = entriesIn(this.#directory).filter(({ stats }) => stats.isFile())
+    const earlier = this.#baselines
+    this.#baselines = new Map()
+    for (const file of files) {
+      const { name, stats } = file
+      // Such a file could be synced under its other name, even after that was removed.
+      if (stats.nlink > 1) this.record({ type: 'untraceable', path: join(this.#directory, name), why: 'hard link' })
+      const syncedMs = this.#ledger.lastSync(name).timeMs
+      if (syncedMs === Infinity) continue
+      const known = earlier.get(identityOf(file)) ?? this.#emptyBaseline(stats)
+      const isUsable =
+        known.timeMs > Math.max(syncedMs, timeMs - this.#limits.writtenAfterMs) &&
+        (known.copy !== undefined || known.size <= stats.size)
+      this.#baselines.set(identityOf(file), isUsable ? known : baselineOf(stats, timeMs))
+    }
+    this.#scannedMs = timeMs
+    return files
+  }
+
+  /**
+   * The baseline of a file that the last scan has not seen. That scan may have missed it during a rename, and the time of
+   * birth is wrong if the wall clock was set, so the earlier of both times counts.
+   */
+  #emptyBaseline(stats: Stats): Baseline {
+    const bornMs = performance.now() - (Date.now() + 1 - birthOf(stats))
+    return { timeMs: Math.min(bornMs, this.#scannedMs), size: 0, modifiedMs: 0 }
+  }
+
+  async #copy(file: NodeEntry, baseline: Baseline, maxBytes: number): ReturnType<typeof copyFile> {
+    if (baseline.size > this.#limits.fileBytes) return 'too large'
+    // Within one tick of the kernel's clock, the next file with this inode could still get the same time of birth.
+    if (Math.abs(Date.now() - birthOf(file.stats)) < clockTickMs) return undefined
+    const fd = openFile(this.#directory, file, 'read')
+    if (fd === undefined) return undefined
+    const identity = identityOf(file)
+    const isWanted = (): boolean => this.#baselines.get(identity) === baseline
+    try {
+      // The file may have been replaced since the scan began, by one that got its inode.
+      if (identityOf({ name: file.name, stats: fstatSync(fd) }) !== identity) return undefined
+      return await copyFile(fd, { size: baseline.size, maxBytes, isWanted })
+    } finally {
+      closeSync(fd)
+    }
+  }
+}
+
+function baselineOf({ size, mtimeMs }: Stats, timeMs: number): Baseline {
+  return { timeMs, size, modifiedMs: mtimeMs }
+}
+
+/**
+ * The number of an inode alone is not enough, as the next new file often gets that of a removed one. If the time of birth
+ * is unknown, the name takes its place, and a renamed file loses its baseline.
+ */
+function identityOf({ name, stats }: NodeEntry): string {
+  return `${stats.ino} ${birthOf(stats) || name}`
+}
+
+/** Without the call `statx`, Node.js gives the last change as the time of birth, even in `/proc`, which records none. */
+const hasBirthTimes = statsOf('/proc/version')?.birthtimeMs === 0
+
+/** 0 if it is not known. The file then never counts as new. */
+function birthOf(stats: Stats): number {
+  return hasBirthTimes ? stats.birthtimeMs : 0
+}
+
+/** For example `a, b, c and 2 more (written with asynchronous I/O)`. */
+function listOf(spared: readonly { readonly name: string; readonly why: string }[]): string {
+  const groups = Array.from(
+    Map.groupBy(spared, ({ why }) => why),
+    ([why, files]) => {
+      const names = files.map(({ name }) => name).sort()
+      return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''} (${why})`
+    },
+  )
+  return groups.join(', ')
+}

@@ -1,0 +1,114 @@
+/**
+ * The options of the `strace` that is attached to a node.
+ *
+ * `strace` has one filter of paths, `-P`, for what it prints and for what it changes. Only that filter tells a write to a
+ * file from one to a socket. But it hides files that are created later, and calls without a path, such as `sync`. So it is
+ * used only if a fault needs it, and a filtered trace tells a power cut nothing.
+ */
+
+import type { CrashPoint } from '../../../interfaces/controls.ts'
+import type { FileCall } from '../../../interfaces/disk-steps.ts'
+
+export type DiskInjection = { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
+
+export interface TracerJob {
+  readonly injection: DiskInjection | undefined
+  readonly point: CrashPoint | undefined
+  /** The calls that power cuts must see; `undefined` in runs without them. */
+  readonly watched: readonly string[] | undefined
+  /** Whether the node may be killed at the steps of its disk work. Default: false. */
+  readonly hasSteps?: boolean
+}
+
+/** `?`: the call does not exist on every kind of processor. */
+const renames = ['?rename', '?renameat', 'renameat2']
+const syncs = ['fsync', 'fdatasync']
+/** These never write to a socket. */
+const fileWrites = ['pwrite64', 'pwritev', 'pwritev2']
+const writes = ['write', 'writev', ...fileWrites]
+const opens = ['?open', 'openat']
+const reads = ['read', 'readv', 'pread64', 'preadv', 'preadv2', ...opens]
+const needingSpace = [...writes, 'fallocate', ...renames]
+const changing = [...needingSpace, ...syncs, 'sync_file_range']
+
+/** The calls that each crash point holds back. */
+export const heldCalls: Partial<Record<CrashPoint, readonly string[]>> = {
+  'before-write': writes,
+  'before-sync': syncs,
+  'after-sync': syncs,
+  'before-rename': renames,
+}
+
+/**
+ * The calls that are steps of disk work. Delaying `write` would also delay all messages. The moments around it are covered
+ * by the end of the `open` before it and the beginning of the sync or rename after it.
+ */
+export const stepCalls: readonly { readonly kind: FileCall['kind']; readonly names: readonly string[] }[] = [
+  { kind: 'open', names: opens },
+  { kind: 'write', names: fileWrites },
+  { kind: 'truncate', names: ['truncate', 'ftruncate'] },
+  { kind: 'sync', names: syncs },
+  { kind: 'rename', names: renames },
+  { kind: 'remove', names: ['?unlink', 'unlinkat', '?rmdir'] },
+]
+
+/**
+ * `strace` cannot hold back a single call on request. Each step waits for a moment, in which the tester can kill
+ * the node. Calls that programs make by the hundred wait least.
+ */
+const stepDelays: Readonly<Record<FileCall['kind'], string>> = {
+  open: 'delay_exit=3000',
+  write: 'delay_enter=3000',
+  sync: 'delay_enter=10000',
+  truncate: 'delay_enter=30000',
+  rename: 'delay_enter=30000',
+  remove: 'delay_enter=30000',
+}
+
+/** `strace` lets a held call continue after this time, so the node must be killed earlier. */
+const maxHoldUs = 1_000_000
+
+/** Prints the path of each descriptor and no file contents. Paths are hexadecimal, so none can be mistaken for syntax. */
+export const outputOptions = ['-f', '-qq', '-e', 'signal=none', '-y', '-xx', '-s', '0', '-e', 'abbrev=!io_submit']
+
+/** Syncs through io_uring are invisible. Programs fall back to ordinary calls if the kernel seems to lack it. */
+export const withoutIoUring = ['-e', 'inject=io_uring_setup:error=ENOSYS']
+
+/** Whether the job needs `-P`. In a run with power cuts, a slow disk does without it. */
+export function isFiltered({ injection, point, watched }: TracerJob): boolean {
+  return point === 'before-write' || (injection !== undefined && ('fails' in injection || watched === undefined))
+}
+
+/** The calls that the job makes slow or failing. */
+export function brokenCalls(job: TracerJob): readonly string[] {
+  const { injection } = job
+  if (injection === undefined) return []
+  if ('fails' in injection) return injection.fails === 'eio' ? [...changing, ...reads] : needingSpace
+  return isFiltered(job) ? changing : changing.filter((call) => call !== 'write' && call !== 'writev')
+}
+
+/** All options but the paths and processes. Of two injections into one call, the later one applies. */
+export function straceOptions(job: TracerJob): string[] {
+  const { injection, point } = job
+  const broken = brokenCalls(job)
+  const held = (point && heldCalls[point]) ?? []
+  const watched = isFiltered(job) ? [] : (job.watched ?? [])
+  const effect =
+    injection && ('fails' in injection ? `error=${injection.fails.toUpperCase()}` : `delay_enter=${injection.slowUs}`)
+  const hold = `${point === 'after-sync' ? 'delay_exit' : 'delay_enter'}=${maxHoldUs}`
+  const inject = (calls: readonly string[], what: string | undefined): string[] =>
+    calls.length === 0 ? [] : ['-e', `inject=${calls.join()}:${what}`]
+  const brokenAndHeld = held.filter((call) => broken.includes(call))
+  const steps = job.hasSteps ? stepCalls : []
+  // A write after an `open` shows that a kill has come too late.
+  const stepped = job.hasSteps ? [...steps.flatMap(({ names }) => names), ...writes] : []
+  return [
+    ...outputOptions,
+    ...['-e', `trace=${[...new Set([...broken, ...held, ...watched, ...stepped])].join()}`],
+    ...(watched.length > 0 ? withoutIoUring : []),
+    ...steps.flatMap(({ kind, names }) => inject(names, stepDelays[kind])),
+    ...inject(broken, effect),
+    ...inject(held, hold),
+    ...inject(brokenAndHeld, effect?.startsWith('error') || point === 'after-sync' ? `${effect}:${hold}` : hold),
+  ]
+}

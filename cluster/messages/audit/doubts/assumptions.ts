@@ -1,0 +1,275 @@
+/**
+ * What the rules assume. A violation is proof only while all its assumptions hold. Some end at a moment of the run. The
+ * others are about the meaning of the messages: the store's own traffic must confirm them, at any time of the run.
+ */
+import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../../interfaces/audit-settings.ts'
+
+export type Assumption =
+  /** No node has lost data that it had synced. A wiped node counts as a new one. */
+  | 'storage'
+  /** All messages belong to one Raft group. */
+  | 'one-group'
+  /** The terms are understood, and replies are told from receipts. */
+  | 'terms'
+  /** The messages of leaders are understood. */
+  | 'appends'
+  /** The voters have changed only on request. */
+  | 'members'
+  /** Every message that reached a node was seen. */
+  | 'capture'
+  /** No disk has returned errors, which are a reason to refuse entries. */
+  | 'disks'
+  /** The messages that look like votes are no pre-votes. */
+  | 'real-votes'
+  /** Granted votes are understood. */
+  | 'grants'
+  /** The previous position and the entries of appends are understood. */
+  | 'positions'
+  /** Vote requests count indexes as appends do. */
+  | 'last-position'
+  /** Acknowledgements are understood, and count indexes as appends do. */
+  | 'acknowledgements'
+  /** The commit index is understood. */
+  | 'commits'
+  /** Followers install a snapshot before they acknowledge it. */
+  | 'installs'
+
+const held = ['capture', 'positions', 'acknowledgements'] as const
+
+/** Besides `storage`, `one-group` and `terms`, which all rules need. A single violation may need more. */
+const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
+  'two-leaders': ['appends'],
+  'two-votes': ['real-votes', 'grants'],
+  'leader-without-majority': ['members', 'capture', 'grants', 'appends'],
+  'term-went-back': [],
+  'vote-for-stale-log': [...held, 'real-votes', 'grants', 'last-position'],
+  'acknowledged-entry-forgotten': held,
+  'leader-contradicts-itself': ['positions'],
+  'accepted-without-previous-entry': held,
+  'invented-entry': ['capture', 'positions', 'last-position'],
+  'acknowledged-too-much': held,
+  'commit-without-majority': [...held, 'members', 'commits'],
+  'commit-of-old-term': [...held, 'members', 'commits'],
+  'committed-entry-replaced': ['positions', 'commits'],
+  'acknowledged-snapshot-refused': held,
+}
+
+/** Without these, a rule misses some of its violations. */
+export const helpful: Readonly<Partial<Record<MessageRule, readonly Assumption[]>>> = {
+  'two-votes': ['appends'],
+  'term-went-back': ['appends', 'real-votes', 'grants', 'acknowledgements'],
+  'acknowledged-entry-forgotten': ['last-position', 'real-votes'],
+  'leader-contradicts-itself': ['acknowledgements', 'last-position'],
+  'committed-entry-replaced': ['last-position'],
+}
+
+/** The fields that each assumption is about. */
+export const rolesOf: Readonly<Partial<Record<Assumption, readonly FieldRole[]>>> = {
+  terms: ['term'],
+  'real-votes': ['isPre'],
+  grants: ['granted', 'success'],
+  positions: ['prevIndex', 'prevTerm', 'entries', 'entryTerm'],
+  'last-position': ['lastIndex', 'lastTerm'],
+  acknowledgements: ['success', 'match', 'refusedIndex'],
+  commits: ['commit'],
+}
+
+export function assumptionsOf(rule: MessageRule): readonly Assumption[] {
+  return ['storage', 'one-group', 'terms', ...needed[rule]]
+}
+
+export function needing(assumption: Assumption): MessageRule[] {
+  return messageRules.filter((rule) => needed[rule].includes(assumption))
+}
+
+/** What a definition can add to remove a doubt. */
+export type Fix =
+  /** The fields with these roles. */
+  | { readonly roles: readonly FieldRole[] }
+  /** The kind of the messages with this label, and the likely one. */
+  | { readonly label: string | undefined; readonly kind?: MessageKind }
+  | { readonly hasOneGroup: true }
+  | { readonly decodes: true }
+
+/** Why an assumption fails, as a clause. Without `fromUs`, it fails for the whole run. */
+export interface Doubt {
+  readonly why: string
+  readonly fromUs?: number
+  readonly fix?: Fix
+}
+
+/** After so many fitting acknowledgements, wrong ones are the store's mistake, however often a stall repeats them. */
+const provingFits = 10
+
+/** What the traffic has shown of the store's habits. */
+export class Habits {
+  /** The place in requests that may name a Raft group, and the roles that two fields claim. */
+  groupMark: string | undefined
+  rivals: ReadonlyMap<FieldRole, readonly string[]> = new Map()
+  /** A follower of term 1 has asked for a vote in that term and got it, with an empty log and before any fault. */
+  beginsTwice = false
+  hasAppends = false
+  hasGrants = false
+  /** A candidate asked a node again although it had a majority. */
+  asksAgain = false
+  hasPreVotes = false
+  /** A reply was recognized as that to a pre-vote without the help of its request. */
+  marksPreVoteReplies = false
+  /** The elections that a candidate won with its first majority, and those for which it collected two. */
+  singleRounds = 0
+  doubleRounds = 0
+  /** The elections whose pre-votes named the term of the election, and those whose pre-votes named the term before. */
+  preVotesAhead = 0
+  preVotesBehind = 0
+  hasPrevious = false
+  hasEntries = false
+  hasEntryTerms = false
+  /** One of several entries had no term. A single one may be the placeholder of a heartbeat. */
+  lacksEntryTerms = false
+  /** An append did not begin with an entry of its previous term. Some stores send the previous entry first. */
+  omitsPreviousEntry = false
+  /** An append followed an entry, or had a part that may hold entries. */
+  hasLog = false
+  /** A vote request had an index, and one named the term of an entry without an index. */
+  hasLastIndex = false
+  lacksLastIndex = false
+  /** A refusal had a higher term than its request. Other stores repeat the term of the request. */
+  refusesWithOwnTerm = false
+  /** A new leader continued its log at the last position of its vote request. */
+  agreesOnLast = false
+  /** A follower refused an append without entries. Some stores accept these without a look at the log. */
+  checksHeartbeats = false
+  hasAcknowledgements = false
+  /** The acknowledged indexes at which a request ended, and the others. */
+  fits = 0
+  misfits = 0
+  /** The first different indexes that fitted, until one did not. Enough of them prove what the field means. */
+  readonly firstFits = new Set<number>()
+  /** The new commit indexes that were exactly what the acknowledgements allowed. */
+  exactCommits = 0
+  /** One of the first commit indexes was higher by one, as if it counted entries whose indexes start at 0. */
+  countsCommits = false
+  /** A follower accepted the first append after its acknowledgement of a snapshot, and one accepted only a later append. */
+  installsAtOnce = false
+  installsLater = false
+  /** The messages are those of a known library, so the traffic need not confirm their meaning. */
+  isLibrary = false
+
+  acknowledged(index: number, isFit: boolean): void {
+    this[isFit ? 'fits' : 'misfits']++
+    if (this.misfits === 0 && this.firstFits.size < provingFits) this.firstFits.add(index)
+  }
+
+  /** Sets the habits that etcd-io/raft and hashicorp/raft share. */
+  adoptLibrary(): void {
+    this.isLibrary = true
+    this.preVotesAhead = Number.POSITIVE_INFINITY
+    this.exactCommits = Number.POSITIVE_INFINITY
+    this.marksPreVoteReplies = true
+    this.refusesWithOwnTerm = true
+    this.agreesOnLast = true
+    this.checksHeartbeats = true
+    this.hasEntryTerms = true
+  }
+}
+
+export class Assumptions {
+  readonly habits = new Habits()
+  readonly #ended = new Map<Assumption, Doubt>()
+  /** The first doubt of each cause that leaves rules on, but hides some of their violations. */
+  readonly weakened = new Map<string, { readonly rules: readonly MessageRule[]; readonly doubt: Doubt }>()
+
+  /** The first traffic in another protocol. It may hide messages of Raft, unless these are known to use a library's format. */
+  otherProtocol: Doubt | undefined
+
+  weaken(cause: string, rules: readonly MessageRule[], doubt: Doubt): void {
+    if (!this.weakened.has(cause)) this.weakened.set(cause, { rules, doubt })
+  }
+
+  /** The earliest end counts. A gap may be reported late. */
+  end(assumption: Assumption, doubt: Doubt): void {
+    const known = this.#ended.get(assumption)
+    const begin = ({ fromUs = Number.NEGATIVE_INFINITY }: Doubt): number => fromUs
+    if (known === undefined || begin(doubt) < begin(known)) this.#ended.set(assumption, doubt)
+  }
+
+  /** The first of these assumptions that does not hold at this time. */
+  doubtAt(timeUs: number, assumptions: readonly Assumption[]): Doubt | undefined {
+    const doubts = assumptions.flatMap(
+      (each) => this.#ended.get(each) ?? this.#ambiguous(each) ?? this.#unconfirmed(each) ?? [],
+    )
+    if (this.otherProtocol && !this.habits.isLibrary && assumptions.includes('capture')) doubts.push(this.otherProtocol)
+    const begin = ({ fromUs = Number.MIN_SAFE_INTEGER }: Doubt): number => fromUs
+    return doubts.filter((doubt) => begin(doubt) <= timeUs).toSorted((a, b) => begin(a) - begin(b))[0]
+  }
+
+  #ambiguous(assumption: Assumption): Doubt | undefined {
+    const { rivals } = this.habits
+    const role = rolesOf[assumption]?.find((each) => rivals.has(each))
+    return role && { why: `both ${rivals.get(role)?.join(' and ')} may have the role ${role}`, fix: { roles: [role] } }
+  }
+
+  #unconfirmed(assumption: Assumption): Doubt | undefined {
+    const { habits } = this
+    if (habits.isLibrary && assumption !== 'one-group') return undefined
+    const unless = (holds: boolean, why: string, ...roles: FieldRole[]): Doubt | undefined =>
+      holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
+    switch (assumption) {
+      case 'one-group':
+        return groupDoubt(habits)
+      case 'appends':
+        return unless(habits.hasAppends, 'no append was recognized', 'prevIndex', 'prevTerm', 'entries')
+      case 'real-votes':
+        // Late replies make some elections look double, and a transfer or the first election may skip the pre-vote.
+        return unless(
+          (habits.doubleRounds === 0 && !habits.asksAgain) || habits.doubleRounds < habits.singleRounds,
+          'candidates collect two majorities, so some vote requests seem to be pre-votes',
+          'isPre',
+        )
+      case 'grants':
+        return unless(habits.hasGrants, 'no granted vote was recognized', 'granted')
+      case 'positions':
+        return (
+          this.#unconfirmed('appends') ??
+          unless(habits.hasPrevious, 'no previous position was recognized', 'prevIndex', 'prevTerm') ??
+          unless(habits.hasEntries || habits.hasLog, 'no leader sent an entry') ??
+          unless(habits.hasEntries, 'no entry was recognized', 'entries') ??
+          unless(habits.omitsPreviousEntry, 'each append seems to begin with a copy of its previous entry')
+        )
+      case 'last-position':
+        return unless(
+          habits.agreesOnLast && (habits.hasLastIndex || !habits.lacksLastIndex),
+          'no leader continued its log at the last position of its vote request',
+          'lastIndex',
+          'lastTerm',
+        )
+      case 'acknowledgements':
+        return (
+          unless(habits.hasAcknowledgements, 'no reply surely accepted an append', 'success') ??
+          unless(
+            habits.firstFits.size >= provingFits || 4 * habits.misfits <= habits.fits,
+            'the acknowledged indexes do not fit the requests',
+            'match',
+          )
+        )
+      case 'commits':
+        return unless(
+          habits.exactCommits > 0 || habits.countsCommits,
+          'no commit index followed the acknowledgements',
+          'commit',
+        )
+      case 'installs':
+        return unless(habits.installsAtOnce && !habits.installsLater, 'snapshots may be installed in the background')
+      default:
+        return undefined
+    }
+  }
+}
+
+function groupDoubt({ beginsTwice, groupMark, hasLastIndex }: Habits): Doubt | undefined {
+  const fix = { hasOneGroup: true } as const
+  const cause = hasLastIndex ? '' : 'the elections were not understood, so '
+  if (groupMark !== undefined) return { why: `${cause}${groupMark} may name one of several Raft groups`, fix }
+  const why = 'a follower began the first election again, as if the nodes ran several Raft groups'
+  return beginsTwice ? { why, fix } : undefined
+}

@@ -1,0 +1,174 @@
+/** The rules of a follower that acknowledges a snapshot. Raft, section 7 and figure 13. */
+
+import type { NodeId } from '../../interfaces/system.ts'
+import type { RaftMessage } from '../../messages/raft/reader.ts'
+import { type Cluster, none, pushRecent } from './cluster.ts'
+import { isBehind, surelyHeld } from './holdings.ts'
+import { entryText, type Position } from './leader-log.ts'
+import { endOf } from './leaders.ts'
+
+/** Fewer refusals may respond to requests that were already on their way. */
+const manyRefusals = 4
+/** An installation in the background that takes this long would also show after other snapshots. */
+const longInstallUs = 500_000
+const chunkField = /offset|chunk|part|seq|more/i
+
+/** The newest snapshot that has reached a follower, until the follower accepts entries again. */
+interface Transfer {
+  readonly last: Position
+  /** The latest message of the snapshot. */
+  request: RaftMessage
+  /** The first reply that accepted the whole snapshot. */
+  acknowledgement?: RaftMessage
+  /** Whether the acknowledged message followed other chunks. */
+  hasChunks?: boolean
+  refusals: number
+  firstRefusal?: RaftMessage
+}
+
+export class Snapshots {
+  readonly #cluster: Cluster
+  readonly #transfers = new Map<NodeId, Transfer>()
+  /** By node: its first reply to an append with its highest term, since its last start. */
+  readonly #termReplies = new Map<NodeId, RaftMessage>()
+  /** The latest appends of hashicorp/raft with entries that have arrived, and whose replies were not seen. */
+  #unanswered: RaftMessage[] = []
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  delivered(request: RaftMessage): void {
+    const { snapshotIndex: index, snapshotTerm: term } = request.fields
+    const { to } = request.wire
+    const known = this.#transfers.get(to)
+    if (index === undefined || term === undefined) this.#transfers.delete(to)
+    else if (known?.last.index === index && known.request.fields.term === request.fields.term) known.request = request
+    else this.#transfers.set(to, { last: { index, term }, request, refusals: 0 })
+  }
+
+  replied(reply: RaftMessage): void {
+    this.#checkTerm(reply)
+    const transfer = this.#transfers.get(reply.wire.from)
+    if (transfer === undefined || !accepts(reply, transfer.request)) return
+    const isLast = isLastChunk(transfer.request)
+    if (isLast) {
+      transfer.acknowledgement ??= reply
+      transfer.hasChunks ??= transfer.request.fields.unread.some(
+        ({ path, value }) => chunkField.test(path) && value !== 0,
+      )
+      this.#cluster.likelyRequests.set(reply.wire, transfer.request)
+    } else if (isLast === undefined) {
+      const doubt = { why: 'the last chunk of a snapshot was not recognized' }
+      this.#cluster.assumptions.weaken('chunks', ['acknowledged-snapshot-refused'], doubt)
+    }
+  }
+
+  wiped(id: NodeId): void {
+    this.#transfers.delete(id)
+  }
+
+  /** Whether the node has received a snapshot up to this index, and has accepted no entries since. */
+  endsAt(id: NodeId, index: number): boolean {
+    return this.#transfers.get(id)?.last.index === index
+  }
+
+  appendDelivered(request: RaftMessage): void {
+    if (request.wire.library === 'hashicorp' && request.entryTerms.length > 0)
+      pushRecent(this.#unanswered, request, 256)
+  }
+
+  appendReplied(reply: RaftMessage): void {
+    if (this.#unanswered.length > 0) this.#unanswered = this.#unanswered.filter((each) => each !== reply.request)
+    const known = this.#termReplies.get(reply.wire.from)
+    if (known === undefined || (reply.fields.term ?? none) > (known.fields.term ?? none) || this.#hasRestarted(known))
+      this.#termReplies.set(reply.wire.from, reply)
+  }
+
+  /** The follower has vouched for the log of its leader. Earlier refusals then show an installation in the background. */
+  appendAccepted({ fields, wire }: RaftMessage): void {
+    const transfer = this.#transfers.get(wire.to)
+    this.#transfers.delete(wire.to)
+    if (transfer?.acknowledgement === undefined || fields.prevIndex !== transfer.last.index) return
+    this.#cluster.habits[transfer.refusals === 0 ? 'installsAtOnce' : 'installsLater'] = true
+  }
+
+  /**
+   * `acknowledged-snapshot-refused`. After a snapshot, a follower's log continues at the snapshot's last entry, so it has
+   * no reason to refuse a request that follows this entry. A correct follower may still do so in four cases:
+   *
+   * 1. It acknowledges on receipt, and installs in the background. So the store's other snapshots must show that it does
+   *    not (`installs`), and the refusals must last, while no fault slows the node.
+   * 2. It has lost the snapshot in a restart. That loses no data, as a snapshot has only committed entries.
+   * 3. It was ahead of the snapshot, and has compacted this position.
+   * 4. It has missed an earlier chunk, and has discarded the last one. The reply of the paper cannot say so.
+   */
+  appendRefused(request: RaftMessage, reply: RaftMessage): void {
+    const cluster = this.#cluster
+    const { prevIndex, prevTerm, term = none } = request.fields
+    const { from } = reply.wire
+    const transfer = this.#transfers.get(from)
+    if (transfer?.acknowledgement === undefined || term !== transfer.request.fields.term) return
+    const { acknowledgement, last } = transfer
+    const isAfter = (request.deliveredUs ?? none) > acknowledgement.wire.sentUs
+    if (!isAfter || prevIndex !== last.index || prevTerm !== last.term) return
+    if (this.#hasRestarted(acknowledgement)) return void this.#transfers.delete(from)
+    transfer.firstRefusal ??= reply
+    if (++transfer.refusals < manyRefusals) return
+    const sentence = `${from} acknowledged a snapshot up to ${entryText(last)}, and then refused ${transfer.refusals} requests of the same leader that follow this entry`
+    const quoted = [acknowledgement, transfer.firstRefusal, request, reply]
+    cluster.hints.add('refused-after-snapshot', () => sentence, quoted)
+    const { pausedUntilUs, slowDiskUntilUs } = cluster.node(from)
+    const sinceUs = Math.max(transfer.firstRefusal.wire.sentUs, pausedUntilUs, slowDiskUntilUs)
+    if (reply.wire.sentUs - sinceUs < longInstallUs || this.#mayBeAhead(from, last)) return
+    if (acknowledgement.isYes === undefined && acknowledgement.fields.match === undefined && transfer.hasChunks) return
+    const broken = { rule: 'acknowledged-snapshot-refused', term, index: last.index, sentence } as const
+    cluster.suspect(broken, quoted, ['disks', 'installs'])
+  }
+
+  /**
+   * `term-went-back`. A reply may have the term that its node had before the request, so a low term alone is only a hint.
+   * But the node was at least in the term of each reply that it had sent before the snapshot arrived. Such a term need not
+   * be on disk, so both replies must come from one process. They must also have their terms in the same place, because
+   * a reply may repeat the position of the snapshot.
+   */
+  #checkTerm(reply: RaftMessage): void {
+    const { fields, request, wire } = reply
+    const earlier = this.#termReplies.get(wire.from)
+    if (earlier === undefined || earlier.wire.sentUs >= (request?.deliveredUs ?? none)) return
+    const [term = 0, before = none] = [fields.term, earlier.fields.term]
+    // A reply may also repeat the term of a stale request, or leave its term at 0.
+    if (term <= 0 || term >= Math.min(before, request?.fields.term ?? none)) return
+    if (this.#hasRestarted(earlier) || fields.envelope !== earlier.fields.envelope) return
+    const sentence = `${wire.from} replied in term ${before}, and later replied to a snapshot in term ${term}`
+    this.#cluster.suspect({ rule: 'term-went-back', term, sentence }, [earlier, reply], ['disks'])
+  }
+
+  #mayBeAhead(id: NodeId, last: Position): boolean {
+    // hashicorp/raft finds the last entry of a snapshot only while its log ends there, so one more append is enough.
+    const isBeyond = (each: RaftMessage) => endOf(each) > last.index && (each.fields.term ?? none) >= last.term
+    if (this.#unanswered.some((each) => each.wire.to === id && isBeyond(each))) return true
+    const node = this.#cluster.node(id)
+    const held = surelyHeld(this.#cluster, id, { timeUs: Number.POSITIVE_INFINITY, term: none })
+    return node.led >= last.term || node.anyEntries.has(last.index + 1) || (held !== undefined && isBehind(last, held))
+  }
+
+  #hasRestarted({ wire }: RaftMessage): boolean {
+    return (this.#cluster.node(wire.from).startsUs.at(-1) ?? none) >= wire.openedUs
+  }
+}
+
+/** The reply of the paper has only a term, and accepts unless that is higher. */
+function accepts({ fields, isYes, request, wire }: RaftMessage, snapshot: RaftMessage): boolean {
+  const isItsReply = request ? request === snapshot : wire.to === snapshot.wire.from
+  if (!isItsReply || fields.term !== snapshot.fields.term || (wire.status ?? 200) >= 300) return false
+  if (fields.match !== undefined) return isYes !== false && fields.match === snapshot.fields.snapshotIndex
+  return isYes ?? !fields.mayRefuse
+}
+
+/** `undefined` if the snapshot has chunks, and no flag for the last one. */
+export function isLastChunk({ fields: { unread } }: RaftMessage): boolean | undefined {
+  const flag = unread.find(({ path, value }) => typeof value === 'boolean' && /done|last|final|eof/i.test(path))
+  if (flag) return flag.value === true
+  return unread.some(({ path }) => chunkField.test(path)) ? undefined : true
+}

@@ -1,0 +1,204 @@
+/** The rules of terms and votes. Raft 5.1, 5.2 and 5.4.1. */
+
+import type { NodeId } from '../../interfaces/system.ts'
+import type { RaftMessage } from '../../messages/raft/reader.ts'
+import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
+import { needing } from './doubts/assumptions.ts'
+import { isBehind, mayHold, surelyHeld } from './holdings.ts'
+import { entryText, type Position } from './leader-log.ts'
+import { termWentBack, withoutMajority } from './rules/elections.ts'
+
+/**
+ * `term-went-back`. A node has stored its term before it grants, acknowledges or leads in it. A candidate may ask for
+ * votes earlier, so that is no promise. A refusal may repeat the term of its request, so that proves nothing.
+ *
+ * `requestUs`: the message is a reply, and its request cannot have arrived before this time.
+ */
+export function checkTerm(cluster: Cluster, message: RaftMessage, requestUs = none): void {
+  const { kind, wire } = message
+  const shown = termOf(message)
+  if (shown === undefined) return
+  const { preVotesAhead, preVotesBehind } = cluster.habits
+  const term = kind === 'pre-vote' && preVotesAhead > preVotesBehind ? shown - 1 : shown
+  const node = cluster.node(wire.from)
+  const highest = node.promises.at(-1)?.term ?? none
+  if (term > highest && kind !== 'pre-vote' && kind !== 'vote') pushRecent(node.promises, { term, message }, 16)
+  if (term >= highest) return
+  const madeAfterUs = Math.max(requestUs, node.startOf(message))
+  const promise = node.promises.findLast((each) => each.message.wire.sentUs < madeAfterUs)
+  if (promise === undefined) return
+  const broken = termWentBack({ stored: promise.term, term }, () => {
+    const now =
+      term < shown
+        ? `was in term ${term}, as its pre-vote for term ${shown} shows`
+        : `${actOf(message)} in term ${term}`
+    return `${wire.from} ${actOf(promise.message)} in term ${promise.term}, and ${node.since(promise.message, message)} ${now}`
+  })
+  const isOfVotes = [kind, promise.message.kind].some((each) => each.startsWith('vote'))
+  cluster.suspect(broken, [promise.message, message], isOfVotes ? ['real-votes'] : [])
+}
+
+function actOf({ kind }: RaftMessage): string {
+  if (kind === 'vote' || kind === 'pre-vote') return 'asked for votes'
+  return kind === 'vote-reply' ? 'voted' : kind === 'append-reply' ? 'followed the leader' : 'led'
+}
+
+export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term): void {
+  const { from, to } = request.wire
+  const { habits } = cluster
+  const [part, number] = [term.of(from), term.election.term]
+  cluster.members.voted(from)
+  habits.hasLastIndex ||= request.fields.lastIndex !== undefined
+  habits.lacksLastIndex ||= request.fields.lastIndex === undefined && Boolean(request.fields.lastTerm)
+  if (request.kind === 'pre-vote') {
+    habits.hasPreVotes = true
+    part.hasPreVoted = true
+  } else {
+    // A pre-vote names either the current term or the next. The pre-votes right before an election show which.
+    const isBehind = cluster.terms.get(number - 1)?.parts.get(from)?.hasPreVoted === true
+    if (part.candidacy === undefined && part.hasPreVoted !== isBehind)
+      habits[isBehind ? 'preVotesBehind' : 'preVotesAhead']++
+    part.candidacy ??= request
+    part.hasCampaigned = true
+    part.hasAskedAgain ||= part.asked.has(to) && mayHaveWon(cluster, from, term)
+    habits.asksAgain ||= part.hasAskedAgain
+    part.asked.add(to)
+    cluster.node(from).campaigned = Math.max(cluster.node(from).campaigned, number)
+  }
+  checkTerm(cluster, request)
+  checkLastPosition(cluster, request, number)
+}
+
+/** `invented-entry` and `acknowledged-entry-forgotten`: the end of a candidate's log must lie within both bounds. */
+function checkLastPosition(cluster: Cluster, request: RaftMessage, term: number): void {
+  const last = lastOf(request)
+  if (last === undefined) return
+  const { from } = request.wire
+  const node = cluster.node(from)
+  if (!mayHold(cluster, from, last)) {
+    const sentence = `${from} asked for votes with a log that ends at ${entryText(last)}, which it never received`
+    cluster.suspect({ rule: 'invented-entry', term, index: last.index, sentence }, [request])
+  }
+  // A pre-vote does not raise the term, so the node may follow an older leader afterwards.
+  const isReal = request.kind === 'vote'
+  const held = surelyHeld(cluster, from, { timeUs: node.startOf(request), term: isReal ? term : none })
+  // A candidate may lose its new term in a crash, and then follow the old leader while its request is still on its way.
+  if (held === undefined || !isBehind(last, held) || node.startOf(held.reply) > node.startOf(request)) return
+  const sentence = `${from} acknowledged ${entryText(held)}, and ${node.since(held.reply, request)} its log ${last.term > 0 ? `ended at ${entryText(last)}` : 'was empty'}`
+  const broken = { rule: 'acknowledged-entry-forgotten', term, index: held.index, sentence } as const
+  cluster.suspect(broken, [held.reply, request], ['last-position', 'real-votes'])
+}
+
+export function voteRequestDelivered(request: RaftMessage, term: Term): void {
+  const { voteRequests } = term.of(request.wire.to)
+  const known = voteRequests.get(request.wire.from)
+  const [before, last] = [known && lastOf(known), lastOf(request)]
+  if (known === undefined || (before && (last === undefined || isBehind(before, last))))
+    voteRequests.set(request.wire.from, request)
+}
+
+export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
+  const { from, to } = reply.wire
+  const { habits } = cluster
+  if (reply.isYes) cluster.members.voted(from)
+  if (reply.kind === 'pre-vote-reply') {
+    // Without a request, only its own mark can have made it the reply to a pre-vote.
+    habits.marksPreVoteReplies ||= reply.request === undefined || reply.label.isPre === true
+    return
+  }
+  habits.hasGrants ||= reply.isYes === true
+  if (reply.isYes && (reply.fields.term ?? Number.NaN) < (reply.request?.fields.term ?? Number.NaN)) {
+    const why = 'a node granted a vote without entering its term, so some vote requests seem to be pre-votes'
+    cluster.assumptions.end('real-votes', { why, fix: { roles: ['isPre'] } })
+  }
+  // A reply that has neither a request nor a mark may be that to a pre-vote.
+  const mayBePre = reply.request === undefined && habits.hasPreVotes && !habits.marksPreVoteReplies
+  const term = cluster.term(termOf(reply))
+  const request = reply.request ?? term?.of(from).voteRequests.get(to)
+  if (reply.isYes !== false && (mayBePre || reply.isYes === undefined) && reply.fields.term !== undefined) {
+    const doubt = mayBePre
+      ? ({ why: 'the replies to votes and to pre-votes look alike', fix: { roles: ['isPre'] } } as const)
+      : ({ why: 'some replies to votes had no clear answer', fix: { roles: ['granted'] } } as const)
+    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], doubt)
+  }
+  if (reply.isYes && !mayBePre && request === undefined && cluster.node(to).campaigned === none) {
+    const why =
+      'a vote went to a node that was not seen to ask for it, so the receiver of a vote may not be its candidate'
+    cluster.assumptions.end('real-votes', { why })
+  }
+  if (!isPromise(reply) || mayBePre || term === undefined || request === undefined) return
+  cluster.likelyRequests.set(reply.wire, request)
+  // A repeated vote promises nothing new, and needs no new look at the log.
+  if (term.election.votes.get(from)?.candidate === to) return
+  checkTerm(cluster, reply, reply.request?.deliveredUs)
+  const conflict = term.election.voted(from, to, reply)
+  if (conflict) cluster.suspect(conflict, [conflict.earlier, reply])
+  const { candidacy } = term.of(from)
+  if (candidacy && !conflict) cluster.hints.candidateVoted(candidacy, reply)
+  checkCandidateLog(cluster, { request, reply, term: term.election.term })
+}
+
+/** `vote-for-stale-log`. The voter acknowledged the entry in an earlier term, so it did that before it voted. */
+function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply: RaftMessage; term: number }): void {
+  const { request, reply, term } = vote
+  const { from, to } = reply.wire
+  const [last, held] = [lastOf(request), surelyHeld(cluster, from, { timeUs: none, term })]
+  if (last === undefined || held === undefined || !isBehind(last, held)) return
+  const end = last.term > 0 ? `ends at ${entryText(last)}` : 'is empty'
+  const sentence = `${from} acknowledged ${entryText(held)}, and ${cluster.node(from).since(held.reply, reply)} voted for ${to}, whose log ${end}`
+  cluster.suspect({ rule: 'vote-for-stale-log', term, index: held.index, sentence }, [held.reply, request, reply])
+}
+
+/** Counts a reply that may grant a vote. Without a term, it counts in the receiver's latest election. */
+export function grantDelivered(cluster: Cluster, reply: RaftMessage): void {
+  const { from, to } = reply.wire
+  const term = cluster.term(termOf(reply) ?? cluster.node(to).campaigned)
+  term?.of(to).grants.set(from, reply)
+}
+
+export function refusalDelivered(cluster: Cluster, reply: RaftMessage): void {
+  const { to } = reply.wire
+  const part = cluster.terms.get(termOf(reply) ?? cluster.node(to).campaigned)?.parts.get(to)
+  if (part) part.refusal = reply
+}
+
+/**
+ * `leader-without-majority` and `two-votes`, at the first message of a leader. It can have counted only the votes that
+ * reached it, and its own.
+ */
+export function elected(cluster: Cluster, first: RaftMessage, term: Term): void {
+  const { from } = first.wire
+  const number = term.election.term
+  const { candidacy, grants, hasAskedAgain, refusal } = term.of(from)
+  const before = cluster.terms.get(number - 1)
+  const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
+  const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]
+  const tally = voters.tally(supporters)
+  const short = withoutMajority({ node: from, term: number, ...tally, mayBeMore: tally.voters < cluster.nodeCount })
+  // The node may not think that it leads, as when the heartbeats of its earlier reign go on.
+  const acted = short?.sentence.replace('became leader', 'sent an append as leader')
+  const broken = short && { ...short, sentence: `${acted}${voters.uncounted(supporters)}` }
+  if (broken && candidacy === undefined) {
+    const sentence = `${broken.sentence}. It never asked for votes in that term`
+    const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []
+    cluster.suspect({ ...broken, sentence }, [...stale, first])
+  } else if (candidacy !== undefined) {
+    const refused = broken && refusal && { ...broken, sentence: `${broken.sentence}. ${refusal.wire.from} had refused` }
+    cluster.suspect(refused ?? broken, [candidacy, ...grants.values(), ...(refusal ? [refusal] : []), first])
+    const hadMajority = before && earlier?.candidacy && mayHaveWon(cluster, from, before)
+    cluster.habits[hasAskedAgain || hadMajority ? 'doubleRounds' : 'singleRounds']++
+  }
+  const conflict = term.election.voted(from, from, first)
+  if (conflict)
+    cluster.suspect({ ...conflict, sentence: `${conflict.sentence}, which it led` }, [conflict.earlier, first])
+}
+
+function mayHaveWon(cluster: Cluster, candidate: NodeId, term: Term): boolean {
+  const supporters = [candidate, ...term.of(candidate).grants.keys()]
+  return cluster.members.heldBy(candidate, term.election.term).mayBeMajority(supporters)
+}
+
+/** An encoding may omit an index 0. Without a term, the request may have no position at all. */
+export function lastOf({ fields: { lastIndex, lastTerm } }: RaftMessage): Position | undefined {
+  return lastTerm === undefined ? undefined : { index: lastIndex ?? 0, term: lastTerm }
+}
