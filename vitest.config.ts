@@ -12,9 +12,9 @@ import { summaryReporter } from './scripts/summary-reporter.ts'
  */
 const withoutNodes = [
   '{checker,results,scripts/bench}/**/*.real.test.ts',
-  'controller/simulate/*.real.test.ts',
+  'controller/run/simulate/*.real.test.ts',
   'controller/commands/**/{cli,platforms,runs,verify}.real.test.ts',
-  'controller/verify/{edits,many-bugs}.real.test.ts',
+  'controller/investigate/verify/{edits,many-bugs}.real.test.ts',
   'calibration/simulated.real.test.ts',
   'calibration/progress/*.real.test.ts',
 ]

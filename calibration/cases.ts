@@ -288,7 +288,7 @@ const lateRequests = [
 
 /** The twin overwrites its snapshot in place, and cannot start after a death between two steps of that. */
 const compacting =
-  '--system controller/fixtures/stores/compacting.yaml --time 20 --with rate=3 --faults disk-step:kill --fault-length 18'
+  '--system controller/tests/fixtures/stores/compacting.yaml --time 20 --with rate=3 --faults disk-step:kill --fault-length 18'
 const diskSteps = [correct(compacting), { ...broken(`${compacting} --set bug=in-place`), isCrash: true }].map(simulated)
 
 const thirdParty = [

@@ -1,7 +1,7 @@
 /** Cases whose nodes are Node.js programs, in simulation. The seed fixes each outcome. */
 import { expect, test } from 'vitest'
-import { plansOfCommand } from '../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../controller/simulate/simulate.ts'
+import { plansOfCommand } from '../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../controller/run/simulate/simulate.ts'
 import { cases, expectedOutcomeOf, isAlsoSimulated } from './cases.ts'
 
 test.each(cases.filter(isAlsoSimulated))('in simulation: $options', { tags: ['slow'] }, async (each) => {

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
 import { type HeldMessage, heldMessages } from '../cluster/interfaces/hold.ts'
-import { checkedPlan } from '../controller/plan/read-plan.ts'
-import { Script } from '../controller/planner/scenarios/script.ts'
-import { runSimulated } from '../controller/simulate/simulate.ts'
+import { checkedPlan } from '../controller/planning/inputs/read-plan.ts'
+import { Script } from '../controller/planning/planner/scenarios/script.ts'
+import { runSimulated } from '../controller/run/simulate/simulate.ts'
 import type { Step } from '../nemesis/plan/scenario.ts'
 
 interface Store {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { launch } from '../controller/fixtures/launch.ts'
+import { launch } from '../controller/tests/fixtures/launch.ts'
 import { brokenLinks } from './markdown-links.ts'
 import { olderNode } from './older-node.ts'
 

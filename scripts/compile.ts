@@ -8,7 +8,7 @@ import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { dirname, join, relative } from 'node:path'
 import { execa } from 'execa'
 import type { Plugin } from 'vite'
-import { entryPoints } from '../controller/plan/user-modules.ts'
+import { entryPoints } from '../controller/planning/inputs/user-modules.ts'
 import { gitState, packedGitState } from '../controller/run/environment.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -54,7 +54,7 @@ async function bundle({ source, exports, commands, dist }: PackageCode): Promise
         cwd: source,
         transform: { inject: { 'Map.groupBy': [join(root, 'checker/group-by.ts'), 'groupBy'] } },
         input: Object.fromEntries(entries.map((entry) => [compiled(entry, ''), join(source, entry)])),
-        // The depth of the directories matters: sources that read files of the package are two directories below it.
+        // The depth of the directories matters: `packageRoot` is two directories above its chunk.
         output: {
           entryFileNames: '[name].js',
           chunkFileNames: 'chunks/[name].js',

@@ -13,9 +13,9 @@ export const shares: readonly string[] = Array.from({ length: shareCount }, (_no
 const firstShares: Readonly<Record<string, number>> = {
   'calibration/calibration.real.test.ts': 13,
   'controller/commands/investigate/replay.real.test.ts': 15,
-  'controller/end-to-end/log-definitions.real.test.ts': 16,
-  'controller/end-to-end/ssh-recipe.real.test.ts': 13,
-  'controller/simulate/nodejs.real.test.ts': 14,
+  'controller/tests/end-to-end/log-definitions.real.test.ts': 16,
+  'controller/tests/end-to-end/ssh-recipe.real.test.ts': 13,
+  'controller/run/simulate/nodejs.real.test.ts': 14,
 }
 
 /**

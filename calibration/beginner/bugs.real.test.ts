@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { writeStores } from './bugs.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-beginner-'))

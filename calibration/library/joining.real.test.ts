@@ -1,8 +1,8 @@
 /** Nodes that join by themselves, in simulation. The seed fixes each outcome. */
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 
 async function simulated(words: string) {
   const system = join(import.meta.dirname, 'joining.yaml')

@@ -2,8 +2,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 
 const system = join(import.meta.dirname, 'kv.yaml')
 

@@ -2,8 +2,8 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execaNode } from 'execa'
 import { expect, test } from 'vitest'
-import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { allBugs, bugs, furtherBugs, furtherMemberBugs, heldOutBugs, memberBugs } from './bugs.ts'
 
 const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')

@@ -2,9 +2,9 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { checkedPlan } from '../../controller/plan/read-plan.ts'
-import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { checkedPlan } from '../../controller/planning/inputs/read-plan.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { bugs } from './bugs.ts'
 

@@ -1,8 +1,8 @@
 /** Simulates the store of this folder blind. The seeds fix each outcome. */
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { explanationOf } from '../../results/report/headline/headline.ts'
 import { problemsOf } from '../../results/store/problems.ts'
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
-import type { PlanOptions } from '../../controller/plan/options.ts'
-import { planOf } from '../../controller/planner/planner.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import type { PlanOptions } from '../../controller/planning/inputs/options.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
+import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-runaway-'))

@@ -4,8 +4,8 @@ import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { WireListener, WireMessage } from '../../cluster/interfaces/wire.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import type { Message } from '../../cluster/raft-kv/raft/message.ts'
-import { planOf } from '../../controller/planner/planner.ts'
-import { simulateHere } from '../../controller/simulate/simulate-here.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
+import { simulateHere } from '../../controller/run/simulate/simulate-here.ts'
 
 export type Body = Readonly<Record<string, unknown>>
 

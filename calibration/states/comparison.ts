@@ -2,9 +2,9 @@
 
 import type { TracedEvent } from '../../cluster/raft-kv/index.ts'
 import { Audit } from '../../cluster/raft-kv/index.ts'
-import { systemNamed } from '../../controller/plan/parts.ts'
+import { systemNamed } from '../../controller/planning/inputs/parts.ts'
+import { type SimulatedRun, simulateHere } from '../../controller/run/simulate/simulate-here.ts'
 import { RunWire } from '../../controller/run/wire.ts'
-import { type SimulatedRun, simulateHere } from '../../controller/simulate/simulate-here.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { within } from '../../results/raft/shown-log.ts'
 import { raftData } from '../../results/raft/sources.ts'

@@ -1,7 +1,7 @@
 /** `npm run bench:states` makes the same comparison for every known bug, and for more seeds. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { planOf } from '../../controller/planner/planner.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { Comparison, losses, tracedRun } from './comparison.ts'
 

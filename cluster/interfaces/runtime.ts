@@ -1,6 +1,6 @@
 /**
  * A runtime is one way to run the nodes of a system: as processes, as a cluster that already runs, or in simulation. It
- * creates the system, and says which faults it cannot inject. `controller/conformance/runtime.suite.ts` tests this contract.
+ * creates the system, and says which faults it cannot inject. `controller/tests/conformance/runtime.suite.ts` tests this contract.
  */
 
 import type { Clock } from '../base/clock.ts'

@@ -7,13 +7,13 @@ import { readFindings } from '../../results/findings/store.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import { campaignsRootOf } from '../../results/store/run.ts'
 import { createRoot, createUniqueDirectory } from '../../results/store/store.ts'
-import { defaults } from '../plan/options.ts'
-import { systemNamed } from '../plan/parts.ts'
-import { distribute } from '../queue/distribute.ts'
-import { openQueue, type Queue } from '../queue/queue.ts'
+import { defaults } from '../planning/inputs/options.ts'
+import { systemNamed } from '../planning/inputs/parts.ts'
 import { revisionOf } from '../run/revision.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import type { CampaignOptions } from './campaign.ts'
+import { distribute } from './distributed/distribute.ts'
+import { openQueue, type Queue } from './distributed/queue.ts'
 
 interface PlaceOptions {
   readonly root: string

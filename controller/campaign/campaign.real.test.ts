@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
+import { eventually, killAll, launch, processesOf } from '../tests/fixtures/launch.ts'
 
 let cwd = ''
 beforeEach(() => {

@@ -10,8 +10,8 @@ import {
 } from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { emptyTally, examinationCount, type Tally, withTally } from '../../results/situations/tally.ts'
-import type { PlannedRuns } from '../batch/planned-runs.ts'
-import { allScenarios } from '../planner/scenarios/scenarios.ts'
+import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
+import type { PlannedRuns } from '../run/parallel/planned-run.ts'
 
 export class CampaignCoverage {
   readonly #items = new Map<Mode, readonly CoverageItem[]>()

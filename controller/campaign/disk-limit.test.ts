@@ -17,12 +17,12 @@ import { freshRoot, makeDirectory, makeRun } from '../../results/store/list/runs
 import { bytesOf } from '../../results/store/list/space.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { readCampaign, writeCampaignSummaries } from '../../results/summaries/of-campaign.ts'
-import type { RunsOptions } from '../batch/do-runs.ts'
-import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
-import { planCampaign, realRuns } from '../batch/planned-runs.ts'
+import type { RunsOptions } from '../run/parallel/do-runs.ts'
+import { type FinishedRun, finishedRun } from '../run/parallel/finished-run.ts'
 import { Campaign } from './campaign.ts'
 import { DiskLimit } from './disk-limit.ts'
 import { limitedBytes, markAsLimited } from './limited-campaigns.ts'
+import { planCampaign, realRuns } from './schedule/planned-runs.ts'
 
 let [top, root, dir] = ['', '', '']
 beforeEach(() => {

@@ -10,7 +10,7 @@ import { hasDirectory } from '../../results/site/shown.ts'
 import { defaultReportBytes } from '../../results/site/write.ts'
 import { prune, type SizedRun, sizedRuns } from '../../results/store/list/prune.ts'
 import { bytesOf, compressSparseFiles, sizeText } from '../../results/store/list/space.ts'
-import type { DoRuns } from '../batch/do-runs.ts'
+import type { DoRuns } from '../run/parallel/do-runs.ts'
 import {
   type CampaignPlace,
   limitedBytes,

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
-import { simulatedRuns } from '../batch/planned-runs.ts'
-import { planOf } from '../planner/planner.ts'
-import { testOnProcesses } from '../responses/own-cluster.ts'
-import { closeIdleProcesses, runSimulated } from '../simulate/simulate.ts'
-import { storeSimulated } from '../simulate/store-simulated.ts'
+import { planOf } from '../planning/planner/planner.ts'
+import { testOnProcesses } from '../run/responses/own-cluster.ts'
+import { closeIdleProcesses, runSimulated } from '../run/simulate/simulate.ts'
+import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { Campaign } from './campaign.ts'
 import { ResponseTests } from './first-anomaly.ts'
+import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-responses-'))
 const system = join(root, 'store.yaml')

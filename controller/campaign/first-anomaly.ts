@@ -13,11 +13,11 @@ import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { problemsOf } from '../../results/store/problems.ts'
 import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
-import { misreadNotes } from '../judge/notes.ts'
-import { systemNamed } from '../plan/parts.ts'
-import { testOnProcesses } from '../responses/own-cluster.ts'
-import { type Finding, firstMisread } from '../responses/verdicts.ts'
-import { Interrupted, testResponsesIsolated } from '../simulate/isolated.ts'
+import { systemNamed } from '../planning/inputs/parts.ts'
+import { misreadNotes } from '../run/judge/notes.ts'
+import { testOnProcesses } from '../run/responses/own-cluster.ts'
+import { type Finding, firstMisread } from '../run/responses/verdicts.ts'
+import { Interrupted, testResponsesIsolated } from '../run/simulate/isolated.ts'
 
 interface Judged {
   readonly plan: Plan

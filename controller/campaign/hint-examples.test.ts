@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readSmallFiles, resolveRun } from '../../results/store/load.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
-import { simulate } from '../batch/finished-run.ts'
-import { simulatedRuns } from '../batch/planned-runs.ts'
-import { runSimulated } from '../simulate/simulate.ts'
-import { storeSimulated } from '../simulate/store-simulated.ts'
+import { simulate } from '../run/parallel/finished-run.ts'
+import { runSimulated } from '../run/simulate/simulate.ts'
+import { storeSimulated } from '../run/simulate/store-simulated.ts'
 import { HintExamples } from './hint-examples.ts'
+import { simulatedRuns } from './schedule/planned-runs.ts'
 
 test('each hint keeps the run with its lowest seed, unless it is an error of a healthy cluster', {
   tags: ['slow'],

@@ -1,9 +1,9 @@
 /** Stores one simulated run for each hint of a campaign. A valid simulation leaves no files, so it is repeated. */
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { HintTally } from '../../results/summaries/hints.ts'
-import type { FinishedRun } from '../batch/finished-run.ts'
-import { Interrupted, runSimulated } from '../simulate/simulate.ts'
-import { storeSimulated } from '../simulate/store-simulated.ts'
+import type { FinishedRun } from '../run/parallel/finished-run.ts'
+import { Interrupted, runSimulated } from '../run/simulate/simulate.ts'
+import { storeSimulated } from '../run/simulate/store-simulated.ts'
 
 export class HintExamples {
   readonly #hints: HintTally

@@ -12,8 +12,8 @@ import { writeAtomically } from '../../results/store/store.ts'
 import { lcovFile } from '../../results/summaries/functions.ts'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
-import { definitionFile } from '../batch/planned-runs.ts'
 import { finishedFile } from './results.ts'
+import { definitionFile } from './schedule/planned-runs.ts'
 
 export interface CampaignPlace {
   readonly root: string

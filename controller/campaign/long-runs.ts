@@ -1,5 +1,5 @@
 /** Tells the user how far the simulated runs of a campaign have come, if they take long. */
-import type { FinishedRun } from '../batch/finished-run.ts'
+import type { FinishedRun } from '../run/parallel/finished-run.ts'
 
 const longMs = 5000
 

@@ -6,9 +6,9 @@ import { promisedProgress } from '../../cluster/interfaces/system-kind.ts'
 import { failoverBoundMs, stallMs } from '../../nemesis/examinations/bound.ts'
 import { measuredFailoverUs } from '../../nemesis/plan/examination.ts'
 import { isFailure } from '../../results/store/outcome.ts'
-import type { FinishedRun } from '../batch/finished-run.ts'
-import type { PlannedRun } from '../batch/planned-runs.ts'
-import { systemNamed } from '../plan/parts.ts'
+import { systemNamed } from '../planning/inputs/parts.ts'
+import type { FinishedRun } from '../run/parallel/finished-run.ts'
+import type { PlannedRun } from '../run/parallel/planned-run.ts'
 
 /** A wait that cannot fail the campaign gets at most this share of its time. */
 const unpromisedShare = 0.25

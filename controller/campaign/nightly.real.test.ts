@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
-import { killAll, launch, processesOf } from '../fixtures/launch.ts'
+import { killAll, launch, processesOf } from '../tests/fixtures/launch.ts'
 
 const timeout = 600_000
 
@@ -41,7 +41,7 @@ test('a night goes on with real processes if the store leaves the simulation', {
 }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
-    cpSync(join(import.meta.dirname, '../fixtures/stores'), cwd, { recursive: true })
+    cpSync(join(import.meta.dirname, '../tests/fixtures/stores'), cwd, { recursive: true })
     appendFileSync(join(cwd, 'primary.mjs'), "process.getBuiltinModule('fs').watch('.')\n")
     // No seed can make this run vacuous. It has no faults, and each of many clients waits for its first operation.
     appendFileSync(join(cwd, 'primary.yaml'), 'vary: { faults: [], nodes: [1] }\n')

@@ -13,12 +13,12 @@ import { validRun } from '../../results/store/examples.fixture.ts'
 import { freshRoot, makeRun } from '../../results/store/list/runs.fixture.ts'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { findingsTable } from '../../scripts/bench/findings-table.ts'
-import type { RunsOptions } from '../batch/do-runs.ts'
-import { realRuns } from '../batch/planned-runs.ts'
 import { issueCommand } from '../commands/investigate/issue.ts'
+import type { RunsOptions } from '../run/parallel/do-runs.ts'
 import { Campaign } from './campaign.ts'
+import { realRuns } from './schedule/planned-runs.ts'
 
-const fixtures = join(import.meta.dirname, '../fixtures')
+const fixtures = join(import.meta.dirname, '../tests/fixtures')
 const lines = readFileSync(join(fixtures, 'findings/failed-runs.jsonl'), 'utf8').trimEnd().split('\n')
 const failed = Map.groupBy(
   lines.map((line): CampaignRun => ({ cause: '', seconds: 1, ...JSON.parse(line) })),

@@ -6,11 +6,11 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { listRuns, readRun } from '../../results/store/load.ts'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
-import { doRunsHere } from '../batch/do-runs.ts'
-import { simulatedRuns } from '../batch/planned-runs.ts'
-import type { PlanOptions } from '../plan/options.ts'
-import { plansOfCommand } from '../planner/commands.fixture.ts'
+import type { PlanOptions } from '../planning/inputs/options.ts'
+import { plansOfCommand } from '../planning/planner/commands.fixture.ts'
+import { doRunsHere } from '../run/parallel/do-runs.ts'
 import { Campaign } from './campaign.ts'
+import { simulatedRuns } from './schedule/planned-runs.ts'
 
 const small = { seed: 'v4-plain-1', nodes: 3, clients: 2, durationMs: 1_000, faults: [] }
 

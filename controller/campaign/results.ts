@@ -30,10 +30,10 @@ import {
   readCampaign,
   writeCampaignSummaries,
 } from '../../results/summaries/of-campaign.ts'
-import { storedCounts } from '../batch/finished-run.ts'
-import type { PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
-import { numberOf } from '../plan/seed.ts'
+import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
+import { storedCounts } from '../run/parallel/finished-run.ts'
+import type { PlannedRun, PlannedRuns } from '../run/parallel/planned-run.ts'
 import { CampaignCoverage } from './coverage.ts'
 import { exitCodeOfRuns, type Settings, vacuousText } from './vacuous-runs.ts'
 import type { Results } from './work/task.ts'

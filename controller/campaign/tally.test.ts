@@ -4,8 +4,8 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
 import { type CountedRun, tallyOf, withTally } from '../../results/situations/tally.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
-import { allScenarios, scenarioNamed } from '../planner/scenarios/scenarios.ts'
-import { Script } from '../planner/scenarios/script.ts'
+import { allScenarios, scenarioNamed } from '../planning/planner/scenarios/scenarios.ts'
+import { Script } from '../planning/planner/scenarios/script.ts'
 
 /** One play of a scenario under slow links and an overlapping restart. The faults with the labels `idle` have no effect. */
 function played(name: string, idle: readonly string[]): CountedRun {

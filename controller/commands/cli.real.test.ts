@@ -14,8 +14,8 @@ import type { LoadedRun } from '../../results/store/run.ts'
 import { createRun } from '../../results/store/store.ts'
 import { olderNode } from '../../scripts/older-node.ts'
 import { workloads } from '../../workloads/index.ts'
-import { eventually, launch, processesOf, sharedProcess } from '../fixtures/launch.ts'
-import { defaults } from '../plan/options.ts'
+import { defaults } from '../planning/inputs/options.ts'
+import { eventually, launch, processesOf, sharedProcess } from '../tests/fixtures/launch.ts'
 import { tasks } from './index.ts'
 
 /** Tests of the command line. No command here starts a node. */

@@ -3,8 +3,8 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { defaultRoot } from '../../results/store/store.ts'
-import { defaults, type PlanOptions } from '../plan/options.ts'
-import { firstSeed, parseSeed, randomSeed } from '../plan/seed.ts'
+import { defaults, type PlanOptions } from '../planning/inputs/options.ts'
+import { firstSeed, parseSeed, randomSeed } from '../planning/inputs/seed.ts'
 
 /** The settings of a run as they were typed. */
 export interface SetupOptions {

@@ -14,19 +14,19 @@ import { run as runOnce } from '../../index.ts'
 import { type Site, serving } from '../../results/serve/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
 import { sampled } from '../../scripts/case-count.ts'
-import { readDefinition, realRuns } from '../batch/planned-runs.ts'
 import { CampaignResults } from '../campaign/results.ts'
-import { launch, sharedProcess } from '../fixtures/launch.ts'
-import { shapeOf } from '../fixtures/released/shape.ts'
-import { allowUserModules } from '../plan/user-modules.ts'
-import { readReproducer } from '../verify/reproducer-file.ts'
+import { readDefinition, realRuns } from '../campaign/schedule/planned-runs.ts'
+import { readReproducer } from '../investigate/verify/reproducer-file.ts'
+import { allowUserModules } from '../planning/inputs/user-modules.ts'
+import { launch, sharedProcess } from '../tests/fixtures/launch.ts'
+import { shapeOf } from '../tests/fixtures/released/shape.ts'
 import { commands } from './index.ts'
 
 /**
  * Released versions wrote these archives: `runs`, `campaigns` and a node's data. Most logs, pages and files of nodes are
  * left out of the runs. The small archive holds a campaign that was interrupted.
  */
-const released = join(import.meta.dirname, '../fixtures/released')
+const released = join(import.meta.dirname, '../tests/fixtures/released')
 const interrupted = '6088cb4-campaign'
 
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-released-'))

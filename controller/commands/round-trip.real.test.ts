@@ -3,8 +3,8 @@ import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { launch, sharedProcess } from '../fixtures/launch.ts'
-import { mistakesIn, printedCommands, wordsOf } from '../fixtures/printed-commands.ts'
+import { launch, sharedProcess } from '../tests/fixtures/launch.ts'
+import { mistakesIn, printedCommands, wordsOf } from '../tests/fixtures/printed-commands.ts'
 
 // Printed paths need quotes in this directory.
 const cwd = mkdtempSync(join(tmpdir(), 'faultline round trip '))
@@ -23,7 +23,7 @@ test('the check of printed commands finds wrong ones', { tags: ['long'] }, async
 describe('the command line', { tags: ['long'] }, () => {
   let shared: ReturnType<typeof sharedProcess>
   beforeAll(() => {
-    cpSync(join(import.meta.dirname, '../fixtures/stores'), cwd, { recursive: true })
+    cpSync(join(import.meta.dirname, '../tests/fixtures/stores'), cwd, { recursive: true })
     shared = sharedProcess(cwd)
     return shared.end
   })

@@ -6,7 +6,7 @@ import { statusOf } from '../../results/findings/findings.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
-import { type Reproducer, reproducerOfFinding } from '../verify/reproducer.ts'
+import { type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
 import { storeAnswer } from './store-findings.ts'
 
 const { plan } = validRun()

@@ -8,7 +8,7 @@ import type { ClusterDefinition } from '../../cluster/runtimes/already-running/d
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import type { PlanOptions } from '../plan/options.ts'
+import type { PlanOptions } from '../planning/inputs/options.ts'
 
 type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'worldSeed' | 'inline'>
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
+import { eventually, killAll, launch, processesOf } from '../tests/fixtures/launch.ts'
 import type { RunResult } from './run.ts'
 
 const folders: string[] = []

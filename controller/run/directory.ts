@@ -5,9 +5,9 @@ import type { LineFile } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { createRun, type RunSetup, runName } from '../../results/store/store.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import { historyHeader } from '../judge/history-header.ts'
-import { repeatInline, repeatPlan } from '../plan/repeat.ts'
+import { repeatInline, repeatPlan } from '../planning/inputs/repeat.ts'
 import { version } from './environment.ts'
+import { historyHeader } from './judge/history-header.ts'
 
 export type RunDirectory = ReturnType<typeof createRun>
 

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { quoted } from '../../results/report/wording/shell.ts'
-import type { PlanOptions } from '../plan/options.ts'
-import { repeatCommand, repeatPlan } from '../plan/repeat.ts'
+import type { PlanOptions } from '../planning/inputs/options.ts'
+import { repeatCommand, repeatPlan } from '../planning/inputs/repeat.ts'
 import { typedCommand } from './environment.ts'
 
 const simulate = 'npx faultline simulate'

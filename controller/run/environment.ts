@@ -1,13 +1,14 @@
 /** Describes the environment of a run: versions, git repository, and the command that started it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { execaSync } from '../../cluster/base/lazy-packages.ts'
+import { packageRoot } from '../../cluster/base/package-root.ts'
 import { masked, storedOption } from '../../cluster/base/secrets.ts'
 import { quoted } from '../../results/report/wording/shell.ts'
 import type { Environment } from '../../results/store/run.ts'
 
 /** The version of faultline. */
 export const { version }: { readonly version: string } = JSON.parse(
-  readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('package.json', packageRoot), 'utf8'),
 )
 
 export function describeEnvironment(mode: Environment['mode'], repeat = ''): Environment {
@@ -31,7 +32,7 @@ export function exactVersion(): string {
 }
 
 /** The npm package contains the state of the clone in which it was made. */
-export const packedGitState = new URL('../../dist/git.json', import.meta.url)
+export const packedGitState = new URL('dist/git.json', packageRoot)
 
 let loadedState: { readonly git: Environment['git'] | undefined } | undefined
 
@@ -42,11 +43,10 @@ export function gitState(): Environment['git'] | undefined {
 }
 
 function readGitState(): Environment['git'] | undefined {
-  const root = new URL('../..', import.meta.url)
   // An installed package may be inside its user's repository.
-  if (!existsSync(new URL('.git', root)))
+  if (!existsSync(new URL('.git', packageRoot)))
     return existsSync(packedGitState) ? JSON.parse(readFileSync(packedGitState, 'utf8')) : undefined
-  const options = { cwd: root, reject: false } as const
+  const options = { cwd: packageRoot, reject: false } as const
   const commit = execaSync('git', ['rev-parse', 'HEAD'], options)
   if (commit.failed) return undefined // The command git is missing.
   const status = execaSync('git', ['--no-optional-locks', 'status', '--porcelain', '--untracked-files=no'], options)

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readRun } from '../../results/store/load.ts'
-import { planOf } from '../planner/planner.ts'
+import { planOf } from '../planning/planner/planner.ts'
 import { historyLimits } from './history-limits.ts'
 import { runReal } from './run.ts'
 

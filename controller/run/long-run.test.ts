@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { opsAtMost, pageData } from '../../results/report/data.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
-import { decideKeyValue } from '../judge/key-value.ts'
 import { historyLimits, limitReached } from './history-limits.ts'
+import { decideKeyValue } from './judge/key-value.ts'
 
 test.each([
   [{ bytes: 1_099_999_999, keys: 99_999, opsOnKey: 249_999 }, undefined],

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import type { RealRuntime } from '../../cluster/interfaces/runtime.ts'
 import { isLocked } from '../../results/store/disk.ts'
-import { partsOf } from '../plan/parts.ts'
-import { planOf } from '../planner/planner.ts'
+import { partsOf } from '../planning/inputs/parts.ts'
+import { planOf } from '../planning/planner/planner.ts'
 import { prepareRun } from './prepare.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-prepare-'))

@@ -7,14 +7,14 @@ import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
-import { type Logged, logErrorsOf } from '../judge/log-errors.ts'
-import { withStoreErrors } from '../judge/reasons.ts'
-import type { SessionResult } from '../session/result.ts'
-import { Session } from '../session/session.ts'
 import { createHistory, type RunDirectory } from './directory.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
+import { type Logged, logErrorsOf } from './judge/log-errors.ts'
+import { withStoreErrors } from './judge/reasons.ts'
+import type { SessionResult } from './judge/session-result.ts'
 import { LogGrowth } from './log-growth.ts'
 import type { PreparedRun, RunOptions } from './prepare.ts'
+import { Session } from './session/session.ts'
 
 export interface Recording {
   /** It includes the errors of the files. */

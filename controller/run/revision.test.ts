@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { systemNamed } from '../plan/parts.ts'
+import { systemNamed } from '../planning/inputs/parts.ts'
 import { gitState } from './environment.ts'
 import { revisionAt, revisionOf } from './revision.ts'
 

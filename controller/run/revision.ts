@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve, sep } from 'node:path'
 import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { campaignsRootOf, type Revision } from '../../results/store/run.ts'
-import { inlineSystem } from '../plan/parts.ts'
+import { inlineSystem } from '../planning/inputs/parts.ts'
 import { gitState } from './environment.ts'
 
 /** Returns `undefined` if no repository says which code runs, as for an installed server or a cluster that already runs. */

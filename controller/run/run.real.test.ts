@@ -15,7 +15,7 @@ import { commandOf } from '../../cluster/runtimes/local/fixtures/processes.ts'
 import { readRun } from '../../results/store/load.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { olderNode } from '../../scripts/older-node.ts'
-import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
+import { eventually, killAll, launch, processesOf } from '../tests/fixtures/launch.ts'
 
 /** Tests of runs that are interrupted or killed: which files and processes they leave. */
 let cwd = ''

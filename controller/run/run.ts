@@ -1,7 +1,7 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import type { SessionResult } from '../session/result.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
+import type { SessionResult } from './judge/session-result.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
 import { record } from './record.ts'

@@ -15,7 +15,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { failureTimes } from '../../results/store/messages.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import type { SessionResult } from '../session/result.ts'
+import type { SessionResult } from './judge/session-result.ts'
 
 /** `undefined` if the messages of this run are not audited. */
 export function auditOf({ isAudited, system }: Plan, { audit, protocol }: SystemKind): MessageAudit | undefined {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { isOwnBug } from './uncaught.ts'
 
-const own = `step (${new URL('../session/session.ts', import.meta.url)}:3:1)`
+const own = `step (${new URL('../run/session/session.ts', import.meta.url)}:3:1)`
 const library = 'Client.emit (/project/node_modules/pg/client.js:3:1)'
 const user = 'file:///project/store.js:3:1'
 const builtIn = 'listOnTimeout (node:internal/timers:3:1)'

@@ -4,6 +4,7 @@
  * the process belongs to its caller.
  */
 import { fileURLToPath } from 'node:url'
+import { packageRoot } from '../../cluster/base/package-root.ts'
 import { describeThrown } from '../../cluster/interfaces/user-code.ts'
 import { readable } from '../../cluster/machine/processes/program-output.ts'
 
@@ -36,9 +37,8 @@ export function handleUncaught({ onBug, onMistake }: UncaughtHandlers): void {
   process.on('unhandledRejection', (error) => report('a rejected promise was not awaited', error))
 }
 
-const root = new URL('../../', import.meta.url)
 const ownFolders = ['checker', 'cluster', 'workloads', 'nemesis', 'results', 'controller', 'dist'].flatMap((name) => {
-  const url = new URL(`${name}/`, root)
+  const url = new URL(`${name}/`, packageRoot)
   return [url.href, fileURLToPath(url)]
 })
 

@@ -1,6 +1,6 @@
 /**
  * Compares each member list with the earlier ones, and reports those that no request explains. It does not know whether
- * such a list is only stale; `controller/judge/rules/member-lists.ts` decides that. Lists must be requested one at a
+ * such a list is only stale; `controller/run/judge/rules/member-lists.ts` decides that. Lists must be requested one at a
  * time. It sends no requests and sets no timers, so it does not change a simulated run.
  */
 import type { Clock } from '../../cluster/base/clock.ts'

@@ -6,8 +6,10 @@ import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { packageRoot } from '../../cluster/base/package-root.ts'
 
-const root = join(import.meta.dirname, '..', '..')
+const root = fileURLToPath(packageRoot)
 /** Its path is the same in a clone and in the npm package. */
 export const builtProgram = join(root, 'results', 'page', 'dist', 'page.html')
 let loaded: string | undefined

@@ -1,8 +1,8 @@
 /** Measures how many findings each known bug gives in a blind simulated campaign: `npm run bench:findings -- --help`. */
 import { Command } from 'commander'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { doPlanned } from '../../controller/batch/do-runs.ts'
-import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
+import { simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
+import { doPlanned } from '../../controller/run/parallel/do-runs.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { wholeNumber } from './contenders.ts'
 import { findingsTable } from './findings-table.ts'

@@ -3,11 +3,12 @@
  * plans the runs with the command's own parser, and sends each result to its parent. Nothing is shrunk.
  */
 
-import { doPlanned } from '../../controller/batch/do-runs.ts'
-import { type PlannedRuns, realRuns, simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { ResponseTests } from '../../controller/campaign/first-anomaly.ts'
+import { realRuns, simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
 import { campaignCommand, campaignFrom } from '../../controller/commands/run/campaign.ts'
 import { simulateCommand, simulatedOptionsFrom } from '../../controller/commands/run/simulate.ts'
+import { doPlanned } from '../../controller/run/parallel/do-runs.ts'
+import type { PlannedRuns } from '../../controller/run/parallel/planned-run.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { cpuSeconds } from './cpu-time.ts'
 

@@ -10,9 +10,9 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
-import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
-import { planOf } from '../../controller/planner/planner.ts'
-import { closeIdleProcesses, runSimulated } from '../../controller/simulate/simulate.ts'
+import { firstSeed, seedAfter } from '../../controller/planning/inputs/seed.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
+import { closeIdleProcesses, runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import { children, cpuSeconds } from './cpu-time.ts'
 
@@ -77,8 +77,8 @@ async function simulated(system: string, seeds: readonly string[]): Promise<Meas
 /** The ratio counts only if both checkouts did the same work, so a difference in any byte sets the exit code. */
 async function compare(system: string, seeds: readonly string[], folder: string): Promise<void> {
   const other: Checkout = {
-    ...(await import(resolve(folder, 'controller/planner/planner.ts'))),
-    ...(await import(resolve(folder, 'controller/simulate/simulate.ts'))),
+    ...(await import(resolve(folder, 'controller/planning/planner/planner.ts'))),
+    ...(await import(resolve(folder, 'controller/run/simulate/simulate.ts'))),
   }
   const own: Measured[] = []
   const others: Measured[] = []

@@ -15,8 +15,8 @@ import { execa } from 'execa'
 import { fieldsOf, processTree } from '../../cluster/machine/processes/process-tree.ts'
 import { guestFlags } from '../../cluster/runtimes/nodejs/guest/flags.ts'
 import { run } from '../../controller/library/run.ts'
-import { planOf } from '../../controller/planner/planner.ts'
-import { simulateHere } from '../../controller/simulate/simulate-here.ts'
+import { planOf } from '../../controller/planning/planner/planner.ts'
+import { simulateHere } from '../../controller/run/simulate/simulate-here.ts'
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -32,7 +32,7 @@ const { positionals, values } = parseArgs({
 const systems = ['raft-kv-blind', 'docs/example/raft.yaml']
 const cases =
   positionals.length > 0 ? positionals : ['sim', 'real'].flatMap((mode) => systems.map((system) => `${mode}:${system}`))
-const recordingCode = /\/cluster\/(messages\/|audit\/|network\/traffic)|\/controller\/run\/wire/
+const recordingCode = /\/cluster\/(messages\/(?!delivery)|machine\/network\/traffic)|\/controller\/run\/wire/
 
 if (values.here) await measure(cases[0] ?? '')
 else {

@@ -1,6 +1,6 @@
 /** The second part of `bench:verify`: a simulated Node.js store gets a fix, or an edit that fixes nothing. */
-import { EditedStore, type Edits } from '../../controller/verify/edited-store.fixture.ts'
-import type { Verification } from '../../controller/verify/verify.ts'
+import { EditedStore, type Edits } from '../../controller/investigate/verify/edited-store.fixture.ts'
+import type { Verification } from '../../controller/investigate/verify/verify.ts'
 
 const bugs: readonly Edits[] = [
   { lateWriteMs: 150 },

@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
-import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
-import { asIfReal } from '../../controller/batch/trials.fixture.ts'
+import { simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
+import { focusedPlans } from '../../controller/investigate/shrink/focus.ts'
+import { asIfReal } from '../../controller/investigate/trials.fixture.ts'
 import {
   endingAtViolation,
   failedTryOf,
@@ -12,16 +13,15 @@ import {
   type Tried,
   tryPlans,
   usualOverheadMs,
-} from '../../controller/batch/try-plans.ts'
-import { focusedPlans } from '../../controller/shrink/focus.ts'
-import { runSimulated, type SimulatedRun } from '../../controller/simulate/simulate.ts'
-import { seedsOf, untilFailure } from '../../controller/verify/edited-store.fixture.ts'
-import { Experiments } from '../../controller/verify/experiments.ts'
-import { stateOf } from '../../controller/verify/next.ts'
-import { withChanges } from '../../controller/verify/options.ts'
-import { planOfTry } from '../../controller/verify/plans.ts'
-import { needsOf, type Reproducer } from '../../controller/verify/reproducer.ts'
-import { usualVerifyMs, type Verification, verify } from '../../controller/verify/verify.ts'
+} from '../../controller/investigate/try-plans.ts'
+import { seedsOf, untilFailure } from '../../controller/investigate/verify/edited-store.fixture.ts'
+import { Experiments } from '../../controller/investigate/verify/experiments.ts'
+import { stateOf } from '../../controller/investigate/verify/next.ts'
+import { withChanges } from '../../controller/investigate/verify/options.ts'
+import { planOfTry } from '../../controller/investigate/verify/plans.ts'
+import { needsOf, type Reproducer } from '../../controller/investigate/verify/reproducer.ts'
+import { usualVerifyMs, type Verification, verify } from '../../controller/investigate/verify/verify.ts'
+import { runSimulated, type SimulatedRun } from '../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { Rate } from '../../results/findings/finding.ts'

@@ -1,6 +1,6 @@
 /**
  * Simulated directed links. A link keeps the order of its frames, as TCP does, unless its weather reorders them. A cut
- * link holds frames; healing resets a connection that was made during the cut, as the link proxies of `network/` do.
+ * link holds frames; healing resets a connection that was made during the cut, as the link proxies of `machine/network/` do.
  */
 
 import type { Random } from '../../base/random.ts'

@@ -1,7 +1,7 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { isIsolated } from '../../simulate/simulate.ts'
+import { isIsolated } from '../../run/simulate/simulate.ts'
 import type { TaskName } from './task.ts'
 
 /** The most time for shrinking, retesting or confirming one finding. */

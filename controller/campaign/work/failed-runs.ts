@@ -7,9 +7,9 @@ import { kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
 import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
-import type { FinishedRun } from '../../batch/finished-run.ts'
-import { runSimulated } from '../../simulate/simulate.ts'
-import { storeSimulated } from '../../simulate/store-simulated.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { runSimulated } from '../../run/simulate/simulate.ts'
+import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 
 export interface FailedRun extends FinishedRun {
   readonly failure: RunFailure

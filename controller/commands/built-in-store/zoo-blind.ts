@@ -6,11 +6,12 @@
 import { headlineOf } from '../../../results/report/headline/headline.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
-import { doPlanned, doRunsHere } from '../../batch/do-runs.ts'
-import type { FinishedRun } from '../../batch/finished-run.ts'
-import { keepBusy } from '../../batch/keep-busy.ts'
-import { type PlannedRuns, realRuns, simulatedRuns } from '../../batch/planned-runs.ts'
-import { switchesFor } from '../../planner/v1/planner.ts'
+import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import { switchesFor } from '../../planning/planner/v1/planner.ts'
+import { doPlanned, doRunsHere } from '../../run/parallel/do-runs.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { keepBusy } from '../../run/parallel/keep-busy.ts'
+import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
 
 export interface BlindOptions {
   /** The time that each bug gets: simulated, and on real processes. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/recovery/baseline.ts'
-import { cutMs } from '../../responses/experiments.ts'
+import { cutMs } from '../../run/responses/experiments.ts'
 import type { Checklist } from './checklist.ts'
 
 /** Says what a run cannot check on this system. The check fails if requests fail even without faults. */

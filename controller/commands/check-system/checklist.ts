@@ -3,7 +3,7 @@
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
-import type { Finding } from '../../responses/verdicts.ts'
+import type { Finding } from '../../run/responses/verdicts.ts'
 
 export class Checklist {
   readonly #print: (line: string) => void

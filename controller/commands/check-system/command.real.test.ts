@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
 import { freePorts } from '../../../cluster/machine/network/free-ports.ts'
-import { launch } from '../../fixtures/launch.ts'
+import { launch } from '../../tests/fixtures/launch.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-system-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
@@ -56,7 +56,7 @@ operations:
 test('a store that cannot fail over passes, with advice and the fields that would enable more faults', {
   tags: ['long'],
 }, async () => {
-  const definition = join(import.meta.dirname, '../../fixtures/stores/primary.yaml')
+  const definition = join(import.meta.dirname, '../../tests/fixtures/stores/primary.yaml')
   const { exitCode, stdout } = await launch(['check-system', definition], { cwd: root })
   expect(stdout).toMatch(/^! no failover: .*^Run a test/ms)
   expect(stdout).toContain(

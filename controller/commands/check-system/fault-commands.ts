@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
 import type { CommandedFault, FaultCommands } from '../../../cluster/interfaces/system.ts'
-import { cutMs } from '../../responses/experiments.ts'
+import { cutMs } from '../../run/responses/experiments.ts'
 import { noCutCommands, noKillCommands } from './faults.ts'
 import { seconds, type Testbed, until } from './testbed.ts'
 

@@ -11,6 +11,6 @@ test.each([
 ])('%s gets advice about a port with gRPC only if it sends HTTP there', async (file, advice) => {
   const unimplemented = { 'content-type': 'application/grpc', 'grpc-status': 12 }
   const port = await listening(createServer((_request, response) => response.writeHead(200, unimplemented).end()))
-  const definition = join(import.meta.dirname, '../../fixtures/stores', file)
+  const definition = join(import.meta.dirname, '../../tests/fixtures/stores', file)
   expect(await grpcAdvice(definition, { id: 'n1', address: `127.0.0.1:${port}` })).toEqual(advice)
 })

@@ -10,7 +10,7 @@ import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
 import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
 import { visible } from '../../../results/report/wording/html.ts'
-import { auditNotes } from '../../judge/rules/message-notes.ts'
+import { auditNotes } from '../../run/judge/rules/message-notes.ts'
 
 /** A line that has passed, or else advice. A run reports a broken rule, so it does not fail the check. */
 export interface Verdict {

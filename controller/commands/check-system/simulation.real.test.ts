@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { planOf } from '../../planner/planner.ts'
+import { planOf } from '../../planning/planner/planner.ts'
 import { adviseSimulation, trySimulation } from './simulation.ts'
 import { recordingChecklist } from './testbed.fixture.ts'
 

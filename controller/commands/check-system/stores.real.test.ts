@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { launch } from '../../fixtures/launch.ts'
+import { launch } from '../../tests/fixtures/launch.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-stores-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const primary = join(import.meta.dirname, '../../fixtures/stores/primary.mjs')
+const primary = join(import.meta.dirname, '../../tests/fixtures/stores/primary.mjs')
 
 function definitionFor(quirk: string): string {
   return `nodes: 2

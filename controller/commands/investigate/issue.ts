@@ -16,8 +16,8 @@ import { readFindings, record } from '../../../results/findings/store.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { defaultRoot, readRun } from '../../../results/store/store.ts'
 import { issueText } from '../../../results/summaries/issue.ts'
-import { readJudged } from '../../judge/judge-interrupted.ts'
-import { systemNamed } from '../../plan/parts.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
+import { readJudged } from '../../run/judge/judge-interrupted.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
 
 export function issueCommand(): Command {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { readSmallFiles } from '../../../results/store/load.ts'
-import { sharedProcess } from '../../fixtures/launch.ts'
+import { sharedProcess } from '../../tests/fixtures/launch.ts'
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-replay-')))
 afterAll(() => rmSync(dir, { recursive: true }))

@@ -7,7 +7,7 @@ import { endOfRun } from '../../../results/report/page.ts'
 import { failureOf } from '../../../results/store/messages.ts'
 import { isDeathOutcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
-import { runSimulated } from '../../simulate/simulate.ts'
+import { runSimulated } from '../../run/simulate/simulate.ts'
 
 export interface InspectOptions {
   /** The port, or true for the usual one. */

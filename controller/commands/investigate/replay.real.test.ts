@@ -11,10 +11,10 @@ import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { createRun, readRun } from '../../../results/store/store.ts'
 import { caseCount } from '../../../scripts/case-count.ts'
-import { killAll, launch, processesOf } from '../../fixtures/launch.ts'
-import type { PlanOptions } from '../../plan/options.ts'
-import { repeatCommand } from '../../plan/repeat.ts'
-import { planOf } from '../../planner/planner.ts'
+import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { repeatCommand } from '../../planning/inputs/repeat.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { killAll, launch, processesOf } from '../../tests/fixtures/launch.ts'
 
 /** Tests of `faultline replay` with runs on real processes. Only the first run is a real one, the others are written. */
 const cwd = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-replay-')))

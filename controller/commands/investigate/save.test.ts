@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { freshRoot, makeRun } from '../../../results/store/list/runs.fixture.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
-import { planOf } from '../../planner/planner.ts'
+import { planOf } from '../../planning/planner/planner.ts'
 import { saveCommand } from './save.ts'
 
 const root = freshRoot()

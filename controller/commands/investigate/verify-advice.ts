@@ -9,11 +9,11 @@ import { failureNamed, systemWord } from '../../../results/findings/signatures.t
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { defaultRoot, files } from '../../../results/store/run.ts'
-import { hidingFields } from '../../verify/changes.ts'
-import { campaignOptions, withChanges } from '../../verify/options.ts'
-import type { Reproducer } from '../../verify/reproducer.ts'
-import { isUntested, setFlags } from '../../verify/text.ts'
-import type { Verification } from '../../verify/verify.ts'
+import { hidingFields } from '../../investigate/verify/changes.ts'
+import { campaignOptions, withChanges } from '../../investigate/verify/options.ts'
+import type { Reproducer } from '../../investigate/verify/reproducer.ts'
+import { isUntested, setFlags } from '../../investigate/verify/text.ts'
+import type { Verification } from '../../investigate/verify/verify.ts'
 
 interface Call {
   readonly reproducer: Reproducer

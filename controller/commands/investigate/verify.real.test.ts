@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { sharedProcess } from '../../fixtures/launch.ts'
+import { sharedProcess } from '../../tests/fixtures/launch.ts'
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-verify-')))
 afterAll(() => rmSync(dir, { recursive: true }))

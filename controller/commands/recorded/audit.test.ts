@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { createRun } from '../../../results/store/store.ts'
-import { planOf } from '../../planner/planner.ts'
+import { planOf } from '../../planning/planner/planner.ts'
 import { describeEnvironment } from '../../run/environment.ts'
 import { auditCommand } from './audit.ts'
 

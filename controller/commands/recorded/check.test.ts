@@ -6,9 +6,9 @@ import { afterAll, expect, test } from 'vitest'
 import { createRun } from '../../../results/store/store.ts'
 import { workloadOptions } from '../../../workloads/definition/options.ts'
 import { workloadNamed, type workloads } from '../../../workloads/index.ts'
-import { judge } from '../../judge/judge.ts'
-import { planOf } from '../../planner/planner.ts'
+import { planOf } from '../../planning/planner/planner.ts'
 import { describeEnvironment } from '../../run/environment.ts'
+import { judge } from '../../run/judge/judge.ts'
 import { check } from './check.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-'))

@@ -7,9 +7,9 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { defaultRoot, latest } from '../../../results/store/run.ts'
 import { workloads } from '../../../workloads/index.ts'
-import { checkRun } from '../../judge/check-run.ts'
-import { ownModel } from '../../judge/history-header.ts'
-import { asWorkloadUsage } from '../../plan/parts.ts'
+import { asWorkloadUsage } from '../../planning/inputs/parts.ts'
+import { checkRun } from '../../run/judge/check-run.ts'
+import { ownModel } from '../../run/judge/history-header.ts'
 
 const helpOfRuns = `
 Runs of faultline

@@ -4,7 +4,7 @@ import { reportText } from '../../../results/report/text.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { writeReport } from '../../../results/summaries/of-run.ts'
-import { readJudged } from '../../judge/judge-interrupted.ts'
+import { readJudged } from '../../run/judge/judge-interrupted.ts'
 import { coloured } from '../../terminal/display.ts'
 
 export function reportCommand(): Command {

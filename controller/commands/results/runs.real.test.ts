@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { makeDirectory, makeRun } from '../../../results/store/list/runs.fixture.ts'
-import { eventually, launch } from '../../fixtures/launch.ts'
+import { eventually, launch } from '../../tests/fixtures/launch.ts'
 
 let cwd = ''
 beforeAll(() => {

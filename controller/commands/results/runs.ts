@@ -14,7 +14,7 @@ import {
 } from '../../../results/store/list/run-list.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
-import { readJudgedRows } from '../../judge/judge-interrupted.ts'
+import { readJudgedRows } from '../../run/judge/judge-interrupted.ts'
 import { safeJson } from '../../terminal/safe-output.ts'
 import { duration, someNames, superseded, whole } from '../options.ts'
 

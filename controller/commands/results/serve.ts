@@ -5,7 +5,7 @@ import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { isLoopback, type Serving, serve } from '../../../results/serve/server.ts'
 import { campaignsRootOf, defaultRoot } from '../../../results/store/run.ts'
-import { judgeInterrupted } from '../../judge/judge-interrupted.ts'
+import { judgeInterrupted } from '../../run/judge/judge-interrupted.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { whole } from '../options.ts'
 

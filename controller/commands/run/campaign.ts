@@ -1,5 +1,7 @@
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { Campaign } from '../../campaign/campaign.ts'
+import { inCampaign } from '../../campaign/campaign-directory.ts'
 import {
   type CampaignDefinition,
   planCampaign,
@@ -7,17 +9,15 @@ import {
   realRuns,
   seedOfNow,
   writeDefinition,
-} from '../../batch/planned-runs.ts'
-import { Campaign } from '../../campaign/campaign.ts'
-import { inCampaign } from '../../campaign/campaign-directory.ts'
-import { defaults } from '../../plan/options.ts'
-import { usualWorkloads, workloadsWithOptions } from '../../plan/parts.ts'
-import { seedAfter, withVariation } from '../../plan/seed.ts'
-import { subjectOf, supportOf } from '../../plan/subject.ts'
-import { withFaults } from '../../planner/needs.ts'
-import { planOf } from '../../planner/planner.ts'
-import { scenarioNamed } from '../../planner/scenarios/scenarios.ts'
-import { switchesFor } from '../../planner/v1/planner.ts'
+} from '../../campaign/schedule/planned-runs.ts'
+import { defaults } from '../../planning/inputs/options.ts'
+import { usualWorkloads, workloadsWithOptions } from '../../planning/inputs/parts.ts'
+import { seedAfter, withVariation } from '../../planning/inputs/seed.ts'
+import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
+import { withFaults } from '../../planning/planner/needs.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { scenarioNamed } from '../../planning/planner/scenarios/scenarios.ts'
+import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import {
   addCampaign,
   addChanges,

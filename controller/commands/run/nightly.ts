@@ -7,23 +7,23 @@ import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { canaryFor } from '../../../cluster/systems/index.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Canary, onlySimulatedText } from '../../../results/summaries/of-campaign.ts'
+import { Campaign } from '../../campaign/campaign.ts'
+import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
 import {
-  type PlannedRuns,
   realRuns,
   seedOfNow,
   simulatedRuns,
   simulatedSeedOfNow,
   writeDefinition,
-} from '../../batch/planned-runs.ts'
-import { endingAtViolation, type Trials, tryPlans } from '../../batch/try-plans.ts'
-import { Campaign } from '../../campaign/campaign.ts'
-import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
-import { defaults } from '../../plan/options.ts'
-import { NotSimulated, systemNamed } from '../../plan/parts.ts'
-import { seedText } from '../../plan/seed.ts'
-import { planOf } from '../../planner/planner.ts'
-import { isIsolated } from '../../simulate/simulate.ts'
-import { whyNotSimulated, withRemedy } from '../../simulate/trial.ts'
+} from '../../campaign/schedule/planned-runs.ts'
+import { endingAtViolation, type Trials, tryPlans } from '../../investigate/try-plans.ts'
+import { defaults } from '../../planning/inputs/options.ts'
+import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
+import { seedText } from '../../planning/inputs/seed.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
+import { isIsolated } from '../../run/simulate/simulate.ts'
+import { whyNotSimulated, withRemedy } from '../../run/simulate/trial.ts'
 import {
   addChanges,
   addDatabase,

@@ -1,7 +1,7 @@
 /** `faultline worker`: does runs of campaigns that other machines have started. */
 import { Command } from 'commander'
-import { openQueue } from '../../queue/queue.ts'
-import { work } from '../../queue/work.ts'
+import { openQueue } from '../../campaign/distributed/queue.ts'
+import { work } from '../../campaign/distributed/work.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 
 export function workerCommand(): Command {

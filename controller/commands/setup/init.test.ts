@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
-import { systemNamed } from '../../plan/parts.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
 import { initCommand } from './init.ts'
 import { grpcRequests } from './init-grpc.ts'
 

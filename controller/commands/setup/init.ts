@@ -3,9 +3,10 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
+import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
-import { asUsage } from '../../plan/parts.ts'
+import { asUsage } from '../../planning/inputs/parts.ts'
 import { grpcRequests } from './init-grpc.ts'
 
 export function initCommand(): Command {
@@ -39,8 +40,7 @@ export function initCommand(): Command {
 /** The path from a definition to the JSON Schema. A relative one also works in other checkouts of the user's project. */
 function schemaFor(file: string): string {
   const directory = dirname(resolve(file))
-  const schema =
-    installedSchema(directory) ?? fileURLToPath(new URL('../../../docs/definition.schema.json', import.meta.url))
+  const schema = installedSchema(directory) ?? fileURLToPath(new URL('docs/definition.schema.json', packageRoot))
   const path = relative(directory, schema)
   // Editors read the path up to the first space.
   return /\s/.test(path) ? pathToFileURL(schema).href : path

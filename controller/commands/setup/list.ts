@@ -8,7 +8,7 @@ import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
 import { workloads } from '../../../workloads/index.ts'
-import { systemNamed } from '../../plan/parts.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
 
 export function listCommand(): Command {
   return new Command('list')

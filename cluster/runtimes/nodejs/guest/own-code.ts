@@ -14,7 +14,7 @@ export function patternOf(path: string): string {
 }
 
 export const ownCode = new RegExp(
-  `${patternOf(root)}/(dist|cluster/(audit|base|faults|messages|processes|runtimes/(nodejs|sim)))/`,
+  `${patternOf(root)}/(dist/|cluster/(base/|messages/|machine/processes/|runtimes/(nodejs/|sim/|node-clock)))`,
 )
 
 export function isInPackage(file: string): boolean {

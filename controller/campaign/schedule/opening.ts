@@ -1,0 +1,33 @@
+/**
+ * The order of the seeds in a campaign on real processes. Five minutes hold only about seven runs, and most seeds
+ * concentrate on a few special scenarios. So the campaign begins with some seeds that play the general ones.
+ */
+import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { parseSeed, seedAfter } from '../../planning/inputs/seed.ts'
+import { hasOwnScenarios } from '../../planning/planner/planner.ts'
+
+const generalRuns = 4
+/** More than one turn of all emphases. */
+const seedsSearched = 50
+
+/** The options of the run with this index, if it gets this seed. Its faults decide which emphases it can have. */
+type OptionsOf = (index: number, seed: string) => PlanOptions
+
+/** Returns the seed of each run. No seed is left out, and those before `v4` keep their order. */
+export function generalRunsFirst(firstSeed: string, optionsOf: OptionsOf): (index: number) => string {
+  let opening: readonly number[] | undefined
+  return (index) => {
+    opening ??= openingOf(firstSeed, optionsOf)
+    const later = opening.reduce((offset, taken) => (taken <= offset ? offset + 1 : offset), index - opening.length)
+    return seedAfter(firstSeed, opening[index] ?? later)
+  }
+}
+
+/** The distances from the first seed, in ascending order. */
+function openingOf(firstSeed: string, optionsOf: OptionsOf): number[] {
+  if ((parseSeed(firstSeed)?.version ?? 0) < 4) return []
+  const offsets: number[] = []
+  for (let offset = 0; offset < seedsSearched && offsets.length < generalRuns; offset++)
+    if (!hasOwnScenarios(optionsOf(offsets.length, seedAfter(firstSeed, offset)))) offsets.push(offset)
+  return offsets
+}

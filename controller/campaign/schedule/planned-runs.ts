@@ -1,0 +1,223 @@
+/** The planned runs of a campaign: new seeds without end, or workloads × fault sets × seeds on real processes. */
+
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { CoverageItem } from '../../../results/situations/coverage.ts'
+import { emptyTally } from '../../../results/situations/tally.ts'
+import { wrapStoreError } from '../../../results/store/disk.ts'
+import { isFields } from '../../../results/store/fields.ts'
+import { readCampaign } from '../../../results/summaries/of-campaign.ts'
+import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
+import { numberOf, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
+import { longestTimeoutMs } from '../../planning/planner/ranges.ts'
+import { repertoireOf } from '../../planning/planner/repertoire.ts'
+import { switchesFor, withCampaignChoices } from '../../planning/planner/v1/planner.ts'
+import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
+import { generalRunsFirst } from './opening.ts'
+import { Steering } from './steering.ts'
+
+/** `options` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
+export function simulatedRuns(options: PlanOptions, count: number, workloads: readonly string[] = []): PlannedRuns {
+  const idAt = (index: number): string => `seed ${seedAfter(options.seed, index)}`
+  return {
+    mode: 'sim',
+    system: options.system ?? defaults.system,
+    bug: options.bug,
+    systemOptions: options.systemOptions,
+    count,
+    idAt,
+    at(index, seen) {
+      const seed = seedAfter(options.seed, index)
+      const workload = workloads[numberOf(seed) % workloads.length]
+      const open = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
+      // The results must not depend on the order in which threads finish. So only the first run gets the named faults.
+      const asked = seen && index === 0 ? new Steering().steered(open, emptyTally) : open
+      return drawnRun(idAt(index), asked, asked !== open)
+    },
+    repertoire: () => repertoireOfAll({ ...options, isSimulated: true }, { workloads }),
+  }
+}
+
+function drawnRun(id: string, asked: PlanOptions, isSteered: boolean): ReturnType<PlannedRuns['at']> {
+  const { plan, repeat } = repeatablePlan(asked)
+  const mode = asked.isSimulated ? 'sim' : 'real'
+  return { id, mode, group: asWord(plan.workload.name), plan, repeat, ...(isSteered && { isSteered }) }
+}
+
+/** The content of `campaign.json`. */
+export interface CampaignDefinition {
+  readonly campaign: 1
+  readonly runs: readonly { readonly id: string; readonly asked: PlanOptions }[]
+  /** Present if the campaign has no list of runs, but draws a varied plan for each seed until its time is over. */
+  readonly open?: OpenCampaign
+  /** The faults of `runs` are the defaults of the system, and not named by the user. Default: false. */
+  readonly hasDefaultFaults?: boolean
+  /** These runs are the real part of a nightly campaign. Default: false. */
+  readonly isNightly?: boolean
+}
+
+export interface OpenCampaign extends Pick<CampaignMatrix, 'common'> {
+  /** A number in the files of 0.2.0. */
+  readonly firstSeed: string | number
+  /** The time that `--resume` takes if it is given no `--for`. */
+  readonly forMs?: number | undefined
+  /** The runs take these in turn. Default: drawn. */
+  readonly workloads?: CampaignMatrix['workloads'] | undefined
+  readonly faultSets?: CampaignMatrix['faultSets'] | undefined
+}
+
+export interface CampaignMatrix {
+  readonly workloads: readonly string[]
+  readonly faultSets: readonly (readonly string[])[]
+  readonly seeds: readonly string[]
+  /** The other options, which are the same for all runs. */
+  readonly common: Omit<PlanOptions, 'workload' | 'faults' | 'seed'>
+}
+
+/** Plans all combinations. The seed changes last, so that a campaign with little time still runs each combination once. */
+export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMatrix): CampaignDefinition {
+  const runs = seeds.flatMap((seed) =>
+    workloads.flatMap((workload) =>
+      faultSets.map((faults) => ({
+        id: `${groupOf({ workload, faults })} ${seed}`,
+        asked: { ...common, workload, faults, seed },
+      })),
+    ),
+  )
+  return { campaign: 1, runs }
+}
+
+export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): PlannedRuns {
+  if (open !== undefined) return openRuns(open)
+  const first = runs[0]?.asked
+  return {
+    mode: 'real',
+    system: first?.system ?? defaults.system,
+    bug: first?.bug,
+    systemOptions: first?.systemOptions,
+    count: runs.length,
+    idAt: (index) => runs[index]?.id ?? '',
+    at(index) {
+      const run = runs[index]
+      if (run === undefined) throw new Error(`the campaign has no run ${index}`)
+      return { id: run.id, mode: 'real', group: groupOf(run.asked), ...repeatablePlan(run.asked) }
+    },
+    repertoire() {
+      const groups = new Map(runs.map(({ asked }) => [groupOf(asked), asked]))
+      const items = [...groups.values()].flatMap(repertoireOf)
+      return items.map(({ isRequired, ...item }) =>
+        isRequired && !(hasDefaultFaults && item.kind === 'fault') ? { ...item, isRequired } : item,
+      )
+    },
+  }
+}
+
+/** `register kill+pause`. */
+function groupOf({
+  workload = defaults.workload,
+  faults = defaults.faults,
+}: Pick<PlanOptions, 'workload' | 'faults'>): string {
+  return `${asWord(workload)} ${faults.join('+') || 'none'}`
+}
+
+function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCampaign): PlannedRuns {
+  /** The longest drawn timeout that the system did not meet. */
+  let unmetMs = 0
+  const steering = new Steering()
+  const switches = switchesFor(String(firstSeed), { isVaried: true, hasScenarios: true })
+  const optionsOf = (index: number, seed: string): PlanOptions => {
+    const faults = faultSets[index % faultSets.length]
+    const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
+    return withCampaignChoices({
+      ...common,
+      ...(faults && { faults }),
+      ...(workload && { workload }),
+      seed,
+      ...switches,
+    })
+  }
+  const seedAt = generalRunsFirst(String(firstSeed), optionsOf)
+  const idAt = (index: number): string => `run ${seedAt(index)}`
+  return {
+    mode: 'real',
+    system: common.system ?? defaults.system,
+    bug: common.bug,
+    systemOptions: common.systemOptions,
+    count: Number.POSITIVE_INFINITY,
+    idAt,
+    at(index, seen) {
+      const drawn = optionsOf(index, seedAt(index))
+      const open = seen ? steering.steered(drawn, seen) : drawn
+      const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
+      return drawnRun(idAt(index), asked, asked !== drawn)
+    },
+    repertoire: () => repertoireOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
+    learn({ opTimeoutMs }, { counts, outcome }) {
+      const { defaults: usual } = systemNamed(common.system ?? defaults.system)
+      const isDrawn = (common.opTimeoutMs ?? usual?.opTimeoutMs) === undefined && opTimeoutMs < longestTimeoutMs
+      if (isDrawn && outcome === 'vacuous' && counts.info > counts.ok) unmetMs = Math.max(unmetMs, opTimeoutMs)
+    },
+  }
+}
+
+/** The repertoire of runs that take these workloads and fault sets in turn. An empty list leaves the choice open. */
+function repertoireOfAll(
+  options: PlanOptions,
+  { workloads = [], faultSets = [] }: Pick<OpenCampaign, 'workloads' | 'faultSets'>,
+): CoverageItem[] {
+  const each = workloads.length === 0 ? [options] : workloads.map((workload) => ({ ...options, workload }))
+  const all = faultSets.length === 0 ? each : each.flatMap((one) => faultSets.map((faults) => ({ ...one, faults })))
+  return all.flatMap(repertoireOf)
+}
+
+/** `v5-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+export function seedOfNow(): string {
+  const now = new Date()
+  const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))
+  return seedText({ number: day * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100), isVaried: true })
+}
+
+/** The first simulated seed of a night. A later night begins beyond its last, unless this one ran 1,000 seeds a second. */
+export function simulatedSeedOfNow(): string {
+  return seedText({ number: Date.now(), isVaried: true })
+}
+
+export const definitionFile = 'campaign.json'
+
+export function writeDefinition(dir: string, definition: CampaignDefinition): void {
+  const file = join(dir, definitionFile)
+  wrapStoreError(file, () => writeFileSync(file, `${JSON.stringify(definition, undefined, 2)}\n`))
+}
+
+/** Throws a `UsageError` if the directory contains no campaign on real processes, or a damaged one. */
+export function readDefinition(dir: string): CampaignDefinition {
+  const file = join(dir, definitionFile)
+  if (!existsSync(file)) {
+    throw new UsageError({
+      given: `--resume ${dir}, which has no ${definitionFile}`,
+      expected: 'the directory of a campaign',
+      type: '--resume results/campaigns/NAME',
+    })
+  }
+  const wrong = (what: string, cause?: unknown): UsageError =>
+    new UsageError(
+      { given: `${file}: ${what}`, expected: 'a campaign of version 1', type: 'npx faultline campaign --help' },
+      { cause },
+    )
+  let definition: unknown
+  try {
+    definition = JSON.parse(readFileSync(file, 'utf8'))
+  } catch (cause) {
+    throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
+  }
+  if (!isDefinition(definition)) throw wrong('it is damaged or has a different version')
+  // In older releases, only the canaries in its summary tell a nightly campaign from others.
+  return readCampaign(dir)?.canary === undefined ? definition : { ...definition, isNightly: true }
+}
+
+function isDefinition(value: unknown): value is CampaignDefinition {
+  return isFields(value) && value.campaign === 1 && Array.isArray(value.runs)
+}

@@ -1,0 +1,306 @@
+/** Runs the tries of one search, each with a new seed. Owns its time and the files of its best runs. */
+import { rmSync } from 'node:fs'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { causeOf } from '../../../results/findings/causes.ts'
+import { failuresIn, isOwn } from '../../../results/findings/grouping.ts'
+import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
+import type { FailedTry } from '../../../results/store/experiments.ts'
+import { isFailure } from '../../../results/store/outcome.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { keepBusy } from '../../run/parallel/keep-busy.ts'
+import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
+import { withBranch } from '../../run/simulate/branches.ts'
+import {
+  endingAtViolation,
+  failedTryOf,
+  hurriedFor,
+  nowOf,
+  overheadOf,
+  reproducing,
+  runningToEnd,
+  showing,
+  type Trials,
+  tryPlans,
+  usualOverheadMs,
+  withSeed,
+  withUsualEnd,
+} from '../try-plans.ts'
+import { firstPlanMs } from './focus.ts'
+import { type Loop, roundedMs, unrolled } from './loop.ts'
+
+/** The tries of one loop. */
+export interface Tally {
+  readonly tries: number
+  /** The tries that showed the finding under any symptom. */
+  readonly hits: number
+  /** The hits with its cause or a deeper one, even if clients noticed nothing. */
+  readonly deepHits: number
+  /** The hits that ended the main phase early. */
+  readonly earlyHits: number
+  /** The time of the plan at which each hit showed. */
+  readonly hitsMs: readonly number[]
+  readonly failedTries: readonly FailedTry[]
+  readonly passes: number
+  /** The time of all tries, and that of their main phases. */
+  readonly seconds: number
+  readonly mainMs: number
+  readonly last?: FinishedRun
+  /** Of the hits that can be the reproducer, the one that shows the finding best. Its files exist until `finish`. */
+  readonly best?: FinishedRun | undefined
+}
+
+export const untried: Tally = {
+  tries: 0,
+  hits: 0,
+  deepHits: 0,
+  earlyHits: 0,
+  hitsMs: [],
+  failedTries: [],
+  passes: 0,
+  seconds: 0,
+  mainMs: 0,
+}
+
+export interface Measured {
+  readonly loop: Loop
+  readonly tally: Tally
+}
+
+/** A loop whose tally grows with each try that ends. */
+export interface Counting {
+  readonly loop: Loop
+  /** The tries keep the run of the loop's own seed until this time. Default: they differ from the start. */
+  readonly branchMs?: number | undefined
+  tally: Tally
+}
+
+export interface AttemptOptions {
+  /** The try begins only if it can end by then. Default: the end of the search. */
+  readonly untilMs?: number
+  /** Uses the seed of the loop, with which a simulation repeats itself. */
+  readonly keepsSeed?: boolean
+}
+
+interface AttemptsOptions {
+  readonly forMs: number
+  readonly seedPrefix?: string | undefined
+  /** Other failures are known to occur, so no try ends at a violation. */
+  readonly runsToEnd?: boolean | undefined
+  readonly onTry: () => void
+}
+
+export class Attempts {
+  readonly mode: Trials['mode']
+  readonly endMs: number
+  count = 0
+  /** The signatures of the failures that counted as hits since `settle`. */
+  readonly counted = new Set<string>()
+  /** The signatures of the other failures that tries have shown. */
+  readonly others = new Set<string>()
+  readonly #trials: Trials
+  readonly #seedPrefix: string
+  readonly #onTry: () => void
+  /** The directories that are kept only for this search. */
+  readonly #dirs = new Set<string>()
+  readonly #sought: Sought
+  #begun = 0
+  #overheadMs = usualOverheadMs
+  /** The time that the last simulated try took for each millisecond of its plan, or of its run if that failed. */
+  #pace = 0
+  /** The tries that another failure has ended early, minus those that the sought one has. */
+  #masked = 0
+  #isSettled = false
+
+  constructor(sought: Sought, trials: Trials, { forMs, onTry, runsToEnd, seedPrefix = 'try' }: AttemptsOptions) {
+    this.#sought = sought
+    this.mode = trials.mode
+    this.endMs = nowOf(trials) + forMs
+    this.#trials = trials
+    this.#seedPrefix = seedPrefix
+    this.#onTry = onTry
+    if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
+  }
+
+  /** A cause that one try has shown to be another bug stays one, even if a later try makes it look like a symptom. */
+  get sought(): Sought {
+    const { finding } = this.#sought
+    const otherCauses = [...(finding.otherCauses ?? []), ...[...this.others].map(causeOf)]
+    return { ...this.#sought, finding: { ...finding, otherCauses } }
+  }
+
+  get nowMs(): number {
+    return nowOf(this.#trials)
+  }
+
+  /** The time that a real try takes beyond its main phase. */
+  get overheadMs(): number {
+    return this.mode === 'real' ? this.#overheadMs : 0
+  }
+
+  /** The moment at which this share of the remaining time is over. */
+  afterShare(share: number): number {
+    return this.nowMs + share * (this.endMs - this.nowMs)
+  }
+
+  isOver(untilMs: number): boolean {
+    return this.#trials.signal.aborted || this.nowMs >= untilMs
+  }
+
+  /** The time that a try of this loop takes if it passes. */
+  passMs({ plan }: Loop): number {
+    return this.mode === 'real' ? plan.durationMs + this.#overheadMs : plan.durationMs * this.#pace
+  }
+
+  /** From now on, all tries of one loop have the same plan, as a rate needs. */
+  settle(): void {
+    this.#isSettled = true
+  }
+
+  /** How many tries may run at once now. A simulated search must take the same steps on every machine. */
+  jobs({ plan }: Loop): number {
+    return this.mode === 'real' ? clustersAtOnce(plan.system.name, this.#trials.jobs) : 1
+  }
+
+  /** Keeps as many tasks running as tries may run at once. */
+  sideBySide(loop: Loop, next: (running: number) => Promise<unknown> | undefined): Promise<void> {
+    return keepBusy(() => this.jobs(loop), next)
+  }
+
+  /** Adds one try to the tally. Returns false if there is no time for it, or after a Ctrl-C. */
+  async add(counting: Counting, options: AttemptOptions = {}): Promise<boolean> {
+    const { untilMs = this.endMs, keepsSeed = false } = options
+    const startMs = this.nowMs
+    if (startMs + this.passMs(counting.loop) >= untilMs) return false
+    const plan = this.#planOf(counting.loop)
+    const seed = `${this.#seedPrefix}-${++this.#begun}`
+    const { branchMs: atMs } = counting
+    const varied = atMs === undefined ? withSeed(plan, seed) : withBranch(plan, { atMs, seed })
+    const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, counting.tally.best === finished)
+    const { tries } = await tryPlans(
+      [keepsSeed ? plan : varied],
+      { ...this.#trials, isKept },
+      {
+        isHit: showing(this.sought.finding),
+        forMs: this.endMs - startMs,
+        overheadMs: this.#overheadMs,
+        onTry: (finished, isHit) => {
+          counting.tally = this.#counted(counting.tally, finished, isHit)
+        },
+      },
+    )
+    if (tries === 0) return false
+    this.count++
+    // A failed try may have ended early, or waited long for the recovery.
+    const { run } = counting.tally.last ?? {}
+    const simulatedMs = run && isFailure(run.outcome) ? run.seconds * 1000 : plan.durationMs
+    this.#pace = (this.nowMs - startMs) / Math.max(1_000, simulatedMs)
+    this.#onTry()
+    return true
+  }
+
+  /** Adds tries one after another, until the tally is enough or the time is over. */
+  async addUntil(counting: Counting, isEnough: (tally: Tally) => boolean, options?: AttemptOptions): Promise<void> {
+    while (!isEnough(counting.tally)) if (!(await this.add(counting, options))) return
+  }
+
+  /** Removes the files of all tries except this one. */
+  finish(kept: FinishedRun | undefined): void {
+    for (const dir of this.#dirs) if (dir !== kept?.run.dir) rmSync(dir, { recursive: true, force: true })
+  }
+
+  /** Tries stop ending early once another failure keeps ending them, because that would hide the sought one. */
+  #planOf(loop: Loop): Plan {
+    const plan = hurriedFor(this.#sought.failure.layer, withUsualEnd(unrolled(loop)))
+    if (this.#masked >= 2) return runningToEnd(plan)
+    return endingAtViolation(this.sought.failure.outcome === 'invariant' ? { ...plan, endsAtBrokenRule: true } : plan)
+  }
+
+  #counted(tally: Tally, finished: FinishedRun, isHit: boolean): Tally {
+    const { plan, run, mainMs = plan.durationMs } = finished
+    const isReproduction = reproducing(this.sought)(finished)
+    const { failure } = this.sought
+    const isDeep = failuresIn(run).some((each) =>
+      reproduces(each, { ...this.sought, failure: { ...failure, outcome: each.outcome } }),
+    )
+    for (const each of failuresIn(run)) {
+      if (!shows(each, this.sought.finding)) this.others.add(each.signature)
+      else if (this.#isSettled) this.counted.add(each.signature)
+    }
+    const isEarly = mainMs < plan.durationMs
+    if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
+    this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
+    return {
+      tries: tally.tries + 1,
+      hits: tally.hits + Number(isHit),
+      deepHits: tally.deepHits + Number(isDeep),
+      earlyHits: tally.earlyHits + Number(isHit && isEarly),
+      hitsMs: isHit ? [...tally.hitsMs, firstPlanMs(finished, this.sought)] : tally.hitsMs,
+      failedTries: isFailure(run.outcome) ? [...tally.failedTries, failedTryOf(finished, isHit)] : tally.failedTries,
+      passes: tally.passes + Number(run.outcome === 'valid'),
+      seconds: tally.seconds + run.seconds,
+      mainMs: tally.mainMs + mainMs,
+      last: finished,
+      best: isReproduction && this.#isBetter(finished, tally.best) ? finished : tally.best,
+    }
+  }
+
+  /** A run with the very failure that is sought comes first, and then one with fewer faults. */
+  #isBetter(finished: FinishedRun, other: FinishedRun | undefined): boolean {
+    if (other === undefined) return true
+    const { failure, finding } = this.sought
+    const isExact = ({ run }: FinishedRun): number =>
+      Number(failuresIn(run).some((each) => isOwn(each, finding) && each.outcome === failure.outcome))
+    return (isExact(other) - isExact(finished) || finished.outcome.faults.begun - other.outcome.faults.begun) < 0
+  }
+
+  #isKept(finished: FinishedRun, isBest: boolean): boolean {
+    const { run } = finished
+    const isOnlySought = failuresIn(run).every((failure) => shows(failure, this.sought.finding))
+    if (!isOnlySought && this.#trials.isKept?.(finished)) return true
+    if (isBest && run.dir !== undefined) this.#dirs.add(run.dir)
+    return isBest
+  }
+}
+
+/** Whether a hit can be the reproducer, and most hits are deep. Otherwise they may come from a shallower bug. */
+export function isFaithful({ best, deepHits, hits }: Tally): boolean {
+  return best !== undefined && 2 * deepHits >= hits
+}
+
+/** The time of a tally. A simulated try counts with the start of real nodes, so both modes prefer the same plans. */
+export function costOf({ seconds, tries }: Tally, mode: Trials['mode']): number {
+  return seconds + (mode === 'sim' ? (tries * usualOverheadMs) / 1000 : 0)
+}
+
+/** A reproducer that fails within this time is quick, and a few passes of it fit into minutes. */
+export const quickMs = 30_000
+/** Real timing varies, and a longer main phase costs little beside the start of the nodes. */
+const shortestMeanMs = { sim: 250, real: 3_000 }
+
+/**
+ * The loop with a main phase that is long enough for most tries to fail: `times` the mean time to the violation. An
+ * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %.
+ */
+export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3): Loop {
+  const { earlyHits, hits, mainMs, tries } = tally
+  const { plan, roundMs = 0 } = loop
+  const isRepeating = plan.faults.length === 0 || roundMs > 0
+  const endsEarly = 2 * earlyHits >= hits
+  if (hits === 0 || !isRepeating || (hits === tries && !endsEarly)) return loop
+  // A few hits often underestimate the mean.
+  const meanMs = mainMs / (hits - 0.5)
+  // A failure that shows only after the main phase has no time, so its rate decides.
+  const wantedMs = endsEarly ? times * meanMs : (plan.durationMs * tries) / hits
+  const shortestMs = Math.max(times * shortestMeanMs[mode], roundMs)
+  const durationMs = roundedMs(Math.max(shortestMs, Math.min(wantedMs, longestMs(plan, meanMs))))
+  return { ...loop, plan: { ...plan, durationMs } }
+}
+
+/** Limits the main phase, because each pass of a proof takes all of it. */
+function longestMs({ durationMs }: Plan, meanMs: number): number {
+  const neededMs = 2.5 * meanMs
+  if (neededMs <= quickMs) return quickMs
+  // A slow failure gets the time that it needs, but no plan grows beyond twice that of a quick one.
+  const ceilingMs = Math.max(2 * quickMs, durationMs)
+  return Math.min(neededMs, ceilingMs)
+}

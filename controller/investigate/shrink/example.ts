@@ -1,0 +1,168 @@
+/** Turns a failed run into the reproducer of a finding: searches for a small plan, and stores a run of it with the facts. */
+
+import { basename } from 'node:path'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { isAmong } from '../../../results/findings/causes.ts'
+import { failuresOf, focusedOn, type RunFailure } from '../../../results/findings/failures.ts'
+import type { Example } from '../../../results/findings/finding.ts'
+import { isOwn } from '../../../results/findings/grouping.ts'
+import { hasRecurred } from '../../../results/findings/reproducers.ts'
+import { sizeOf } from '../../../results/findings/rows.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../../results/findings/wanted.ts'
+import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
+import type { RunWithoutHistory } from '../../../results/store/run.ts'
+import { linkLatest, writeOutcome } from '../../../results/store/store.ts'
+import { writeReport } from '../../../results/summaries/of-run.ts'
+import { repeatPlan } from '../../planning/inputs/repeat.ts'
+import type { OldCode } from '../../run/simulate/old-code.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
+import { storeSimulated } from '../../run/simulate/store-simulated.ts'
+import { nowOf } from '../try-plans.ts'
+import { type Search, type Shrunk, shrink } from './shrink.ts'
+
+/** The time to write the report of a real reproducer again. */
+const reportMs = 3_000
+
+/** A failed plan is simulated once before the search. Storing the result simulates that twice, once in a new process. */
+export const runsBesideSearch = 3
+
+/** A plan and the command that runs it. */
+export interface FailedPlan {
+  readonly plan: Plan
+  /** Absent if the command needs the file of a plan, which may be removed. The example has its own plan. */
+  readonly repeat: string | undefined
+  /** The code with which it fails. Default: today's. */
+  readonly oldCode?: OldCode | undefined
+  /** A run of it that can be stored. Without time for a search, it spares a simulation. */
+  readonly recorded?: SimulatedRun | undefined
+  /** The failure rate that earlier tries have measured. It is stored if there is no time for a search. */
+  readonly measured?: Shrunk | undefined
+}
+
+/**
+ * The failure of a stored run that belongs to `named`, or else that in its headline, with its finding in this directory of
+ * runs; `undefined` if it has none.
+ */
+export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
+  const failures = failuresOf(plan.system.name, outcome)
+  const failure =
+    (named && failures.find((each) => isOwn(each, named))) ??
+    (named && failures.find(({ explains }) => explains.some((each) => isAmong(each, [named.signature])))) ??
+    failures[0]
+  return failure && soughtOf(failure, readFindings(root))
+}
+
+/**
+ * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
+ * stored. Returns `undefined` if the plan does not fail again, which is a bug in the simulation, or if a search for a proof
+ * has measured no failure.
+ * `signal` ends the run before the search, which then rejects with `Interrupted`. A search that is interrupted later
+ * still stores its best plan.
+ */
+export async function simulatedExample(
+  { plan: given, repeat, oldCode, recorded, measured = { experiments: [] } }: FailedPlan,
+  sought: Sought,
+  { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
+): Promise<Example | undefined> {
+  const { trials } = search
+  const startMs = nowOf(trials)
+  const plan = oldCode?.planOf(given) ?? given
+  const first =
+    oldCode?.again ??
+    (search.forMs > 0 ? undefined : recorded) ??
+    (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
+  if (!hasFailure(plan, first.outcome, sought)) return undefined
+  const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
+  const shrunk: Shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : measured
+  if (search.isForProof && !hasRecurred(shrunk)) return undefined
+  const smallest = shrunk.hit?.plan ?? plan
+  // The old code has repeated its run in this process already.
+  const again = { ...(!shrunk.hit && { signal }), ...(oldCode && { repeats: 'never' as const }) }
+  const run = search.forMs > 0 ? await runSimulated(smallest, again) : first
+  if (!hasFailure(smallest, run.outcome, sought)) return undefined
+  const own = smallest === plan && repeat !== undefined ? { repeat } : {}
+  const outcome = withFacts(run.outcome, shrunk, 'sim')
+  const stored = oldCode?.withOwnName(smallest) ?? smallest
+  const { dir } = await storeSimulated(stored, { ...run, outcome }, { root: trials.root, oldCode, ...own })
+  const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
+  return search.isForProof ? { ...example, isShrunk: false } : example
+}
+
+/**
+ * Shrinks the plan of a failed run on real processes. Returns the run itself if no try fails again. Throws a `StoreError`
+ * if the report of the reproducer cannot be written.
+ */
+export async function realExample(
+  run: RunWithoutHistory & Pick<FailedPlan, 'measured'>,
+  sought: Sought,
+  search: Search,
+): Promise<Example> {
+  const forMs = search.forMs - reportMs
+  const shrunk = forMs > 0 ? await shrink(run, sought, { ...search, forMs }) : (run.measured ?? { experiments: [] })
+  const { hit } = shrunk
+  const dir = hit?.run.dir
+  if (run.measured && run.outcome) writeOutcome(run.dir, withFacts(run.outcome, shrunk, 'real'))
+  if (hit === undefined || dir === undefined)
+    return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, shrunk)
+  writeOutcome(dir, withFacts(hit.outcome, shrunk, 'real'))
+  writeReport(dir)
+  linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
+  return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
+}
+
+function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
+  return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
+}
+
+function withFacts(outcome: Outcome, shrunk: Shrunk, mode: Example['mode']): Outcome {
+  const { branch, experiments, failedTries, rate, signatures } = shrunk
+  if (rate === undefined && branch === undefined) return outcome
+  const failedSeeds = (failedTries ?? []).flatMap(({ isHit, seed }) => (isHit && mode === 'sim' ? seed : []))
+  const reproducer = {
+    hits: 0,
+    tries: 0,
+    ...rate,
+    ...(failedSeeds.length > 0 && { failedSeeds }),
+    ...(failedTries && { failedTries }),
+    ...(shrunk.keepsSeed && { keepsSeed: true }),
+    experiments,
+    ...(branch && { branch }),
+    ...signatures,
+  }
+  return { ...outcome, reproducer }
+}
+
+interface Failed {
+  readonly mode: Example['mode']
+  readonly plan: Plan
+  readonly outcome?: Outcome | undefined
+  readonly dir: string
+  /** Default: the command that runs the stored plan. */
+  readonly repeat?: string
+}
+
+/** A stored run as the reproducer of a finding. */
+export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { experiments: [] }): Example {
+  const { branch, experiments, hit, rate, secondsPerFailure } = shrunk
+  const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
+  // A search that aims at a broken rule may end with a milder outcome.
+  const isSought = (failure: RunFailure): boolean =>
+    reproduces(failure, sought) || (failure.layer === 'rule' && isOwn(failure, sought.finding))
+  const outcome = failed.outcome && focusedOn(plan.system.name, failed.outcome, isSought)
+  return {
+    mode,
+    plan,
+    run: basename(dir),
+    repeat,
+    cause: '',
+    ...(outcome && { title: headlineOf(outcome).title, cause: explanationOf(outcome), size: sizeOf(plan, outcome) }),
+    ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
+    isShrunk: hit !== undefined,
+    ...(rate && { rate }),
+    ...(branch && { branch }),
+    ...(secondsPerFailure !== undefined && { secondsPerFailure }),
+    ...(experiments.length > 0 && { experiments }),
+  }
+}

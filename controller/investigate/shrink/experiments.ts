@@ -1,0 +1,70 @@
+/** The last phase of a search: shows what a failure needs, by trying its reproducer with milder or fewer faults. */
+import { faultsOf } from '../../../nemesis/plan/plan.ts'
+import type { Rate } from '../../../results/findings/finding.ts'
+import type { Experiment, Variation } from '../../../results/store/experiments.ts'
+import { withoutKind, withTasks } from '../../planning/inputs/fewer-faults.ts'
+import { type Attempts, type Tally, untried } from './attempts.ts'
+import { chanceOfPasses } from './chance.ts'
+import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
+
+/** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
+const milder: Readonly<Record<string, string>> = { power: 'kill', kill: 'pause' }
+/** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer, or a try without one. */
+const mostTries = 12
+
+/** `rate` is that of the loop. Experiments for which no time is left are omitted. */
+export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts): Promise<Experiment[]> {
+  if (rate.hits === 0) return []
+  if (faultsOf(loop.plan).length === 0) return [{ type: 'no-faults', ...rate }]
+  const needsMore = ({ hits, passes, tries }: Tally): boolean =>
+    tries < mostTries && (attempts.mode === 'sim' || (hits === 0 && passes === tries && !isBeyondChance(passes, rate)))
+  const all = variationsOf(loop, attempts.mode).map(({ variation, varied }) => ({
+    variation,
+    loop: varied,
+    tally: untried,
+  }))
+  const left = [...all]
+  await attempts.sideBySide(loop, () => {
+    const next = left.shift()
+    return next && attempts.addUntil(next, (tally) => !needsMore(tally))
+  })
+  // A vacuous try, or one with another failure, says nothing about this one.
+  return all.flatMap(({ variation, tally: { hits, passes } }) => {
+    const isNeeded = hits === 0 && isBeyondChance(passes, rate)
+    return hits + passes > 0 ? [{ ...variation, hits, tries: hits + passes, ...(isNeeded && { isNeeded }) }] : []
+  })
+}
+
+/** Whether so many passes in a row differ from the rate (p < 0.05). */
+export function isBeyondChance(passes: number, rate: Rate): boolean {
+  return chanceOfPasses(passes, rate) < 0.05
+}
+
+/** One for each kind of fault. Those with a milder fault say most, so they come first. */
+function variationsOf(loop: Loop, mode: Attempts['mode']): { readonly variation: Variation; readonly varied: Loop }[] {
+  const kinds = [...new Set(faultsOf(loop.plan).map(({ fault }) => fault))]
+  const all = kinds.map((fault): { variation: Variation; varied: Loop } => {
+    const replacement = Object.hasOwn(milder, fault) ? milder[fault] : undefined
+    const varied = replacement === undefined ? undefined : replaced(loop, fault, replacement)
+    return replacement !== undefined && varied !== undefined && canRun(varied, mode)
+      ? { variation: { type: 'instead', fault, replacement }, varied }
+      : { variation: { type: 'without', fault }, varied: { ...loop, plan: withoutKind(loop.plan, fault) } }
+  })
+  const isMilder = ({ variation }: (typeof all)[number]): number => Number(variation.type === 'instead')
+  const isImplied = all.length === 1 && all[0]?.variation.type === 'without'
+  const none = isImplied ? [] : [{ variation: { type: 'no-faults' } as const, varied: withoutFaults(loop) }]
+  return [...all.sort((a, b) => isMilder(b) - isMilder(a)), ...none]
+}
+
+function replaced(loop: Loop, kind: string, fault: string): Loop {
+  const plan = withTasks(loop.plan, (tasks) =>
+    tasks.map((task) => ('fault' in task && task.fault === kind ? { ...task, fault } : task)),
+  )
+  const { faults, scenarios } = plan
+  const list = (scenarios?.list ?? []).map((scenario) => ({
+    ...scenario,
+    steps: scenario.steps.map((step) => (step.step === 'begin' && step.fault === kind ? { ...step, fault } : step)),
+  }))
+  const timed = faults.map((each) => (each.fault === kind ? { ...each, fault } : each))
+  return withScenarios(changed(loop, { ...plan, faults: timed }), list)
+}

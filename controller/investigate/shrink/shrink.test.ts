@@ -1,0 +1,310 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { failuresOf } from '../../../results/findings/failures.ts'
+import { failuresIn } from '../../../results/findings/grouping.ts'
+import { soughtOf } from '../../../results/findings/wanted.ts'
+import { illegalRun } from '../../../results/store/examples.fixture.ts'
+import type { OutcomeName } from '../../../results/store/outcome.ts'
+import { problemsOf } from '../../../results/store/problems.ts'
+import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { type FinishedRun, simulate } from '../../run/parallel/finished-run.ts'
+import { runSimulated } from '../../run/simulate/simulate.ts'
+import { asIfReal, trialsWith } from '../trials.fixture.ts'
+import { keepingOthers, type Trials, withSeed } from '../try-plans.ts'
+import { Attempts } from './attempts.ts'
+import { branchOf } from './branch.ts'
+import { isBeyondChance } from './experiments.ts'
+import { type Progress, shrink } from './shrink.ts'
+
+const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
+const plan = planOf({ isVaried: false, durationMs: 60_000, seed: '1', isSimulated: true })
+const forMs = Number.POSITIVE_INFINITY
+const has = (tried: Plan, kind: string): boolean => faultsOf(tried).some(({ fault }) => fault === kind)
+
+/** Trials of a system that gets stuck exactly if the plan meets the condition. */
+function stuckIf(isStuck: (plan: Plan) => boolean): Trials {
+  return trialsWith((tried) => (isStuck(tried) ? 'stuck' : 'valid'))
+}
+
+/** Changes each finished run of the trials. */
+function changing(trials: Trials, change: (finished: FinishedRun) => FinishedRun): Trials {
+  const doRuns: Trials['doRuns'] = async (options) =>
+    trials.doRuns?.({ ...options, onFinished: (finished) => options.onFinished(change(finished)) })
+  return { ...trials, doRuns }
+}
+
+test.each<[string, (plan: Plan) => boolean, object]>([
+  [
+    'everything, if the system always fails',
+    () => true,
+    { faults: [], clients: 1, durationMs: 500, system: { nodes: 3 }, workload: { options: { keys: 1, rate: 1 } } },
+  ],
+  [
+    'all faults but the one that matters, which becomes short and early',
+    (tried) => has(tried, 'kill'),
+    { faults: [{ fault: 'kill', forMs: 100 }], clients: 1, system: { nodes: 3 } },
+  ],
+  [
+    'all faults but two that only fail together',
+    (tried) => has(tried, 'kill') && has(tried, 'partition'),
+    { faults: [{ forMs: 100 }, { forMs: 100 }] },
+  ],
+  [
+    'nothing that the failure needs',
+    ({ clients, durationMs }) => clients >= 3 && durationMs >= 7_500,
+    { clients: 3, durationMs: 7_500 },
+  ],
+])('leaves out %s', async (_what, isStuck, smallest) => {
+  expect(plan.faults.length).toBeGreaterThan(5)
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })
+  expect(hit?.plan).toMatchObject(smallest)
+  expect(rate).toEqual({ hits: 20, tries: 20 })
+})
+
+test('a plan that fails with one of fifty seeds does not replace one that always fails', async () => {
+  const isStuck = ({ faults, seed }: Plan): boolean => faults.length > 2 || seed.endsWith('50') || seed.endsWith('00')
+  const { hit } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })
+  expect(hit?.plan.faults).toHaveLength(3)
+})
+
+test('a simulated plan that fails only with its own seed shrinks with that seed', async () => {
+  const trials = stuckIf((tried) => tried.seed === plan.seed && tried.clients > 1 && has(tried, 'kill'))
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials })
+  expect(hit?.plan).toMatchObject({ seed: plan.seed, faults: [{ fault: 'kill' }], clients: 2 })
+  expect(rate?.hits).toBe(0)
+})
+
+test('the rate comes from tries that did not choose the plan', async () => {
+  let phase: Progress['phase'] = 'locate'
+  let runs = 0
+  const trials = stuckIf(() => phase !== 'rate' || ++runs % 50 === 0)
+  const onProgress = (progress: Progress): void => {
+    phase = progress.phase
+  }
+  expect((await shrink({ plan }, stuck, { forMs, trials, onProgress })).rate).toEqual({ hits: 3, tries: 150 })
+})
+
+test('a search for a proof removes nothing from a loop that fails, and ends when more hits would save no pass', async () => {
+  const phases = new Map<string, number>()
+  const onProgress = ({ phase, tries }: Progress): unknown => phases.set(phase, tries)
+  const found = await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress, isForProof: true })
+  expect(Object.fromEntries(phases)).toEqual({ locate: 3, rate: 8, experiments: 8 })
+  expect(found).toMatchObject({
+    rate: { hits: 5, tries: 5 },
+    experiments: [],
+    hit: { plan: { clients: plan.clients } },
+  })
+  expect(found.failedTries?.map(({ seed }) => seed)).toEqual(['try-4', 'try-5', 'try-6', 'try-7', 'try-8'])
+})
+
+test.each([
+  ['ends soon after its hits, if they all came early', 1_000, 3_000],
+  ['becomes no longer if they came late', 59_000, 60_000],
+])('the plan for a proof %s', async (_what, atMs, durationMs) => {
+  const problem = {
+    type: 'recovery',
+    outcome: 'stuck',
+    name: 'stuck',
+    cause: '',
+    count: 1,
+    timesUs: [atMs * 1000],
+  } as const
+  let runs = 0
+  const trials = changing(
+    stuckIf(() => ++runs % 3 !== 0),
+    (finished) => ({ ...finished, outcome: { ...finished.outcome, problems: [problem] } }),
+  )
+  const { hit } = await shrink({ plan }, stuck, { forMs, trials, isForProof: true })
+  expect(hit?.plan.durationMs).toBe(durationMs)
+})
+
+test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', async () => {
+  const kill = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }
+  const older: Plan = { ...plan, system: { ...plan.system, nodes: 3 }, durationMs: 500, faults: [kill] }
+  const { hit } = await shrink({ plan: older }, stuck, { forMs, trials: stuckIf((tried) => has(tried, 'kill')) })
+  const victims = async (reproducer: Plan) => {
+    const seeds = Array.from({ length: 20 }, (_none, at) => `seed ${at}`)
+    const runs = await Promise.all(seeds.map((seed) => runSimulated(withSeed(reproducer, seed))))
+    return new Set(runs.flatMap(({ evidence }) => evidence[0]?.resolved?.nodes)).size
+  }
+  expect([await victims(hit!.plan), await victims(older)]).toEqual([3, 1])
+})
+
+test('the first phase is reported before its first try, which may take long', async () => {
+  const seen: Progress[] = []
+  await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress: (now) => seen.push(now) })
+  expect(seen[0]).toMatchObject({ phase: 'locate', tries: 0 })
+})
+
+test('without time left, or after a Ctrl-C, nothing is tried', async () => {
+  const trials = stuckIf(() => expect.fail('there is no time'))
+  expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [] })
+  const interrupted = { ...trials, signal: AbortSignal.abort() }
+  expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [] })
+})
+
+test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
+  ['no fault', () => 'stuck', [{ type: 'no-faults', hits: 20, tries: 20 }]],
+  [
+    'a kill',
+    (tried) => (has(tried, 'kill') ? 'stuck' : 'valid'),
+    [
+      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 12, isNeeded: true },
+      { type: 'no-faults', hits: 0, tries: 12, isNeeded: true },
+    ],
+  ],
+  ['a partition, if the tries without one are vacuous', (tried) => (has(tried, 'partition') ? 'stuck' : 'vacuous'), []],
+])('the experiments of a failure that needs %s', async (_what, outcomeOf, expected) => {
+  expect((await shrink({ plan }, stuck, { forMs, trials: trialsWith(outcomeOf) })).experiments).toEqual(expected)
+})
+
+test.each([
+  [1, 5, 5, false],
+  [2, 5, 5, true],
+  [3, 4, 5, false],
+  [4, 4, 5, true],
+  [12, 1, 20, false],
+])('whether %i passes differ from %i hits in %i tries', (passes, hits, tries, isBeyond) => {
+  expect(isBeyondChance(passes, { hits, tries })).toBe(isBeyond)
+})
+
+test('tries stop ending early if another failure keeps ending them', async () => {
+  const hidden = trialsWith(({ endsAtViolation }) => (endsAtViolation ? 'node-crash' : 'stuck'))
+  const trials = changing(hidden, (finished) => (finished.plan.endsAtViolation ? { ...finished, mainMs: 1 } : finished))
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials })
+  expect([hit?.plan.endsAtViolation, rate]).toEqual([undefined, { hits: 20, tries: 20 }])
+})
+
+test('only the reproducer and the runs of other findings keep their files', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-shrink-'))
+  const outcomes = trialsWith((tried) =>
+    tried.seed === 'try-1' ? 'node-crash' : has(tried, 'kill') ? 'stuck' : 'valid',
+  )
+  const trials = changing(outcomes, (finished) => {
+    const dir = join(root, finished.plan.seed)
+    mkdirSync(dir)
+    return { ...finished, run: { ...finished.run, dir } }
+  })
+  try {
+    const { hit } = await shrink({ plan }, stuck, { forMs, trials: { ...trials, mode: 'real', isKept: () => true } })
+    expect(existsSync(hit?.run.dir ?? '')).toBe(true)
+    expect(readdirSync(root).sort()).toEqual(['try-1', hit?.plan.seed].sort())
+  } finally {
+    rmSync(root, { recursive: true })
+  }
+})
+
+test.each([
+  ['leader-local-read', 'v2-4', 300],
+  ['vote-length-only', 'v2-6', 100],
+  // A power cut came long after its write was lost.
+  ['commit-minority', 'v2-103', 100],
+])(
+  'a blind failure of %s shrinks to one scenario within the time of real runs',
+  { tags: ['slow'] },
+  async (bug, seed, seconds) => {
+    const runs = simulatedRuns({ system: 'raft-kv-blind', systemOptions: { bug }, seed }, 1)
+    const failed = await simulate(runs.at(0))
+    const trials = asIfReal()
+    const { hit, rate } = await shrink(failed, soughtOf(failuresIn(failed.run)[0]!), { forMs: seconds * 1000, trials })
+    expect(trials.nowMs()).toBeLessThanOrEqual(seconds * 1000)
+    expect(failed.outcome.faults.begun).toBeGreaterThan(20)
+    expect(hit?.plan.scenarios?.list).toHaveLength(1)
+    expect(hit?.outcome.faults.begun).toBeLessThanOrEqual(6)
+    expect(rate?.hits).toBeGreaterThanOrEqual(0.8 * (rate?.tries ?? Number.NaN))
+  },
+)
+
+test('a search on real processes keeps as many tries running as it has jobs', async () => {
+  const { doRuns: atOnce, ...trials } = trialsWith((tried) => (has(tried, 'kill') ? 'stuck' : 'valid'))
+  let running = 0
+  const most: Record<string, number> = {}
+  let phase = ''
+  const doRuns: Trials['doRuns'] = async (options) => {
+    most[phase] = Math.max(most[phase] ?? 0, ++running)
+    await new Promise(setImmediate)
+    await atOnce(options)
+    running--
+  }
+  const onProgress = (progress: Progress) => {
+    phase = progress.phase
+  }
+  const search = { forMs: 1e9, onProgress, trials: { ...trials, mode: 'real', jobs: 3, doRuns } } as const
+  const { hit, rate, experiments } = await shrink({ plan }, stuck, search)
+  expect(hit?.plan.faults.map(({ fault }) => fault)).toEqual(['kill'])
+  expect(rate).toEqual({ hits: 5, tries: 5 })
+  expect(experiments).toMatchObject([
+    { fault: 'kill', isNeeded: true },
+    { type: 'no-faults', isNeeded: true },
+  ])
+  expect(most).toMatchObject({ reduce: 3, rate: 3, experiments: 2 })
+})
+
+test('tries end at a broken rule only if its symptom came much later', { tags: ['slow'] }, async () => {
+  const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
+  const whole = planOf({ ...system, isVaried: true, hasScenarios: true, seed: 'v2-1001', isSimulated: true })
+  const failed = await simulate({ id: '1', mode: 'sim', group: '', plan: whole })
+  const sought = soughtOf(failuresIn(failed.run)[0]!)
+  expect(sought.failure).toMatchObject({ outcome: 'illegal', layer: 'rule' })
+  const endsAtRule = async (lateUs: number): Promise<unknown[]> => {
+    const timesUs = [failed.outcome.invariant!.timeUs + lateUs]
+    const problems = failed.outcome.problems!.map((each) => (each.type === 'rule' ? each : { ...each, timesUs }))
+    const ends = new Set<unknown>()
+    const trials = stuckIf(({ endsAtBrokenRule }) => !ends.add(endsAtBrokenRule))
+    await shrink({ ...failed, outcome: { ...failed.outcome, problems } }, sought, {
+      forMs,
+      trials: { ...trials, mode: 'real' },
+    })
+    return [...ends]
+  }
+  expect([await endsAtRule(16e6), await endsAtRule(1e5)]).toEqual([[true], [undefined]])
+})
+
+test('a simulated try reports another failure, whose cause then never counts as a symptom', async () => {
+  const read = {
+    signature: 'raft-kv/illegal/stale-read',
+    outcome: 'illegal',
+    layer: 'read',
+    symptoms: [],
+    explains: [],
+  } as const
+  const write = { ...read, signature: 'raft-kv/illegal/missing-write', layer: 'write' } as const
+  let count = 0
+  const trials = changing(
+    stuckIf(() => true),
+    (finished) => {
+      const failures = [++count % 4 === 1 ? { ...read, isBeforeFaults: count === 1 } : write]
+      return { ...finished, run: { ...finished.run, failures } }
+    },
+  )
+  const reported: string[] = []
+  const isKept = keepingOthers([], ({ plan }) => reported.push(plan.seed))
+  const { rate, signatures } = await shrink({ plan }, soughtOf(write), { forMs, trials: { ...trials, isKept } })
+  expect(reported).toEqual(['try-1'])
+  expect([rate, signatures]).toEqual([
+    { hits: 15, tries: 20 },
+    { counted: [write.signature], others: [read.signature] },
+  ])
+})
+
+test('a failure that shows after the main phase is branched at the earliest moment from which it recurs', async () => {
+  const outcome = illegalRun().outcome!
+  const problems = problemsOf(outcome).map((problem) => ({ ...problem, timesUs: [65e6] }))
+  const failures = failuresOf('raft-kv', outcome)
+  const trials = changing(
+    stuckIf(() => false),
+    (finished) => {
+      const keepsDamage = finished.plan.world?.branches?.some(({ atMs }) => atMs >= 63_000)
+      return keepsDamage ? { ...finished, run: { ...finished.run, failures }, branchFingerprint: 'kept' } : finished
+    },
+  )
+  const attempts = new Attempts(soughtOf(failures[0]!), trials, { forMs, onTry() {} })
+  expect(await branchOf({ plan, outcome: { ...outcome, problems } }, attempts)).toMatchObject({
+    hit: { plan: { world: { branches: [{ atMs: 63_500 }] } } },
+    facts: { rate: { hits: 6, tries: 6 }, fingerprint: 'kept' },
+  })
+})

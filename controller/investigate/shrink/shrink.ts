@@ -1,0 +1,252 @@
+/**
+ * The search for a reproducer, in simulation and on real processes. It has these phases:
+ *
+ * 1. `locate` loops the faults around the moment of the damage, until one loop fails quickly.
+ * 2. `reduce` removes steps, nodes, clients and keys.
+ * 3. New tries measure the rate of the result. The tries that chose it would overstate the rate.
+ * 4. `branchOf` raises the rate of a simulated failure that is still rare.
+ * 5. `experimentsOn` shows which faults the failure needs.
+ */
+import { faultsOf } from '../../../nemesis/plan/plan.ts'
+import type { Rate } from '../../../results/findings/finding.ts'
+import { isRare } from '../../../results/findings/reproducers.ts'
+import type { Sought } from '../../../results/findings/wanted.ts'
+import { plural } from '../../../results/report/wording/figures.ts'
+import type { BranchFacts, Experiment, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import type { Trials } from '../try-plans.ts'
+import { Attempts, type Counting, fitted, type Measured, untried } from './attempts.ts'
+import { type Branched, branchOf } from './branch.ts'
+import { isShortestProof, mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
+import { experimentsOn } from './experiments.ts'
+import { aimsAtRule, type FailedRun, firstPlanMs, isAmbiguous } from './focus.ts'
+import { locate } from './locate.ts'
+import { changed, type Loop, roundedMs } from './loop.ts'
+import { reduce } from './reduce.ts'
+
+export interface Search {
+  readonly trials: Trials
+  /** A hard limit for all phases together. With 0, the plan stays as it is. */
+  readonly forMs: number
+  /** Called after each try, and when a phase begins. */
+  readonly onProgress?: (progress: Progress) => void
+  /** Looks for the shortest proof of a fix instead of the smallest plan, and skips phases 2 and 5. Default: false. */
+  readonly isForProof?: boolean
+  /** The start of the seeds of the tries. Default: `try`. */
+  readonly seedPrefix?: string
+  /** The tries go on after a failure, because other failures of the store would hide this one. Default: false. */
+  readonly runsToEnd?: boolean
+}
+
+export interface Progress {
+  readonly phase: keyof typeof phases
+  readonly tries: number
+  /** The smallest loop that is known to fail. */
+  readonly loop: Loop
+}
+
+export interface Shrunk {
+  /** The best run of the smallest plan. The files of a real one are kept. Absent if no try reproduced the failure. */
+  readonly hit?: FinishedRun
+  /** That of the plan of `hit`, or else of the original plan. Absent if no time was left to measure it. */
+  readonly rate?: Rate
+  readonly failedTries?: readonly FailedTry[]
+  readonly secondsPerFailure?: number
+  readonly branch?: BranchFacts
+  readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
+  readonly keepsSeed?: boolean
+  readonly experiments: readonly Experiment[]
+}
+
+const phases = {
+  locate: 'looking for the faults that cause it',
+  reduce: 'making the plan smaller',
+  rate: 'measuring how often it fails',
+  branch: 'looking for a moment from which it fails often',
+  experiments: 'testing which faults it needs',
+}
+
+/** The shares of the time after which the first phase ends: with a loop that fails slowly, and without any. */
+const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
+/** The largest shares of the time that are set aside for the last two phases. */
+const lateShares = { rate: 0.4, experiments: 0.25, simulated: 0.3 }
+/** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
+const lateTries = { frequent: 12, rare: 30 }
+/** The share of the remaining time after which a low rate leads to a branch. */
+const firstRateShare = 0.4
+/** A simulated plan gets a branch if its proof would need more passes. */
+const affordablePasses = 20
+/** The margin of a plan for a proof, beyond the latest of its few hits. */
+const afterHit = { factor: 1.5, ms: 1_500 }
+const rateTries = { sim: 20, real: 5 }
+/** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
+const rare = { hits: 3, tries: 500 }
+
+/** Whether the tries so far, with those in progress, are enough for a rate. */
+type IsKnown = (rate: Rate) => boolean
+
+const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
+  real: ({ tries }) => tries >= rateTries.real,
+  sim: ({ hits, tries }) => tries >= rateTries.sim && (hits >= rare.hits || tries >= rare.tries),
+}
+const isKnownForProof: IsKnown = (rate) => rate.hits >= proofHits || isShortestProof(rate) || rate.tries >= rare.tries
+
+export async function shrink(failed: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
+  const { trials, forMs, onProgress, isForProof = false, runsToEnd, seedPrefix } = search
+  const { mode } = trials
+  // A plan that always hits the same node would pass after a fix for only that node. Real tries are too few to vary it.
+  const run = mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed
+  let phase: Progress['phase'] = 'locate'
+  let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
+  const report = (): void => onProgress?.({ phase, tries: attempts.count, loop: smallest.loop })
+  const enter = (next: Progress['phase']): void => {
+    phase = next
+    report()
+  }
+  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, runsToEnd, seedPrefix, onTry: report })
+  const startMs = attempts.nowMs
+  let hit: FinishedRun | undefined
+  try {
+    enter('locate')
+    const { any, better } = locateShares[mode]
+    // A proof has no phase that could improve a loop later.
+    const betterShare = isForProof && mode === 'sim' ? any : better
+    const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + any * forMs, isForProof }
+    smallest = (await locate(run, attempts, limits)) ?? smallest
+
+    if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest, mode, firstPlanMs(run, sought)) }
+    else {
+      enter('reduce')
+      smallest = await reduce(smallest, attempts, {
+        untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
+        onSmaller: (smaller) => {
+          smallest = smaller
+          report()
+        },
+      })
+    }
+
+    enter('rate')
+    attempts.settle()
+    smallest = withinTime(smallest, attempts)
+    const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
+    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
+    await measureRate(counting, attempts, { isKnown })
+    const { loop, tally } = counting
+    hit = branched?.hit ?? tally.best ?? smallest.tally.best
+    const found = {
+      ...(hit && { hit }),
+      ...(branched && { branch: branched.facts }),
+      ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
+    }
+    // An earlier hit may have had a shorter plan than the one that was measured.
+    const isOverstated = tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < loop.plan.durationMs
+    if (tally.tries === 0 || isOverstated) return { ...found, experiments: [] }
+    const rate = { hits: tally.hits, tries: tally.tries }
+
+    enter('experiments')
+    const experiments = isForProof ? [] : await experimentsOn(loop, rate, attempts)
+    const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
+    return { ...found, rate, failedTries: tally.failedTries, ...speed, experiments }
+  } finally {
+    attempts.finish(hit)
+  }
+}
+
+/** `making the plan smaller: 12 tries, 3 faults in the plan`. */
+export function progressText({ loop, phase, tries }: Progress): string {
+  return `${phases[phase]}: ${plural(tries, 'try', 'tries')}, ${plural(faultsOf(loop.plan).length, 'fault')} in the plan`
+}
+
+/** A search that aims at a broken rule accepts a reproducer in which clients notice nothing. */
+function aimOf(run: FailedRun, sought: Sought): Sought {
+  const outcome = aimsAtRule(run, sought) ? 'invariant' : sought.failure.outcome
+  return { ...sought, failure: { ...sought.failure, outcome }, isAmbiguous: isAmbiguous(run, sought) }
+}
+
+/** The share of the time that the rate and a few passes of experiments will take. */
+function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
+  if (attempts.mode === 'sim') {
+    const tries = isRare(tally) ? lateTries.rare : lateTries.frequent
+    return Math.max(lateShares.simulated, (tries * attempts.passMs(loop)) / forMs)
+  }
+  const jobs = attempts.jobs(loop)
+  const rateMs = (Math.ceil(rateTries.real / jobs) * tally.seconds * 1000) / Math.max(1, tally.tries)
+  const experimentsMs = (jobs === 1 ? 3 : 2) * attempts.passMs(loop)
+  return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
+}
+
+/**
+ * Each pass takes the whole main phase, so a loop ends soon after its latest hit. A single hit says little, so the failed
+ * run then counts as a second one. A longer loop needs fewer passes, which pays only for the slow start of real nodes.
+ */
+function quickestToProve(measured: Measured, mode: Trials['mode'], failedAtMs: number): Loop {
+  const { loop, tally } = measured
+  const latestMs = Math.max(...tally.hitsMs, tally.hits < 2 ? failedAtMs : 0)
+  const enoughMs = roundedMs(afterHit.factor * latestMs + afterHit.ms)
+  const mayGrow = mode === 'real' && tally.hits < tally.tries && enoughMs >= loop.plan.durationMs
+  const fit = isRare(tally) ? loop : fitted(measured, 'sim', 2)
+  if (mayGrow || tally.hits === 0) return fit
+  return changed(loop, { durationMs: Math.min(enoughMs, fit.plan.durationMs, loop.plan.durationMs) })
+}
+
+/** Takes back as much of a longer duration as would leave no time for two passes. */
+function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
+  if (attempts.mode === 'sim') return { loop, tally }
+  const triedMs = tally.last?.plan.durationMs ?? loop.plan.durationMs
+  const affordableMs = roundedMs((attempts.endMs - attempts.nowMs) / 2 - attempts.overheadMs)
+  return { tally, loop: changed(loop, { durationMs: Math.min(loop.plan.durationMs, Math.max(triedMs, affordableMs)) }) }
+}
+
+interface RatePhase {
+  readonly run: FailedRun
+  readonly attempts: Attempts
+  readonly enter: (phase: Progress['phase']) => void
+  readonly isForProof: boolean
+  readonly isKnown: IsKnown
+}
+
+/** Begins to measure a simulated loop, and branches it if its rate is low. Returns the tries with new seeds so far. */
+async function branchIfRare(
+  { loop, tally }: Measured,
+  { run, attempts, enter, isForProof, isKnown }: RatePhase,
+): Promise<{ counting: Counting; branched?: Branched }> {
+  const counting: Counting = { loop, tally: untried }
+  if (attempts.mode === 'real') return { counting }
+  // A proof needs hits with new seeds anyway, and the fix may change the run before its branch.
+  if (isForProof || !isRare(tally)) {
+    await measureRate(counting, attempts, { isKnown, untilMs: attempts.afterShare(firstRateShare) })
+    if (!needsBranch(counting.tally, { isForProof })) return { counting }
+  }
+  const { best } = counting.tally
+  enter('branch')
+  const branched = await branchOf(best ?? tally.best ?? run, attempts)
+  enter('rate')
+  if (branched === undefined) return { counting }
+  // An earlier hit may have had another duration than the loop, and both rates must be those of one plan.
+  const isSamePlan = branched.hit.plan.durationMs === loop.plan.durationMs
+  return { branched, counting: isSamePlan ? counting : { loop: { plan: branched.hit.plan }, tally: untried } }
+}
+
+function needsBranch(rate: Rate, { isForProof }: { isForProof: boolean }): boolean {
+  const { hits, tries } = rate
+  if (hits === 0) return tries > 0
+  // The measurement for a proof goes on, which lowers the passes of a frequent failure.
+  if (isForProof) return isRare(rate) && simulatedPassesNeeded(rate) > mostPassesWithoutBranch
+  return hits < tries && passesNeeded(rate) > affordablePasses
+}
+
+async function measureRate(
+  counting: Counting,
+  attempts: Attempts,
+  { isKnown, untilMs = attempts.endMs }: { isKnown: IsKnown; untilMs?: number },
+): Promise<void> {
+  let hasTime = true
+  const add = async (): Promise<void> => {
+    if (!(await attempts.add(counting, { untilMs }))) hasTime = false
+  }
+  await attempts.sideBySide(counting.loop, (running) => {
+    const { hits, tries } = counting.tally
+    return hasTime && !isKnown({ hits, tries: tries + running }) ? add() : undefined
+  })
+}

@@ -1,0 +1,198 @@
+/** Runs plans until enough of them have failed as expected: to shrink a plan, to measure a rate, or to catch a known bug. */
+import { rmSync } from 'node:fs'
+import { basename } from 'node:path'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
+import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
+import { failuresIn } from '../../results/findings/grouping.ts'
+import type { Layer } from '../../results/findings/relation.ts'
+import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
+import type { FailedTry } from '../../results/store/experiments.ts'
+import { isFailure, outcomes } from '../../results/store/outcome.ts'
+import { doRunsHere, type RunsOptions } from '../run/parallel/do-runs.ts'
+import type { FinishedRun } from '../run/parallel/finished-run.ts'
+
+/** Where and how plans are tried. */
+export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | 'jobs'> {
+  /** Asked after each try, also a simulated one. Says whether its files stay. Default: they are removed. */
+  readonly isKept?: (finished: FinishedRun) => boolean
+  /** Default: `doRunsHere`. */
+  readonly doRuns?: (options: RunsOptions) => Promise<void>
+  /** The clock of all time limits. Default: `performance.now`. */
+  readonly nowMs?: () => number
+}
+
+export interface Tried {
+  /** In the order of the plans. Their ids count from 1. */
+  readonly hits: readonly FinishedRun[]
+  /** Number of runs that have ended. Those that Ctrl-C or the time limit interrupted do not count. */
+  readonly tries: number
+}
+
+export interface TryOptions {
+  readonly isHit: (finished: FinishedRun) => boolean
+  /** Asked before each run, with the number of runs in progress. Default: all plans are run. */
+  readonly isOver?: (tried: Tried, running: number) => boolean
+  /**
+   * A hard limit. No real run begins that could not pass within it, as counting only the quick failures would overstate
+   * a rate. A run that is still in progress is stopped. Default: no limit.
+   */
+  readonly forMs?: number
+  /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
+  readonly overheadMs?: number
+  /** Called after each run, while its files still exist. */
+  readonly onTry?: (finished: FinishedRun, isHit: boolean) => void
+  /** The files of the first hit on real processes for which this is true stay. Default: none stay. */
+  readonly keepsHit?: (finished: FinishedRun) => boolean
+}
+
+export const usualOverheadMs = 5_000
+/** An interrupted real run needs this time to stop its nodes and to check its history. */
+const stopMs = 2_000
+/** Longer delays overflow the timers of Node.js. */
+export const longestTimerMs = 2 ** 31 - 1
+
+export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: TryOptions): Promise<Tried> {
+  const { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false, onTry } = options
+  const { mode, root, jobs, isKept = () => false } = trials
+  const left = plans[Symbol.iterator]()
+  const hits: FinishedRun[] = []
+  let tries = 0
+  let given = 0
+  let { overheadMs = usualOverheadMs } = options
+  const endMs = nowOf(trials) + forMs
+  const fits = (plan: Plan): boolean => mode === 'sim' || nowOf(trials) + plan.durationMs + overheadMs + stopMs <= endMs
+  const timeUp = new AbortController()
+  const isTimed = (mode === 'real' || trials.nowMs === undefined) && forMs < longestTimerMs
+  const timer = isTimed
+    ? setTimeout(() => timeUp.abort(), Math.max(0, forMs - (mode === 'real' ? stopMs : 0)))
+    : undefined
+  const signal = AbortSignal.any([trials.signal, timeUp.signal])
+  await (trials.doRuns ?? doRunsHere)({
+    mode,
+    root,
+    signal,
+    jobs,
+    removesInterrupted: true,
+    next() {
+      if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
+      const { value: plan } = left.next()
+      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan, isTry: true } : undefined
+    },
+    onFinished(finished) {
+      tries++
+      const hasHit = isHit(finished)
+      if (hasHit) hits.push(finished)
+      overheadMs = overheadOf(finished) ?? overheadMs
+      onTry?.(finished, hasHit)
+      const { dir } = finished.run
+      const stays = hits.find(keepsHit) === finished || isKept(finished)
+      if (dir !== undefined && !stays) rmSync(dir, { recursive: true, force: true })
+    },
+  }).finally(() => clearTimeout(timer))
+  return { hits: hits.sort((a, b) => Number(a.run.id) - Number(b.run.id)), tries }
+}
+
+export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
+  return nowMs?.() ?? performance.now()
+}
+
+/** The time that a run took beyond its main phase. A failed run may have waited in vain for the recovery, or skipped its sweep. */
+export function overheadOf({ plan, run }: FinishedRun): number | undefined {
+  return isFailure(run.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
+}
+
+/** The 420 rotations divide evenly among any number of nodes up to seven. */
+const mostRotation = 419
+
+/** The same settings and faults with other operations and timings, and on other nodes if the plan has a rotation. */
+export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
+  const { seed: _seed, branches: _branches, ...others } = world ?? {}
+  const isRedrawn = plan.rotation !== undefined && seed !== plan.seed
+  const rotation = isRedrawn && { rotation: seededRandom(seed).fork('rotation').between(0, mostRotation) }
+  return { ...plan, seed, ...rotation, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
+}
+
+/** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */
+export function endingAtViolation(plan: Plan): Plan {
+  return { ...plan, endsAtViolation: true }
+}
+
+/** The same plan, with its whole main phase even after a failure. */
+export function runningToEnd(plan: Plan): Plan {
+  return { ...withUsualEnd(plan), ...(plan.hasOpenPace && { endsAtBrokenRule: false }) }
+}
+
+export function withUsualEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
+  return plan
+}
+
+/**
+ * The same plan, for tries of a failure in this layer. A crash or a broken rule shows by itself, so these tries need not
+ * wait for minutes until a crashed cluster serves again.
+ */
+export function hurriedFor(layer: Layer | undefined, { hurriesAfterCrash: _hurries, ...plan }: Plan): Plan {
+  return plan.hasOpenRecovery && (layer === 'crash' || layer === 'rule') ? { ...plan, hurriesAfterCrash: true } : plan
+}
+
+/** Whether the main phase of a run has ended before its time. */
+export function isCutShort({ mainMs, outcome }: FinishedRun): boolean {
+  return mainMs !== undefined || outcome.isInterrupted === true
+}
+
+/** What a rate keeps of a try. */
+export function failedTryOf(finished: FinishedRun, isHit: boolean): FailedTry {
+  return {
+    seed: finished.plan.seed,
+    failures: kindsOf(failuresIn(finished.run)).map(({ layer: _layer, ...kind }) => kind),
+    ...(isHit && { isHit }),
+    ...(isCutShort(finished) && { isCutShort: true }),
+  }
+}
+
+/** A try is a hit if it shows this finding, under any symptom. */
+export function showing(wanted: Wanted): TryOptions['isHit'] {
+  return ({ run }) => failuresIn(run).some((failure) => shows(failure, wanted))
+}
+
+/** A try is a hit if it can be the reproducer of this failure. */
+export function reproducing(sought: Sought): TryOptions['isHit'] {
+  return ({ run }) => failuresIn(run).some((failure, _at, all) => reproduces(failure, sought, all))
+}
+
+/** A hit may have another name than its finding, and must not be kept as a second one. */
+export function keepingOnlyMisses(trials: Trials, isHit: TryOptions['isHit']): Trials {
+  return { ...trials, isKept: (finished) => !isHit(finished) && trials.isKept?.(finished) === true }
+}
+
+const whileShrinking = 'while shrinking'
+
+/**
+ * A search for one failure may find others. Keeps the first run of each cause that is not in `known`, and passes it
+ * to `onOther`.
+ */
+export function keepingOthers(
+  known: readonly Wanted[],
+  onOther: (finished: FinishedRun, others: readonly RunFailure[]) => void,
+): (finished: FinishedRun) => boolean {
+  const seen = [...known]
+  return (finished) => {
+    const { plan, run } = finished
+    // A node may need a restart after a disk error, and the search may have removed that restart from the plan.
+    if (run.outcome === 'stuck' && hasDiskErrors(plan)) return false
+    const others = failuresIn(run).filter(
+      (failure) => outcomes[failure.outcome].exitCode === 1 && !seen.some((wanted) => shows(failure, wanted)),
+    )
+    if (others.length === 0) return false
+    seen.push(...others.map((failure) => soughtOf(failure).finding))
+    // A simulated try has no directory to make its id unique.
+    const name = run.dir === undefined ? `another finding (${others[0]?.signature})` : basename(run.dir)
+    const id = `${whileShrinking} ${name}`
+    onOther({ ...finished, run: { ...run, id, group: run.workload ?? run.group, isFromShrinking: true } }, others)
+    return true
+  }
+}
+
+function hasDiskErrors(plan: Plan): boolean {
+  return faultsOf(plan).some(({ fault, target }) => fault === 'disk' && ['full', 'error'].includes(target.pick))
+}

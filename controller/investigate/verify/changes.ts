@@ -1,0 +1,140 @@
+/** Says what else an edit has changed, because a failure can also disappear without a fix. */
+import { dirname } from 'node:path'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { Layer } from '../../../results/findings/relation.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
+import { share } from '../../../results/report/wording/figures.ts'
+import { situationNames, situationTitles } from '../../../results/situations/count.ts'
+import { type RunSituations, situationsOf } from '../../../results/situations/of-run.ts'
+import { type ResponseCounts, responseCountsOf } from '../../../results/situations/responses.ts'
+import { DamagedRunError, readRun } from '../../../results/store/load.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import type { Reproducer } from './reproducer.ts'
+
+/** What a run has done, apart from its failures. */
+export interface Observed {
+  readonly situations?: RunSituations | undefined
+  readonly responses?: ResponseCounts | undefined
+}
+
+const ofResponses = /^(operations|client|connect|surelyFailed|servesClients|follow|retries|isolation|promises|group)\b/
+const ofService = /^(operations|client|connect|servesClients|promises|leads|applied|group|ready)\b/
+
+/**
+ * The fields that decide whether a failure is noticed. The tries themselves show a crash that `expectedCrashes` excuses, and
+ * a rule that `audit.skip` turns off.
+ */
+const deciding: Readonly<Record<Layer, RegExp>> = {
+  crash: /^(workBudget|startTimeoutMs|stopSignal|stopTimeoutMs)\b/,
+  rule: /^(protocol|leads|logEvents\.leader-.*|audit\.(fields|kinds|durable)|messages|members\.list)\b/,
+  write: ofResponses,
+  read: ofResponses,
+  anomaly: new RegExp(`${ofResponses.source}|${ofService.source}`),
+  recovery: ofService,
+}
+/** A new one of these fields only lets a run see more. */
+const revealing = /^(operations|leads|applied|logEvents|members|messages|protocol)\b/
+
+/** The fields of the definition that differ from those with which the failure occurred last. */
+export function changedFields({ definition: before, plan }: Reproducer): string[] {
+  const now = before && systemNamed(plan.system.name).fieldHashes
+  return before && now ? Object.keys({ ...before, ...now }).filter((field) => before[field] !== now[field]) : []
+}
+
+/** Those of them that can hide this failure. */
+export function hidingFields(reproducer: Reproducer): string[] {
+  const { layer, outcome } = failureNamed(reproducer.finding)
+  const guessed = { invariant: 'rule', 'node-crash': 'crash', runaway: 'crash', stuck: 'recovery' } as const
+  const pattern = deciding[layer ?? Object.entries(guessed).find(([name]) => name === outcome)?.[1] ?? 'anomaly']
+  const had = new Set(Object.keys(reproducer.definition ?? {}).flatMap((field) => [field, field.split('.')[0]]))
+  const isAdded = (field: string): boolean => !had.has(field.startsWith('leads.') ? 'leads' : field)
+  return changedFields(reproducer).filter((field) => pattern.test(field) && !(revealing.test(field) && isAdded(field)))
+}
+
+export function observedIn({ plan, responses, run: { dir, situations } }: FinishedRun): Observed {
+  return responses || dir === undefined ? { situations, responses } : (observedAt(dir, plan)[0] ?? {})
+}
+
+/** The stored run of a reproducer, if it has one. */
+export function observedBefore({ plan, planFile }: Reproducer): Observed[] {
+  return planFile === undefined ? [] : observedAt(dirname(planFile), plan)
+}
+
+/** The stored plan may name a definition that has moved since. */
+function observedAt(dir: string, plan: Plan): Observed[] {
+  try {
+    const run = readRun(dir)
+    const situations = situationsOf({ ...run, mode: run.environment.mode, plan, kind: systemNamed(plan.system.name) })
+    return [{ situations, responses: responseCountsOf(run.history) }]
+  } catch (error) {
+    if (error instanceof DamagedRunError) return []
+    throw error
+  }
+}
+
+/** Fewer tries may miss a situation by chance. */
+const fewestTries = 3
+/** More failed operations are worth a sentence if their share has doubled, and grown by this much. */
+const notableShare = 0.05
+/** Faults cause these errors, so they say nothing about an edit. */
+const ofNetwork = /^(?!status).*(time|conn|socket|closed|EPIPE)/i
+
+interface Compared {
+  /** The runs with the named failure. */
+  readonly failed: readonly Observed[]
+  /** All runs of the old code. */
+  readonly old: readonly Observed[]
+  /** The runs of the old code with the plan of the tries. The faults of a plan decide how many operations fail. */
+  readonly alike: readonly Observed[]
+  readonly now: readonly Observed[]
+}
+
+/** Sentences about the situations of the failed runs that no try reaches now, and about operations that now fail. */
+export function differences({ failed, old, alike, now }: Compared): string[] {
+  if (failed.length === 0 || now.length < fewestTries) return []
+  const reaches = (name: keyof RunSituations) => (each: Observed) => typeof each.situations?.[name] === 'number'
+  const lost = situationNames.filter((name) => failed.every(reaches(name)) && !now.some(reaches(name)))
+  const runs = failed.length === 1 ? 'the failed run' : 'the failed runs'
+  const titles = lost.map((name) => situationTitles[name]).join(', and no ')
+  const operations = new Set(failed.flatMap(({ responses = {} }) => Object.keys(responses)))
+  const known = new Set([...operations].flatMap((f) => [...endsOf([...failed, ...old], f).keys()]))
+  return [
+    ...(lost.length > 0 ? [`the tries had no ${titles}, unlike ${runs}`] : []),
+    ...[...operations].flatMap((f) => failingText(f, { before: endsOf(alike, f), now: endsOf(now, f), known }) ?? []),
+  ]
+}
+
+/** How often an operation ended with each error, and in how many of the runs. */
+type Ends = ReadonlyMap<string, { readonly times: number; readonly share: number }>
+
+function endsOf(runs: readonly Observed[], f: string): Ends {
+  const all = runs.flatMap(({ responses }) => Object.entries(responses?.[f] ?? {}))
+  const groups = [...Map.groupBy(all, ([error]) => error)]
+  return new Map(
+    groups.map(([error, same]) => [
+      error,
+      { times: sum(same.map(([, times]) => times)), share: same.length / runs.length },
+    ]),
+  )
+}
+
+function failingText(
+  f: string,
+  { before, known, now }: { before: Ends; now: Ends; known: ReadonlySet<string> },
+): string | undefined {
+  const totalOf = (ends: Ends): number => sum([...ends.values()].map(({ times }) => times))
+  const failedIn = (ends: Ends): number => totalOf(ends) - (ends.get('')?.times ?? 0)
+  const errors = [...now].filter(([error]) => error !== '').sort(([, a], [, b]) => b.times - a.times)
+  const added = errors.find(([error, each]) => !known.has(error) && each.share >= 0.5 && !ofNetwork.test(error))
+  if (added)
+    return `${f} now fails with a new error in ${share(added[1].times, totalOf(now))} of its calls: ${added[0]}`
+  const [earlier, later] = [failedIn(before) / totalOf(before), failedIn(now) / totalOf(now)]
+  if (!(later >= 2 * earlier && later >= earlier + notableShare)) return undefined
+  const shares = `${share(failedIn(now), totalOf(now))} of its calls, up from ${share(failedIn(before), totalOf(before))}`
+  return `${f} now fails in ${shares}, mostly with: ${errors[0]?.[0]}`
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, each) => total + each, 0)
+}

@@ -1,0 +1,198 @@
+/**
+ * Compares the tries before and after an edit, failure by failure.
+ *
+ * A failure counts as fixed after enough passes in a row. An unfixed one is called fixed in at most 1 of 20 cases:
+ *
+ * 1. The rate is an estimate, so it is not taken as the truth. The reproducer failed in `hits` of `tries`. If nothing has
+ *    changed, earlier and later tries are alike, and the failures may fall on any of them. All of them fall before m later
+ *    passes with the chance C(tries, hits) / C(tries + m, hits). This is Fisher's exact test, which needs no true rate.
+ * 2. Passes add up over calls. A try that is left out only makes the count longer, and a seed that has failed before is
+ *    at least as likely to fail as a new one.
+ * 3. Each count is another chance of a lucky streak. The nth one gets the risk 5 % / (n (n + 1)), and these sum to 5 %.
+ * 4. A call or a campaign that saw the failure ran unfixed code. It ends the count, and its tries belong to the rate.
+ * 5. The rate includes the other forms of the bug, until one of them occurs again. From then on it has only the named
+ *    failure. That is a second test of the same passes, so it gets the risk of the next count.
+ * 6. A failure that is new since the edit may be the same bug in another form, such as a failed assertion. Leaving out
+ *    its tries would leave only the passes, so it prevents the answer, and its call ends the count.
+ * 7. The run that found the bug is no part of the rate: it was chosen because it failed. See `assumedRate`.
+ *
+ * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
+ */
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { causeOf, isAmong } from '../../../results/findings/causes.ts'
+import type { Kind } from '../../../results/findings/failures.ts'
+import type { Rate } from '../../../results/findings/finding.ts'
+import { wilson } from '../../../results/findings/findings.ts'
+import { isStaleRead } from '../../../results/findings/origins.ts'
+import { isVague, type Layer, relate } from '../../../results/findings/relation.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
+import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
+import type { Try } from './tries.ts'
+
+export interface Question {
+  /** The signature of the failure that may be fixed. */
+  readonly named: string
+  readonly layer?: Layer | undefined
+  readonly mode: Mode
+  /** The reproducer is a regression test. */
+  readonly isFromFile?: boolean | undefined
+  /** Campaigns have seen the failure once in so many runs. */
+  readonly runsPerFailure: number
+  readonly tries: readonly Try[]
+  /** The name of this call among the tries. */
+  readonly call: string
+}
+
+export interface Comparison extends Question {
+  /** The tries of the old code, and of each earlier call up to the last one that saw the failure. */
+  readonly before: readonly Try[]
+  /** The tries of this call with the current code. */
+  readonly now: readonly Try[]
+  /** The open count: those tries, after the ones of earlier calls. */
+  readonly count: readonly Try[]
+  /** The number of that count, from 1. */
+  readonly attempt: number
+  /** The failures of this call that the unfixed code is not known to have had. */
+  readonly newer: readonly string[]
+}
+
+/** How far the proof with one reproducer is. */
+export interface Standing {
+  /** How often it failed before. Without a hit, `needed` rests on `assumedRate`. */
+  readonly rate: Rate
+  /** The tries in a row that have passed, also in earlier calls, and how many must. */
+  readonly passes: number
+  readonly needed: number
+  /** The rate is that of a partial fix, so the old code says nothing about it. */
+  readonly isLowered: boolean
+}
+
+export function compare(question: Question): Comparison {
+  const { tries, call } = question
+  const before = tries.filter(({ code }) => code === 'old')
+  const current = tries.filter(({ code }) => code === 'current')
+  // Calls may overlap, so they are ordered by their last try.
+  const calls = [...Map.groupBy(current.toReversed(), (each) => each.call).values()].reverse()
+  let [count, attempt]: [Try[], number] = [[], 1]
+  for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
+    const [hasFailed, isCounted] = [own.some(isFailed), own[0]?.purpose === 'test' || count.length > 0]
+    count.push(...own)
+    if (hasFailed || newerIn(own, before, question).length > 0) {
+      attempt += isCounted ? 1 + Number(count.some(({ isRelated }) => isRelated)) : 0
+      if (hasFailed) before.push(...count)
+      count = []
+    } else if (own.some(({ isProof }) => isProof)) count = []
+  }
+  const now = current.filter((each) => each.call === call)
+  return { ...question, before, now, count: [...count, ...now], attempt, newer: newerIn(now, before, question) }
+}
+
+export function standingOf(comparison: Comparison, reproducer: string): Standing {
+  const { attempt, before, count, isFromFile, mode, now } = comparison
+  const isNarrowed = count.some(({ isRelated }) => isRelated)
+  const drawn = ratedTries(before, reproducer, mode)
+  const isHit = (each: Try): boolean => isFailed(each) || (!isNarrowed && each.isRelated === true)
+  // A partial fix makes a failure rarer. If the last call that saw it has shown that, the other tries say nothing.
+  const last = drawn.findLast((each) => each.code === 'current' && isFailed(each))?.call
+  const isLatest = ({ call, code }: Try): boolean => call === last && code === 'current'
+  const isLowered = isRarer(
+    rateOf(drawn, isHit, isLatest),
+    rateOf(drawn, isHit, (each) => !isLatest(each)),
+  )
+  const rate = rateOf(drawn, isHit, (each) => !isLowered || isLatest(each))
+  const isSecondTest = isNarrowed && drawn.some(({ isRelated }) => isRelated)
+  const earlier = rate.hits > 0 ? rate : assumedRate(comparison.runsPerFailure, rate.tries)
+  const forBound = passesNeeded(earlier, attempt + Number(isSecondTest))
+  const inCount = mode === 'sim' ? Math.max(forBound, simulatedPassesNeeded(earlier, attempt)) : forBound
+  return {
+    rate,
+    isLowered,
+    passes: now.some(isFailed) ? 0 : drawnFrom(count, reproducer).filter(({ result }) => result === 'passed').length,
+    needed: isFromFile ? savedPassesNeeded(earlier, mode) : inCount,
+  }
+}
+
+/**
+ * The tries that make up the earlier rate. One that was cut short counts as a miss, because leaving it out would overstate
+ * the rate. So would a simulated seed that fails a second time.
+ */
+export function ratedTries(before: readonly Try[], reproducer: string, mode: Mode): Try[] {
+  const seeds = new Set<string>()
+  return drawnFrom(before, reproducer).filter(({ failures, isCutShort, result, seed }) => {
+    const isRepeated = mode === 'sim' && seed !== '' && seeds.has(seed) && failures.length > 0
+    seeds.add(seed)
+    return !isRepeated && (isCutShort || result !== 'neither')
+  })
+}
+
+export function isRarer(rate: Rate, other: Rate): boolean {
+  return rate.tries > 0 && wilson(rate).high < other.hits / other.tries && rate.hits / rate.tries < wilson(other).low
+}
+
+/** Few runs say little about a bug, as nothing records how many others passed before them. */
+const fewestRunsPerFailure = 10
+
+/**
+ * Stands in for the rate of a reproducer that has not failed again in `tries`. A campaign saw the bug once in so many runs.
+ *
+ * A plan with the rate p fails once and then passes m tries with the chance p (1 - p)^m, which is below 1 / (e m). If one
+ * of n runs fails, a failed one therefore passes m tries with a chance below n / (e m). A rate of 1 in n needs m = 39 n,
+ * which leaves 1 %. For a single run, that holds as 5 % if about one of 50 such runs fails.
+ */
+export function assumedRate(runsPerFailure: number, tries: number): Rate {
+  return { hits: 1, tries: Math.max(fewestRunsPerFailure, Math.ceil(runsPerFailure)) + tries }
+}
+
+/** The old code could easily pass all its tries if a failure has this rate. */
+const rareShare = 0.1
+
+/** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
+function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
+  const others = kindsIn(tries, ({ isSymptom, signature }) => !isSymptom && signature !== named)
+  if (others.length === 0) return []
+  const unfixed = new Set(before.filter((each) => each.code === 'old' && isFailed(each)).map(({ call }) => call))
+  const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
+  const older = kindsIn(known).map(({ signature }) => signature)
+  const isOld = ({ alias = named, signature }: Kind): boolean =>
+    isAmong(signature, older) || (!isAmong(alias, [named]) && isAmong(alias, older))
+  const all = tries.flatMap(({ failures }) => failures)
+  const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
+  // Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain.
+  const isExplained = (kind: Kind): boolean =>
+    remaining.some((other) => {
+      const [a, b] = [failureNamed(other), failureNamed(kind)]
+      return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
+    })
+  // An old stale read stands for a rare one of another name, unless it may have been a form of the named failure.
+  const isRead = (kind: Kind): boolean => isStaleRead(failureNamed(kind))
+  const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
+  const hadReads = !mayBeRead && kindsIn(known, ({ isSymptom }) => !isSymptom).some(isRead)
+  const isRare = ({ signature }: Kind): boolean =>
+    tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
+  const isNew = (kind: Kind): boolean => !isExplained(kind) && !(hadReads && isRead(kind) && isRare(kind))
+  return others.filter((kind) => !remaining.includes(kind) && isNew(kind)).map(({ signature }) => signature)
+}
+
+/** Each cause once, in the order of their first tries. */
+export function kindsIn(tries: readonly Try[], isWanted: (kind: Kind) => boolean = () => true): Kind[] {
+  const all = tries.flatMap(({ failures }) => failures.filter(isWanted))
+  const distinct = [...Map.groupBy(all, ({ signature }) => signature).values()].flatMap((same) => same.slice(0, 1))
+  return [...Map.groupBy(distinct, ({ signature }) => causeOf(signature)).values()].flatMap((same) => same.slice(0, 1))
+}
+
+export function drawnFrom(tries: readonly Try[], reproducer: string): Try[] {
+  return tries.filter((each) => each.reproducer === reproducer && !each.isExact)
+}
+
+export function rateOf(tries: readonly Try[], isHit: (each: Try) => boolean, counts = (_each: Try) => true): Rate {
+  const counted = tries.filter(counts)
+  return { hits: counted.filter(isHit).length, tries: counted.length }
+}
+
+export function isFailed({ result }: Try): boolean {
+  return result === 'failed'
+}
+
+export function hasKind({ failures }: Try, signature: string): boolean {
+  return failures.some((each) => each.signature === signature || isAmong(each.signature, [signature]))
+}

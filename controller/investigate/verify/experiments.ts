@@ -1,0 +1,294 @@
+/** Runs the experiments that `next` chooses, and keeps their tries. It decides nothing. */
+import { randomUUID } from 'node:crypto'
+import type { Options } from '../../../cluster/base/settings.ts'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { RunFailure } from '../../../results/findings/failures.ts'
+import { failuresIn } from '../../../results/findings/grouping.ts'
+import { soughtOf } from '../../../results/findings/wanted.ts'
+import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
+import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
+import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
+import { focusedPlans } from '../shrink/focus.ts'
+import { withoutExaminations } from '../shrink/loop.ts'
+import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
+import { hidingFields, type Observed, observedIn } from './changes.ts'
+import { isFailed, kindsIn } from './comparison.ts'
+import { isOfSystem, judged } from './judged.ts'
+import type { Evidence, Experiment, Runs, Search } from './next.ts'
+import { type Assignments, changesOf } from './options.ts'
+import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
+import { idOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
+import { type BetterSearch, betterThan, knownBetter } from './search.ts'
+import { readTries, storedTries, storeTry, type Try } from './tries.ts'
+
+export interface ExperimentOptions {
+  readonly trials: Omit<Trials, 'mode'>
+  /** The options of the system that contain the fix. Default: those of the reproducer. */
+  readonly set?: Assignments | undefined
+  /** Allows the kept code to run. Default: it does not. */
+  readonly keptCode?: OldCodeOptions | undefined
+  /** Allows the search for a better reproducer. Default: there is none. */
+  readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress'> | undefined
+  /** Draws the seed of each try. Default: random, as a repeated simulated try would count twice. */
+  readonly nextSeed?: () => string
+  readonly onTry?: (made: Made, evidence: Evidence) => void
+}
+
+/** A try of this call, with its run. */
+export interface Made extends Try {
+  readonly finished: FinishedRun
+  readonly observed: Observed
+}
+
+export class Experiments {
+  readonly given: Reproducer
+  /** The options that differ from those of the reproducer. */
+  readonly changes: Options
+  readonly made: Made[] = []
+  /** All runs of the old code, also those of a search. */
+  readonly observedOld: Observed[] = []
+  /** The stored run now differs before its branch, so the rate of that branch is not used. */
+  hasDiverged = false
+  evidence: Evidence
+  readonly #options: ExperimentOptions
+  readonly #reproducers = new Map<string, Reproducer>()
+  #keptCode: OldCode | undefined
+  #overheadMs = usualOverheadMs
+
+  /** Throws a `UsageError` for a wrong option. */
+  constructor(given: Reproducer, options: ExperimentOptions) {
+    const { keptCode, search, set = {}, trials } = options
+    const { finding, isFromFile, mode, otherPlans = [], plan, title } = given
+    this.given = given
+    this.changes = changesOf(plan, mode, set)
+    this.#options = options
+    const repeated = otherPlans.map((other) => ({ finding, title, mode, plan: other, keepsSeed: false, faults: [] }))
+    const others = [...(search ? knownBetter(given, trials.root) : []), ...(mode === 'sim' ? repeated : [])]
+    const all = [given, ...others].flatMap((each) => [each, ...branchOf(each)])
+    const run = keptCode && runOf(given)
+    const seen = finding.sightings.filter(({ hits }) => hits > 0)
+    const sum = (field: 'hits' | 'runs'): number => seen.reduce((total, each) => total + each[field], 0)
+    this.evidence = {
+      named: finding.signature,
+      layer: finding.layer,
+      mode,
+      isFromFile,
+      runsPerFailure: sum('runs') / Math.max(1, sum('hits')),
+      call: randomUUID().slice(0, 13),
+      candidates: [candidateOf(given)],
+      tries: [...storedTries(given), ...readTries(trials.root, { given, reproducers: all, changes: this.changes })],
+      old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
+      searches: search && [],
+      isHidden: hidingFields(given).length > 0,
+    }
+    this.#reproducers.set(idOf(given), given)
+    for (const other of others) if (!this.#reproducers.has(idOf(other))) this.#offer(other)
+  }
+
+  reproducer(id: string): Reproducer {
+    return this.#reproducers.get(id) ?? this.given
+  }
+
+  /** Returns false if there was no time for it. `isOver` is asked before each further run. */
+  async run(experiment: Experiment, limits: { forMs: number; isOver: () => boolean }): Promise<boolean> {
+    try {
+      if (experiment.reason === 'search') await this.#search(experiment)
+      else if (experiment.code === 'old' && this.evidence.old === 'kept code' && !this.#keptCode) await this.#open()
+      else return await this.#repeat(experiment, limits)
+    } catch (error) {
+      // The old code may need a file or a program that today's project no longer has.
+      if (!(error instanceof UsageError) || experiment.code === 'current') throw error
+      this.evidence = { ...this.evidence, old: undefined }
+    }
+    return true
+  }
+
+  /** Judges and stores a try. */
+  add(finished: FinishedRun, { code, isExact, reproducer }: Pick<Try, 'code' | 'isExact' | 'reproducer'>): Made {
+    const own = this.reproducer(reproducer)
+    const tried: Try = {
+      ...judged(own, finished, this.#besideFailure()),
+      code,
+      reproducer,
+      seed: lastSeedOf(finished.plan),
+      call: this.evidence.call,
+      purpose: code === 'old' ? 'measure' : 'test',
+      ...(isExact && { isExact }),
+    }
+    this.#store({ ...tried, outcome: finished.run.outcome, seconds: Math.round(finished.run.seconds * 10) / 10 })
+    const made = { ...tried, finished, observed: observedIn(finished) }
+    this.made.push(made)
+    if (code === 'old') this.observedOld.push(made.observed)
+    this.evidence = { ...this.evidence, tries: [...this.evidence.tries, tried] }
+    this.#options.onTry?.(made, this.evidence)
+    return made
+  }
+
+  /** Records that the answer was `fixed`. The next call then counts its passes from zero. */
+  storeProof(): void {
+    const names = { reproducer: idOf(this.given), seed: '', call: this.evidence.call }
+    this.#store({
+      ...names,
+      code: 'current',
+      purpose: 'test',
+      result: 'neither',
+      failures: [],
+      isExact: true,
+      isProof: true,
+    })
+  }
+
+  /** The signatures of the failures that have occurred in one try with the named one. */
+  #besideFailure(): string[] {
+    const failed = this.evidence.tries.filter((each) => isFailed(each) && each.seed !== '')
+    return kindsIn(failed).map(({ signature }) => signature)
+  }
+
+  /** The old options run today's code, so their failure also ends a count of calls without `--set`. */
+  #store(tried: Parameters<typeof storeTry>[1]): void {
+    const code = tried.code === 'old' && this.#keptCode ? 'old' : 'current'
+    const changes = tried.code === 'old' ? {} : this.changes
+    storeTry(this.#options.trials.root, { ...tried, code }, this.reproducer(tried.reproducer), changes)
+  }
+
+  async #repeat(runs: Runs, { forMs, isOver }: { forMs: number; isOver: () => boolean }): Promise<boolean> {
+    const plans = Array.from({ length: Math.min(runs.times, this.given.mode === 'sim' ? 1 : 100) }, () => runs)
+    const isFirstOfKind = (finished: FinishedRun): boolean => runs.code === 'current' && this.#isFirstOfKind(finished)
+    const { tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
+      forMs,
+      overheadMs: this.#overheadMs,
+      isHit: () => false,
+      isOver: (tried) => tried.tries > 0 && isOver(),
+      onTry: (finished) => {
+        this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
+        const made = this.add(finished, runs)
+        if (runs.reason === 'stored run' && runs.code === 'current') this.#offerBranch(made)
+      },
+    })
+    return tries > 0
+  }
+
+  *#plans(all: readonly Runs[]): Generator<Plan> {
+    const { nextSeed = randomSeed } = this.#options
+    for (const { code, isDelayed, other, reproducer, runsToEnd, seed } of all) {
+      const drawn = seed ?? `${isDelayed ? delayed.prefix : ''}${nextSeed()}`
+      const own = planOfTry(this.reproducer(reproducer), code === 'old' ? {} : this.changes, drawn)
+      const aimed = other?.focus === undefined ? own : this.#aimedAt(other.signature, other.focus, own)
+      // With another end, a run would have another fingerprint before its branch.
+      const isBranch = aimed === own && this.reproducer(reproducer).keptFingerprint !== undefined
+      const plan = runsToEnd && !isBranch ? runningToEnd(aimed) : aimed
+      const asBefore = code === 'old' && this.#keptCode
+      yield asBefore ? asBefore.planOf({ ...plan, system: this.reproducer(reproducer).plan.system }) : plan
+    }
+  }
+
+  /**
+   * Two plans that repeat the faults around another failure take turns with its whole plan. That one has no examinations,
+   * because the named failure may end a run in the first of them.
+   */
+  #aimedAt(signature: string, turn: number, own: Plan): Plan {
+    const [plan] = this.made.flatMap(({ code, finished }) => {
+      const failure = code === 'current' && failuresIn(finished.run).find((each) => each.signature === signature)
+      if (!failure) return []
+      const plans = [...focusedPlans(finished, soughtOf(failure)).slice(0, 2), withoutExaminations(finished).plan]
+      return plans[turn % plans.length] ?? []
+    })
+    return plan ? { ...withSeed(plan, own.seed), system: own.system } : own
+  }
+
+  /** The files of a real try stay if the answer may cite it. */
+  #isFirstOfKind(finished: FinishedRun): boolean {
+    const current = this.made.filter(({ code }) => code === 'current')
+    const firstWith = ({ signature }: RunFailure): Made | undefined =>
+      current.find((each) => failuresIn(each.finished.run).some((other) => other.signature === signature))
+    const firsts = [current.find(isFailed), ...failuresIn(finished.run).filter(isOfSystem).map(firstWith)]
+    return firsts.some((each) => each?.finished === finished)
+  }
+
+  /** Kept code that does not repeat its run may have other bugs, so it is not used. */
+  async #open(): Promise<void> {
+    const run = runOf(this.given)
+    this.#keptCode = run && (await oldCodeOf(run, this.#options.keptCode))
+    if (this.#keptCode === undefined) {
+      this.evidence = { ...this.evidence, old: this.#oldOptions() }
+      return
+    }
+    const { outcome, seconds } = this.#keptCode.again
+    const finished = finishedRun({ id: '1', mode: 'sim', group: '', plan: this.given.plan }, outcome, { seconds })
+    this.add(finished, { code: 'old', reproducer: idOf(this.given), isExact: true })
+  }
+
+  async #search(search: Search): Promise<void> {
+    const { searches = [], tries } = this.evidence
+    this.evidence = { ...this.evidence, searches: [...searches, search] }
+    const { onExample = () => undefined, ...options } = this.#options.search ?? {}
+    const isOld = search.code === 'old'
+    // A search runs the reproducer's own options, so its failures say nothing about other ones.
+    const isCurrent = !isOld && this.#oldOptions() === undefined
+    const known = isCurrent ? this.made.find((each) => each.code === 'current' && isFailed(each))?.finished : undefined
+    // With the seeds of an earlier search, this one would end as that one did.
+    const round = new Set(tries.flatMap(({ call, purpose }) => (purpose === 'test' ? call : []))).size + searches.length
+    const { hit, reproducer } = await betterThan(this.given, {
+      ...options,
+      ...search,
+      ...(round > 1 && { seedPrefix: `try-${round}` }),
+      onExample,
+      trials: isCurrent ? this.#trials(this.#options.trials.isKept) : this.#observing(this.#trials(undefined)),
+      oldCode: isOld ? this.#keptCode : undefined,
+      isForProof: isOld,
+      hit: known,
+    })
+    if (hit && isCurrent && !known) this.add(hit, { code: 'current', reproducer: idOf(this.given), isExact: true })
+    // Its stored run is one of its failed seeds. Only a branch needs the exact repetition.
+    if (reproducer) this.#offer(reproducer, { repeatsRun: reproducer.branch !== undefined })
+  }
+
+  /** A reproducer with the plan of an earlier one only adds its tries. */
+  #offer(reproducer: Reproducer, { repeatsRun = true } = {}): void {
+    const { candidates, tries } = this.evidence
+    const own = { ...reproducer, finding: this.given.finding }
+    const { storedSeed, ...drawn } = candidateOf(own)
+    const candidate = { ...drawn, ...(repeatsRun && storedSeed !== undefined && { storedSeed }) }
+    const isKnown = this.#reproducers.has(candidate.id)
+    if (!isKnown) this.#reproducers.set(candidate.id, own)
+    this.evidence = {
+      ...this.evidence,
+      candidates: isKnown ? candidates : [...candidates, candidate],
+      tries: [...storedTries(own), ...tries],
+    }
+  }
+
+  /** The rate of a branch holds only for code that reaches it in the same way. */
+  #offerBranch({ finished, reproducer }: Made): void {
+    for (const branch of branchOf(this.reproducer(reproducer))) {
+      if (finished.branchFingerprint === branch.keptFingerprint) this.#offer(branch)
+      else this.hasDiverged = true
+    }
+  }
+
+  #oldOptions(): Evidence['old'] {
+    return Object.keys(this.changes).length > 0 ? 'options' : undefined
+  }
+
+  #observing({ doRuns = doRunsHere, ...trials }: Trials): Trials {
+    const observed = (options: RunsOptions): RunsOptions => ({
+      ...options,
+      onFinished: (finished) => {
+        this.observedOld.push(observedIn(finished))
+        return options.onFinished(finished)
+      },
+    })
+    return { ...trials, doRuns: (options) => doRuns(observed(options)) }
+  }
+
+  #trials(isKept: Trials['isKept']): Trials {
+    return { ...this.#options.trials, mode: this.given.mode, isKept: isKept ?? (() => false) }
+  }
+}
+
+function branchOf({ branch, ...reproducer }: Reproducer): Reproducer[] {
+  if (branch === undefined || reproducer.mode === 'real') return []
+  const { failedTries = triesOfRate(branch.rate, reproducer.finding.signature), fingerprint, rate } = branch
+  return [{ ...reproducer, rate, failedTries, keptFingerprint: fingerprint }]
+}

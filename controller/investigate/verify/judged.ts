@@ -1,0 +1,93 @@
+/** Says of one run whether the named failure occurred, and otherwise whether the run could have shown it. */
+import { planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { causesOf, isAmong } from '../../../results/findings/causes.ts'
+import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
+import { failuresIn } from '../../../results/findings/grouping.ts'
+import { isVague } from '../../../results/findings/relation.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
+import { relationTo } from '../../../results/findings/wanted.ts'
+import { headlineOf } from '../../../results/report/headline/headline.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { fewOks } from '../../run/judge/reasons.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { isCutShort } from '../try-plans.ts'
+import { changedFields } from './changes.ts'
+import { ignoredError, type Reproducer } from './reproducer.ts'
+import type { Judgement } from './tries.ts'
+
+/** `beside` has the signatures of the failures that have occurred in one run with the named one. */
+export function judged(reproducer: Reproducer, finished: FinishedRun, beside: readonly string[] = []): Judgement {
+  const { finding, isFromFile } = reproducer
+  const { outcome, plan, run } = finished
+  const found = failuresIn(run)
+  const own = found.filter((each) => relationTo(finding, each) === 'same').map(({ signature }) => signature)
+  const isNamed = (signature: string): boolean => own.includes(signature) || isAmong(signature, [finding.signature])
+  // An edit may have turned the failure into a crash that the definition now tolerates.
+  const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(plan.system.name, name))
+  const excused = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
+  const isIgnored = outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !isFromFile
+  const failures = [...kindsOf(found), ...[...excused, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(
+    (kind) => (isNamed(kind.signature) ? { ...kind, signature: finding.signature } : kind),
+  )
+  const seen = { failures, ...(isCutShort(finished) && { isCutShort: true as const }) }
+  if (failures.some(({ signature }) => signature === finding.signature) || (isFromFile && isOfSystem(outcome)))
+    return { ...seen, result: 'failed' }
+  const isRelated = found.some((each) => relationTo(finding, each) !== 'unrelated')
+  const hiding = found.find(
+    (each) => displaces(each, reproducer, finished) || cutsOff(reproducer, finished, isAmong(each.signature, beside)),
+  )
+  const reason = hiding ? `${hiding.signature} may have hidden this failure` : whyUntested(reproducer, finished)
+  return {
+    ...seen,
+    ...(isRelated && { isRelated }),
+    ...(reason ? { result: 'neither', reason } : { result: 'passed' }),
+  }
+}
+
+export function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
+  return outcomes[outcome].exitCode === 1
+}
+
+/** Whether another failure has left the run unchecked, or may have taken the place of the named one. */
+function displaces(other: RunFailure, { finding }: Reproducer, { outcome }: FinishedRun): boolean {
+  const named = failureNamed(finding)
+  // A run names only one kind of stall, and gives all its lost writes one name. The same holds for its stale reads.
+  const isRival = (signature: string): boolean => isAmong(signature, causesOf(finding.signature))
+  const hasOneName =
+    (isVague(named) && other.layer === named.layer) || [other.signature, ...other.explains].some(isRival)
+  return hasOneName || !isOfSystem(other) || outcome.verdict === 'unknown'
+}
+
+/**
+ * Whether another failure has ended a run too early, or stopped most operations. If the named one has occurred beside it,
+ * the earlier rate includes that effect, and a run with about as many operations counts.
+ */
+function cutsOff(reproducer: Reproducer, finished: FinishedRun, isPricedIn: boolean): boolean {
+  const { finding, operations = fewOks, plan, shownMs = Number.POSITIVE_INFINITY } = reproducer
+  const { counts, examinations, isInterrupted, problems = [] } = finished.outcome
+  if (isPricedIn && counts.ok * 2 >= operations) return false
+  const [runawayUs = 0] = problems.find(({ outcome }) => outcome === 'runaway')?.timesUs ?? []
+  const lastedMs = isInterrupted ? planTimeUs(runawayUs, examinations) / 1000 : (finished.mainMs ?? plan.durationMs)
+  // An interrupted run has no recovery and no final reads.
+  const isOver = isInterrupted
+    ? failureNamed(finding).layer === 'recovery' || lastedMs < shownMs
+    : lastedMs < Math.min(shownMs, plan.durationMs)
+  return isOver || counts.ok * 2 < operations * Math.min(1, lastedMs / plan.durationMs)
+}
+
+/** Says what a try lacks that the failed run had. */
+function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | undefined {
+  const { faults, keptFingerprint, operations = fewOks * 2, rule, weakenedRules } = reproducer
+  const { outcome, effects = [], branchFingerprint } = finished
+  if (keptFingerprint !== undefined && branchFingerprint !== keptFingerprint) return 'The run changed before its branch'
+  // A small reproducer may never have the operations of a valid run. It showed the bug with about as many.
+  const { ok } = outcome.counts
+  const isSmall = ok < fewOks && ok * 2 >= operations && outcome.verdict === 'valid' && !outcome.isInterrupted
+  if (outcome.outcome === 'vacuous' && !isSmall) return headlineOf(outcome).title
+  if (rule !== undefined && (!outcome.audited?.understood || outcome.audited.uncheckedRules.includes(rule)))
+    return `The rule ${rule} was not checked`
+  if (rule !== undefined && outcome.audited?.weakenedRules?.includes(rule) && weakenedRules?.includes(rule) === false)
+    return `The rule ${rule} was checked only in part`
+  const missing = faults.find((fault) => !effects.includes(fault))
+  return missing && `The fault ${missing} had no effect`
+}

@@ -1,0 +1,161 @@
+/** `verify` on simulated stores that have a second bug, or whose edit hides a failure instead of fixing it. */
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, assert, expect, test } from 'vitest'
+import { findingNamed } from '../../../results/findings/causes.ts'
+import { statusOf } from '../../../results/findings/findings.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
+import { launch } from '../../tests/fixtures/launch.ts'
+import { withoutFaults } from '../shrink/loop.ts'
+
+const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-many-bugs-')))
+afterAll(() => fs.rmSync(dir, { recursive: true }))
+
+const [slow, long] = ['slow', 'long'].map((tag) => ({ tags: [tag], timeout: 900_000 }))
+
+function project(store: string, from = '../../tests/fixtures/stores') {
+  const cwd = fs.mkdtempSync(join(dir, 'project-'))
+  for (const file of [`${store}.mjs`, `${store}.yaml`])
+    fs.cpSync(join(import.meta.dirname, from, file), join(cwd, file))
+  const root = join(cwd, 'results/runs')
+  return {
+    root,
+    async typed(words: string): Promise<unknown[]> {
+      const { exitCode, stdout, stderr } = await launch(words.split(' '), { cwd })
+      return [exitCode, `${stdout}${stderr}`.trimEnd()]
+    },
+    edit(extension: string, text: string, replacement: string): void {
+      const file = join(cwd, `${store}.${extension}`)
+      const source = fs.readFileSync(file, 'utf8')
+      expect(source).toContain(text)
+      fs.writeFileSync(file, source.replace(text, replacement))
+    },
+    statuses: () => readFindings(root).map((each) => `${each.signature} ${statusOf(each)}`),
+  }
+}
+
+const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
+const twoBugs =
+  'simulate --system two-bugs.yaml --first-seed v4-1 --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
+const [term, writes] = ['two-bugs/invariant/term-went-back', 'two-bugs/illegal/missing-write']
+
+test('a store with two bugs is fixed one bug at a time, by the last line of each answer', long, async () => {
+  const { typed, edit, statuses } = project('two-bugs')
+  expect(await typed(`${twoBugs} --workload register`)).toEqual(
+    said(1, /kinds of failure: 1 finding, and .*\n {2}also +two-bugs\/illegal\/missing-write in 1 run; run \S+/s),
+  )
+  // A failure that is only listed under the finding has its own answer.
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, new RegExp(`^still failing: ${writes}$`, 'm')))
+
+  edit('mjs', "keepsTerm === 'kept' && ", '')
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(
+    said(
+      0,
+      new RegExp(
+        `^fixed: ${term}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*verify ${writes}(?!\n)$`,
+        'ms',
+      ),
+    ),
+  )
+  expect(statuses()).toEqual(expect.arrayContaining([`${writes} new`, `${term} gone`]))
+
+  edit('mjs', 'new Map()', "new Map(existsSync('data') ? JSON.parse(readFileSync('data', 'utf8')) : [])")
+  edit('mjs', '  response.end(JSON.stringify({ value', "  writeFileSync('data', JSON.stringify([...data]))\n$&")
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(0, new RegExp(`^fixed: ${writes}$`, 'm')))
+})
+
+test('a remaining failure gets a new reproducer only if its old one passes', long, async () => {
+  const { typed, edit, root } = project('two-bugs')
+  const example = () => findingNamed(readFindings(root), writes)?.example
+  await typed(`${twoBugs} --workload register`)
+  edit('mjs', "keepsTerm === 'kept' && ", '')
+  await typed(`verify ${term} --for 10m`)
+  const first = example()
+  assert(first?.plan && first.rate?.hits)
+  await typed(`verify ${term} --for 10m`)
+  expect(example()).toEqual(first)
+
+  // Without a kill, it passes like the reproducer of another bug with this name that has been fixed.
+  const plan = withoutFaults({ plan: { ...first.plan, sweep: false } }).plan
+  record(root, { type: 'outdated', signature: writes, example: { ...first, plan, run: 'earlier' } })
+  await typed(`verify ${term} --set term=kept --for 10m`)
+  expect(example()?.plan).toEqual(plan)
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(0, /^The reproducer of \S+missing-write now passes/m))
+  expect(example()?.run).not.toBe('earlier')
+  expect(findingNamed(readFindings(root), writes)?.otherRuns).toEqual({ [writes]: 'earlier' })
+  expect(await typed(`verify ${writes} --for 10m`)).toEqual(said(1, /^still failing: /m))
+})
+
+test('a failure that has moved gets another reproducer, and the old one still counts', long, async () => {
+  const { typed, edit } = project('two-bugs')
+  await typed(`${twoBugs.replace('--time 6', '--time 3')} --workload register`)
+  await typed(`shrink ${term} --for 10m`)
+  // The small reproducer has few requests, and the run that was found first has many.
+  edit('mjs', '  const body =', "  if (++served === 20) writeFileSync('busy', '', { flush: true })\n$&")
+  edit('mjs', "let term = keepsTerm === 'kept'", "let served = 0\nlet term = !existsSync('busy')")
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^The reproducer of \S+term-went-back now passes/m))
+  edit('mjs', "!existsSync('busy')", "existsSync('busy')")
+  expect(await typed(`verify ${term} --for 10m`)).toEqual(said(1, /^still failing: /m))
+})
+
+test('a definition that no longer checks the rule is no fix', slow, async () => {
+  const { typed, edit, statuses } = project('two-bugs')
+  await typed(twoBugs)
+  edit('yaml', 'protocol: raft', '')
+  await typed(twoBugs)
+  expect(await typed(`verify ${term}`)).toEqual(
+    said(2, /^undecided: .*the definition, in protocol\n.*can hide this failure.*issue \S+ --delete$/ms),
+  )
+  expect(statuses()).toContain(`${term} known`)
+})
+
+test('a crash that the definition now expects is no fix', slow, async () => {
+  const { typed, edit } = project('crashing')
+  await typed('simulate --system crashing.yaml --plain --seed v4-1 --faults none --time 4 --clients 2 --recovery 1000')
+  edit('yaml', 'nodes: 1', `nodes: 1\nexpectedCrashes: ["reading 'run'"]`)
+  expect(await typed('verify latest')).toEqual(said(1, /^still failing: .*the definition, in expectedCrashes\n/ms))
+})
+
+test(
+  'a crash that an edit has only renamed is not fixed by campaigns, a saved reproducer or the definition',
+  long,
+  async () => {
+    const { typed, edit, statuses } = project('crashing')
+    // An expected crash restarts after a second, which must fit into the recovery.
+    const flags =
+      '--runs 1 --jobs 1 --faults none --scenario none --workload register --time 4 --clients 2 --recovery 3000'
+    await typed(`simulate --system crashing.yaml ${flags}`)
+    const [name] = String(statuses()).split(' ')
+    const expectUndecided = async (text: RegExp) =>
+      expect(await typed(`verify ${name} --for 10m`)).toEqual(said(2, text))
+    edit('mjs', 'compactor.run()', "throw new Error('no compactor')")
+    await typed(`simulate --system crashing.yaml ${flags}`)
+    await expectUndecided(/ new: \S+no-compactor/)
+    expect(await typed(`save ${name} saved.yaml`)).toEqual(said(0, /^wrote/))
+    expect(await typed('verify saved.yaml')).toEqual(said(1, /The failure is another one/))
+    await typed(`simulate --system crashing.yaml ${flags} --keep-going`)
+    expect(statuses()).toContain(`${name} not seen`)
+    await expectUndecided(/ new: \S+no-compactor/)
+    edit('yaml', 'nodes: 1', "nodes: 1\nexpectedCrashes: ['no compactor']")
+    await expectUndecided(/now tolerates a crash that is new/)
+  },
+)
+
+test('an edit that turns snapshots off is named', long, async () => {
+  const { typed, edit } = project('snapshotting')
+  await typed('simulate --system snapshotting.yaml --plain --seed v4-1 --faults kill --time 5 --clients 3')
+  edit('mjs', 'snapshotEvery = 5', 'snapshotEvery = Infinity')
+  expect(await typed('verify latest --for 10m')).toEqual(said(0, /changed +the tries had no snapshots taken/))
+})
+
+test('an edit that refuses the reads which were stale is named', long, async () => {
+  const { typed, edit } = project('raft', '../../../docs/example')
+  await typed('simulate --system raft.yaml --nodes 3 --scenario sleeper --time 6 --clients 4 --jobs 1')
+  edit('mjs', 'let commitIndex', 'let heardAt = 0\n$&')
+  edit('mjs', '  peer.isBusy = true', '$&\n  const sentAt = Date.now()')
+  edit('mjs', '  if (response.success) peer.matchIndex', '  heardAt = sentAt\n$&')
+  const refusal = "if (command.f === 'read' && Date.now() - heardAt > 300) return respond(503, { error: 'not now' })"
+  edit('mjs', "  if (command.f === 'read' && log", `  ${refusal}\n$&`)
+  expect((await typed('verify raft/illegal/stale-read --for 10m'))[1]).toMatch(/changed +read now fails .*not now/)
+})

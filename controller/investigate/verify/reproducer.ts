@@ -1,0 +1,320 @@
+/** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
+import { causeOf, causesOf, findingNamed, isAmong } from '../../../results/findings/causes.ts'
+import { crashSignature, failuresOf, focusedOn, kindsOf } from '../../../results/findings/failures.ts'
+import type { Example, Finding, Rate, Sighting } from '../../../results/findings/finding.ts'
+import { isOwn } from '../../../results/findings/grouping.ts'
+import { hasRecurred } from '../../../results/findings/reproducers.ts'
+import { findingGiven, otherRunGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
+import { headlineOf } from '../../../results/report/headline/headline.ts'
+import { StoreError } from '../../../results/store/disk.ts'
+import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { Fields } from '../../../results/store/fields.ts'
+import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
+import { readWithoutHistory, writeAtomically } from '../../../results/store/store.ts'
+import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
+import { requireObjects } from '../../planning/inputs/parts.ts'
+import { relocated } from '../../planning/inputs/relocate.ts'
+import { soughtIn } from '../shrink/example.ts'
+import { aimsAtRule, shownMs } from '../shrink/focus.ts'
+import { usualOverheadMs } from '../try-plans.ts'
+
+export interface Reproducer extends Needs {
+  readonly finding: Wanted
+  readonly title: string
+  readonly mode: Mode
+  readonly plan: Plan
+  /** The file of the plan, if its run is stored. */
+  readonly planFile?: string
+  /** Whether its tries keep the seed of the plan. They must be drawn in the same way as those of its rate. */
+  readonly keepsSeed: boolean
+  /** What the search has measured, and those of its tries that had a failure. Default: its hits had only the named one. */
+  readonly rate?: Rate
+  readonly failedTries?: readonly FailedTry[]
+  /** The same for tries from the last branch of its plan. */
+  readonly branch?: BranchFacts & Pick<Reproducer, 'failedTries'>
+  /** Present if its tries vary only what follows that branch: the fingerprint that they must have before it. */
+  readonly keptFingerprint?: string
+  /** Whether a try ends at the first broken rule, even if its plan does not say so. */
+  readonly aimsAtRule?: boolean
+  /** The signatures of the other failures that are known from the time when this one still occurred. */
+  readonly older?: readonly string[]
+  /** When it is last known to have occurred with the code of that time, in ISO 8601. All earlier tries predate its fix. */
+  readonly seenAt?: string | undefined
+  /** The definition with which it occurred last. */
+  readonly definition?: FieldHashes | undefined
+  /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
+  readonly isFromFile?: boolean
+  /** The plans of other simulated runs: the one from which it was made, and those of the other failures of its finding. */
+  readonly otherPlans?: readonly Plan[]
+  /** The processor time of a simulated pass, if its run has measured the speed. */
+  readonly passMs?: number
+}
+
+/** What the failed run had. A try without it is no pass. */
+interface Needs {
+  /** The kinds of faults that took effect before the failure. */
+  readonly faults: readonly string[]
+  /** How many operations succeeded. */
+  readonly operations?: number
+  /** When the failure first showed, on the clock of the plan. */
+  readonly shownMs?: number
+  /** The rule that the messages broke, and the rules that were checked only in part. */
+  readonly rule?: string
+  readonly weakenedRules?: readonly string[]
+}
+
+/** A handler of uncaught errors ends the crashes, but not the error that caused them. So beside a crash, this is a failure. */
+export const ignoredError = 'an ignored uncaught error'
+
+/** Throws a `UsageError` unless a finding with a plan, a failure beside a finding, or a failed run has this name. */
+export function reproducerGiven(root: string, given: string): Reproducer {
+  const other = otherRunGiven(root, given)
+  const finding = other === undefined ? findingGiven(root, given) : undefined
+  const reproducer = finding && reproducerOfFinding(root, finding)
+  if (reproducer) return reproducer
+  const run = readWithoutHistory(other ?? resolveRunOrFinding(root, given).dir)
+  const own = reproducerOfRun(root, run, other === undefined ? undefined : wantedNamed(given))
+  const shrunk = shrunkFrom(own, root)
+  return shrunk
+    ? {
+        ...shrunk,
+        seenAt: own.seenAt,
+        older: [shrunk.older ?? [], own.older ?? []].flat(),
+        otherPlans: own.mode === 'sim' ? [own.plan] : [],
+      }
+    : own
+}
+
+/** The file in a run that names the reproducers which were made from it, by their cause. */
+const shrunkFile = 'shrunk.json'
+
+/** Notes in a run that a search has made this reproducer from it. A run that is read-only stays as it is. */
+export function noteShrunk(dir: string, { signature }: Wanted, example: Example): void {
+  if (example.run === undefined || example.run === basename(dir) || !hasRecurred(example)) return
+  try {
+    writeAtomically(dir, shrunkFile, `${JSON.stringify({ ...shrunkRuns(dir), [causeOf(signature)]: example.run })}\n`)
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error
+  }
+}
+
+/** The reproducer that a search has made from this one, if it is still stored. */
+export function shrunkFrom({ finding, plan, planFile }: Reproducer, root: string): Reproducer | undefined {
+  const shrunk = planFile === undefined ? {} : shrunkRuns(dirname(planFile))
+  const [name] = causesOf(finding.signature).flatMap((cause) => shrunk[cause] ?? [])
+  if (!planFile || typeof name !== 'string') return undefined
+  const dir = [root, dirname(dirname(planFile))]
+    .map((parent) => join(parent, basename(name)))
+    .find((each) => existsSync(join(each, files.plan)))
+  const run = dir === undefined ? undefined : relocated(readWithoutHistory(dir))
+  const failures =
+    run?.outcome && resolve(run.plan.system.name) === resolve(plan.system.name)
+      ? failuresOf(plan.system.name, run.outcome)
+      : []
+  return run && failures.some((each) => shows(each, finding))
+    ? { ...reproducerOfRun(root, run, finding), finding }
+    : undefined
+}
+
+function shrunkRuns(dir: string): Fields {
+  try {
+    return { ...JSON.parse(readFileSync(join(dir, shrunkFile), 'utf8')) }
+  } catch {
+    return {}
+  }
+}
+
+/** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
+export function reproducerOfFinding(root: string, stored: Finding): Reproducer | undefined {
+  const finding = { ...stored, signature: stored.originalSignature ?? stored.signature }
+  const { mode, plan: kept, run: name, title = finding.signature } = finding.example
+  if (kept === undefined) return undefined
+  const { plan } = relocated({ plan: kept })
+  const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
+  const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
+  const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
+  return {
+    finding: { ...sought?.finding, ...finding },
+    title,
+    mode,
+    plan,
+    ...(run && sought ? factsOf(run, sought) : { faults: [] }),
+    ...measuredAs({ ...finding.example, finding }, run?.outcome?.reproducer),
+    older: olderThan(finding, run, root, seenAt),
+    seenAt,
+    definition: finding.definition ?? run?.environment.definition,
+    otherPlans: mode === 'sim' ? otherPlansOf(stored, root) : [],
+  }
+}
+
+/** Each costs a whole run. */
+const mostOtherPlans = 2
+
+function otherPlansOf({ otherRuns = {} }: Finding, root: string): Plan[] {
+  const dirs = [...new Set(Object.values(otherRuns))].map((name) => join(root, name))
+  const runs = dirs.filter((dir) => existsSync(join(dir, files.plan))).map((dir) => relocated(readWithoutHistory(dir)))
+  return runs.flatMap(({ environment, plan }) => (environment.mode === 'sim' ? plan : [])).slice(0, mostOtherPlans)
+}
+
+/** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
+export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?: Wanted): Reproducer {
+  const run = relocated(stored)
+  const { plan, outcome, environment, dir, name } = run
+  requireObjects(plan, {}, join(dir, files.plan))
+  const sought = outcome && soughtIn(plan, outcome, root, named)
+  if (outcome === undefined || sought === undefined) {
+    throw new UsageError({
+      given: `the run ${name}, which ${outcome === undefined ? 'has no outcome' : `is ${outcome.outcome}`}`,
+      expected: 'a finding, or a run that failed',
+      type: 'npx faultline runs --outcome illegal,stuck',
+    })
+  }
+  const finding = askedAbout(sought, named)
+  const own = { finding, title: headlineOf(outcome).title, mode: environment.mode, plan }
+  const tracked = findingNamed(readFindings(root), finding.signature)
+  const known = tracked && reproducerOfFinding(root, tracked)
+  if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
+  // The run of a search may have had the old code.
+  const seenAt = outcome.reproducer ? undefined : environment.startedAt
+  const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  return {
+    ...own,
+    ...factsOf(run, sought),
+    ...measuredAs({ ...own, rate: { hits, tries }, ...(branch && { branch }) }, outcome.reproducer),
+    older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root, seenAt),
+    seenAt,
+    definition: tracked?.definition ?? environment.definition,
+  }
+}
+
+/** The answer is about the failure that was named, even if a campaign has listed it under another finding. */
+function askedAbout({ failure, finding }: Sought, named: Wanted | undefined): Wanted {
+  const { signature } = named ?? (isOwn(failure, finding) ? finding : failure)
+  if (isAmong(signature, [finding.signature])) return finding
+  const otherCauses = [...(finding.otherCauses ?? []), causeOf(finding.signature)]
+  const layer = isAmong(failure.signature, [signature]) ? failure.layer : undefined
+  return { ...(named ?? wantedNamed(signature)), otherCauses, ...(layer && { layer }) }
+}
+
+function factsOf(
+  run: RunWithoutHistory,
+  sought: Sought,
+): Needs & Pick<Reproducer, 'aimsAtRule' | 'planFile' | 'passMs'> {
+  const { plan, outcome, evidence } = run
+  // A node that ran wild has taken most of the run's time, and a pass has no such node.
+  const speed = sought.failure.outcome === 'runaway' ? undefined : run.environment.speed
+  const lengthMs = historyTimeUs(plan.durationMs * 1000, outcome?.examinations) / 1000
+  const focused =
+    outcome && focusedOn(plan.system.name, outcome, ({ signature }) => signature === sought.failure.signature)
+  return {
+    planFile: join(run.dir, files.plan),
+    ...(speed && { passMs: (lengthMs + usualOverheadMs) / speed }),
+    aimsAtRule: aimsAtRule(run, sought),
+    shownMs: planTimeUs(shownMs(run, sought) * 1000, outcome?.examinations) / 1000,
+    ...needsOf({ evidence, ...(focused && { outcome: focused }) }),
+  }
+}
+
+/**
+ * Nothing records when a bug was fixed, and a finding that is stored by now may be an effect of the fix. So this lists only
+ * the failures of the run and its search, and those that were seen beside this bug, or before it was last seen.
+ */
+function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string, seenAt = ''): string[] {
+  // Only the names of campaigns and of `verify` tell their calls apart.
+  const unfixed = sightings.filter((each) => showsCause(each) && (!each.isFromCommand || each.startedAt))
+  const isOlder = ({ campaign, startedAt = seenAt }: Sighting): boolean =>
+    startedAt < seenAt || unfixed.some((each) => each.campaign === campaign)
+  const stored = readFindings(root).flatMap(({ signature, sightings: all }) => {
+    const older = all.slice(all.findLastIndex(({ status }) => status === 'gone') + 1).filter(isOlder)
+    return older.flatMap(({ others = {} }) => [signature, ...Object.keys(others)])
+  })
+  const { counted = [], others = [] } = run?.outcome?.reproducer ?? {}
+  const kinds = run?.outcome ? kindsOf(failuresOf(run.plan.system.name, run.outcome)) : []
+  const tolerated = (run?.outcome?.expectedCrashes ?? []).map((name) =>
+    crashSignature(run?.plan.system.name ?? '', name),
+  )
+  const seen = [...kinds.map(({ signature }) => signature), ...tolerated, ...counted, ...others]
+  return [...new Set([...stored, ...seen, ...(run?.outcome?.ignoredError ? [ignoredError] : [])])]
+}
+
+function showsCause({ hasOnlyJoined, hits }: Sighting): boolean {
+  return hits > 0 && !hasOnlyJoined
+}
+
+/** Returns `undefined` if the reproducer has only a plan. */
+export function runOf({ planFile }: Reproducer): RunWithoutHistory | undefined {
+  return planFile === undefined ? undefined : relocated(readWithoutHistory(dirname(planFile)))
+}
+
+/** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
+function measuredAs(
+  {
+    branch,
+    finding: { signature },
+    mode,
+    rate,
+  }: Pick<Example, 'branch' | 'mode' | 'rate'> & Pick<Reproducer, 'finding'>,
+  { counted, failedSeeds, failedTries, keepsSeed = false }: Partial<ReproducerFacts> = {},
+): Pick<Reproducer, 'branch' | 'failedTries' | 'keepsSeed' | 'rate'> {
+  // Releases up to 0.4.0 did not store which hit had which name.
+  const name = counted?.every((each) => isAmong(each, [signature])) ? signature : undefined
+  const branched = branch && { branch: { ...branch, failedTries: triesOfRate(branch.rate, name) } }
+  if (!rate?.tries) return { keepsSeed: mode === 'real', ...branched }
+  return { keepsSeed, rate, failedTries: failedTries ?? triesOfRate(rate, name, failedSeeds), ...branched }
+}
+
+/** The hits of a rate of which only the figures are stored. Without a signature, they may have had any form of the bug. */
+export function triesOfRate({ hits }: Rate, signature?: string, seeds: readonly string[] = []): FailedTry[] {
+  const hit = { failures: signature === undefined ? [] : [{ signature }], isHit: true, isCutShort: true } as const
+  return Array.from({ length: hits }, (_none, at) => ({ ...hit, seed: seeds[at] ?? '' }))
+}
+
+/** Faults that began after the failure had shown cannot have caused it. */
+export function needsOf({ evidence, outcome }: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Needs {
+  const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
+  return {
+    faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
+    ...(outcome && { operations: outcome.counts.ok }),
+    ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
+    ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
+  }
+}
+
+/** The name under which the tries are stored. It stays the same if the definition of the system is moved. */
+export function idOf(
+  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint'>,
+): string {
+  const { finding, mode, plan, keepsSeed, keptFingerprint } = reproducer
+  const {
+    seed,
+    endsAtViolation: _ends,
+    hurriesAfterCrash: _hurries,
+    rotation,
+    world: { seed: _worldSeed, branches: _branches, ...world } = {},
+    ...settings
+  } = plan
+  const same = {
+    ...settings,
+    keptFingerprint,
+    ...(rotation !== undefined && { rotates: true }),
+    world,
+    system: { ...plan.system, name: '' },
+    ...(keepsSeed && { seed }),
+  }
+  const text = JSON.stringify([causeOf(finding.signature), mode, same], withSortedFields)
+  return createHash('sha256').update(text).digest('hex').slice(0, 16)
+}
+
+function withSortedFields(_field: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+}

@@ -1,0 +1,137 @@
+/** What `verify` says about a fixed bug while the store has another failure. */
+import { rmSync } from 'node:fs'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { illegalRun } from '../../../results/store/examples.fixture.ts'
+import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import type { Problem } from '../../../results/store/problems.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
+import type { Reproducer } from './reproducer.ts'
+import { verificationText } from './text.ts'
+import { verify } from './verify.ts'
+
+let root = ''
+beforeEach(() => {
+  root = freshRoot()
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+const counts = { ok: 1_000, fail: 0, info: 0, keys: 1 }
+
+function failing(problem: Pick<Problem, 'outcome' | 'type' | 'name'> & Partial<Problem>): FakeOutcome {
+  return { outcome: problem.outcome, counts, problems: [{ cause: 'it failed', count: 1, timesUs: [1e6], ...problem }] }
+}
+
+const rule = (name: string) => failing({ outcome: 'invariant', type: 'rule', name })
+const lostWrite = failing({
+  ...{ outcome: 'illegal', type: 'anomaly', name: 'lost acknowledged write' },
+  origin: { kind: 'unknown', facts: [] },
+})
+const signature = 'raft-kv/invariant/election-safety'
+const missingWrite = 'raft-kv/illegal/missing-write'
+const reproducer: Reproducer = {
+  finding: { signature, sightings: [], layer: 'rule', isByCause: true },
+  ...{ title: 'Two leaders', mode: 'real', plan: planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000 }) },
+  ...{ keepsSeed: false, faults: ['kill'], operations: 1_000, rate: { hits: 4, tries: 5 } },
+}
+
+async function verified(tries: readonly FakeOutcome[], changed: Partial<Reproducer> = {}, forMs = 400_000) {
+  let at = 0
+  const { plans: _plans, ...system } = fakeSystem(() => tries[at++ % tries.length] ?? {})
+  const trials = { root, signal: new AbortController().signal, ...system }
+  const given = { ...reproducer, ...changed }
+  return verificationText(given, await verify(given, { trials, forMs, search: { onExample: () => undefined } }))
+}
+
+const logMatching = 'raft-kv/invariant/log-matching'
+/** The rule broke, and then a write was lost. */
+const both: FakeOutcome = {
+  ...lostWrite,
+  problems: [lostWrite, rule('election-safety')].flatMap((each) => each.problems ?? []),
+}
+
+test.each<[string, FakeOutcome, string]>([
+  ['another broken rule', rule('log-matching'), logMatching],
+  ['a lost write, which might be its symptom', lostWrite, missingWrite],
+])('beside %s, the answer depends on whether the old code had it', async (_title, other, name) => {
+  expect(await verified([other, {}])).toMatch(
+    new RegExp(`^undecided: .* new: ${name}\n.*same bug in another form`, 's'),
+  )
+  expect(await verified([other, {}], { older: [name] })).toMatch(new RegExp(`^fixed: .* remains: ${name}\n`, 's'))
+})
+
+test.each([
+  ['may have been lost in an election too', 'fixed', 1e6, signature],
+  ['was lost in that cut', 'undecided', 3e6, signature],
+  ['may be the named failure', 'undecided', 1e6, missingWrite],
+])('an old lost write stands for one after a power cut that %s: %s', async (_title, answer, electedUs, named) => {
+  const loss = { type: 'loss', outages: [{ timeUs: 2e6, hadUnsyncedData: true }], elections: [{ timeUs: electedUs }] }
+  const [problem] = lostWrite.problems ?? []
+  const afterCut = { ...lostWrite, problems: [{ ...problem, origin: { kind: 'power-cut', facts: [loss] } }] }
+  let tries = 0
+  const { plans: _plans, ...system } = fakeSystem(() => (tries++ % 2 ? {} : (afterCut as unknown as FakeOutcome)))
+  const trials = { root, signal: new AbortController().signal, ...system }
+  const given = { ...reproducer, finding: { ...reproducer.finding, signature: named }, older: [missingWrite] }
+  expect((await verify(given, { trials, forMs: 400_000 })).answer).toBe(answer)
+})
+
+const staleRead = failing({
+  outcome: 'illegal',
+  type: 'anomaly',
+  name: 'stale read',
+  anomaly: { ...illegalRun().outcome!.anomaly!, class: 'stale read' },
+  origin: { kind: 'unknown', facts: [] },
+})
+const once = [staleRead, ...Array<FakeOutcome>(40).fill({})]
+const older = ['raft-kv/illegal/stale-read-from-deposed-leader']
+const ofFollower = { signature: 'raft-kv/illegal/stale-read-from-follower', sightings: [], layer: 'read' } as const
+
+test.each<[string, string, FakeOutcome[], Partial<Reproducer>]>([
+  ['is rare, and the old code had one', 'fixed', once, { older }],
+  ['is rare, and the old code had none', 'undecided', once, {}],
+  ['is frequent', 'undecided', [staleRead, {}], { older }],
+  ['may be the named failure', 'undecided', once, { older, finding: ofFollower }],
+])('beside a stale read with a new name that %s, the answer is %s', async (_title, answer, tries, changed) => {
+  expect(await verified(tries, { rate: { hits: 4, tries: 10 }, ...changed })).toMatch(new RegExp(`^${answer}: `))
+})
+
+test('the table has each failure before and after the fix', async () => {
+  expect(await verified([both], { rate: { hits: 0, tries: 0 } })).toMatch(/^still failing: /)
+  expect(await verified([lostWrite], { rate: { hits: 0, tries: 0 } })).toMatchInlineSnapshot(`
+    "fixed: raft-kv/invariant/election-safety
+                             before     now
+      election safety        4 of 4     0 of 5
+      lost write             4 of 4     5 of 5     remains: raft-kv/illegal/missing-write
+
+      passes       5 in a row; 5 are needed
+    The old code had this failure too: Anomaly. Every answer fits into one order of all ops that respects real time."
+  `)
+})
+
+test.each<[string, string, FakeOutcome[]]>([
+  ['the rule breaks again later', 'still failing', [rule('log-matching'), {}, {}, rule('election-safety')]],
+  ['the store now crashes', 'undecided', [rule('log-matching'), {}, { outcome: 'node-crash', counts }]],
+  ['the store now hangs', 'undecided', [{ outcome: 'stuck', counts }, {}]],
+  ['the other failure ends each try early', 'undecided', [{ ...rule('log-matching'), mainMs: 100 }]],
+])('beside an older rule, nothing is fixed if %s', async (_title, answer, tries) => {
+  expect(await verified(tries, { older: [logMatching] })).toMatch(new RegExp(`^${answer}: `))
+})
+
+test('the named failure also counts as a symptom, and the answer points to the failure before it', async () => {
+  const finding = { signature: missingWrite, sightings: [], layer: 'write', isByCause: true } as const
+  expect(await verified([both], { finding })).toMatch(
+    /^still failing: .*only after another failure, which may cause it/s,
+  )
+})
+
+test('the answer describes the named failure, although its run has a worse one', async () => {
+  expect(await verified([both])).toMatch(/failure +Broken Raft invariant/)
+})
+
+test('a proof beside another failure that lacks only time is completed by the next call', async () => {
+  const [tries, changed] = [[lostWrite, {}], { older: [missingWrite] }] as const
+  expect(await verified(tries, changed, 35_000)).toMatch(
+    /^undecided: .*3 in a row; 5 are needed\n.*Repeat the command/s,
+  )
+  expect(await verified(tries, changed)).toMatch(/^fixed: .*3 of them in earlier calls/s)
+})

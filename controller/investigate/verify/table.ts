@@ -1,0 +1,60 @@
+/** The table of a verification: how often each kind of failure occurred before the edit, and how often it occurs now. */
+import type { Rate } from '../../../results/findings/finding.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
+import { count, shortened } from '../../../results/report/wording/figures.ts'
+import { drawnFrom, hasKind, isFailed, isRarer, kindsIn, ratedTries, rateOf } from './comparison.ts'
+import { fewestInTable, type State, triesBefore } from './next.ts'
+import { ignoredError } from './reproducer.ts'
+import type { Try } from './tries.ts'
+
+const longestLabel = 36
+
+/** The named failure comes first. The others follow if they occur now, or did in the tries of this reproducer. */
+export function tableOf(state: State): string[] {
+  const { before, count: open, isFromFile, mode, named, newer, now, plan } = state
+  const [earlier, later] = [ratedTries(before, plan.id, mode), drawnFrom(now, plan.id)]
+  const old = triesBefore(state)
+  // Earlier calls add to the passes. They may have had other code, so their other failures are left out.
+  const tested = drawnFrom(now.some(isFailed) ? now : open, plan.id).filter(({ result }) => result !== 'neither')
+  const isNamed = (each: Try): boolean => hasKind(each, named)
+  const isOfBug = (each: Try): boolean => isFailed(each) || each.isRelated === true
+  // A failure may occur only in a stored run, or with another plan.
+  const orAll = (rate: Rate, has: (each: Try) => boolean): Rate =>
+    rate.hits === 0 && now.some(has) ? rateOf(now, has) : rate
+  const forms = [rateOf(earlier, isOfBug), rateOf(tested, isOfBug)] as const
+  const isRateOfForms = forms[0].hits > earlier.filter(isNamed).length && !open.some(({ isRelated }) => isRelated)
+  const others = kindsIn([...now, ...old], ({ signature }) => signature !== named).map(({ signature }) => {
+    const has = (each: Try): boolean => hasKind(each, signature)
+    // A try that ended early may lack this failure.
+    const wholeIn = (tries: readonly Try[]): Rate => rateOf(tries, has, ({ isCutShort }) => !isCutShort)
+    const rateIn = (tries: readonly Try[]): Rate =>
+      wholeIn(tries).hits >= fewestInTable ? wholeIn(tries) : rateOf(tries, has)
+    const isAlone = kindsIn(now, (kind) => kind.signature === signature && !kind.isSymptom).length > 0
+    const trend = wholeIn(old).hits > 0 && isRarer(wholeIn(old), wholeIn(later)) ? ', and is more frequent' : ''
+    const status = newer.includes(signature) ? 'new' : `remains${trend}`
+    const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''
+    return [labelOf(signature), cell(rateIn(old), before.some(has)), cell(orAll(rateIn(later), has), false), remark]
+  })
+  const rows = [
+    ['', 'before', 'now'],
+    [labelOf(named), cell(rateOf(earlier, isNamed), true), cell(orAll(rateOf(tested, isNamed), isNamed), false)],
+    ...others.map((row) => (isFromFile ? row.slice(0, 3).with(1, '-') : row)),
+    ...(isRateOfForms ? [['any form of this bug', cell(forms[0], true), cell(forms[1], false)]] : []),
+  ]
+  const widths = [22, 10, 10].map((least, at) => Math.max(least, ...rows.map((row) => (row[at]?.length ?? 0) + 1)))
+  return rows.map((row) => `  ${row.map((text, at) => text.padEnd(widths[at] ?? 0)).join(' ')}`.trimEnd())
+}
+
+/** `seen`: it occurred only in a stored run, a campaign, or another plan. */
+function cell({ hits, tries }: Rate, isSeen: boolean): string {
+  if (hits === 0 && isSeen) return 'seen'
+  return tries === 0 ? '-' : `${count(hits)} of ${count(tries)}`
+}
+
+function labelOf(signature: string): string {
+  if (signature === ignoredError) return 'ignored error'
+  const { cause, outcome } = failureNamed({ signature })
+  const words = cause.replace('missing-write', 'lost-write').replaceAll('-', ' ')
+  const prefix = { 'node-crash': 'crash', stuck: 'stuck' }[outcome as string]
+  return shortened(prefix && words ? `${prefix}: ${words}` : words || outcome.replace('-', ' '), longestLabel)
+}

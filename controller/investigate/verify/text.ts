@@ -1,0 +1,214 @@
+/** Words the experiments and the answer of a verification, for the terminal and the library. */
+import { dirname } from 'node:path'
+import type { Options } from '../../../cluster/base/settings.ts'
+import { failuresOf, withProblemNamed } from '../../../results/findings/failures.ts'
+import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import { count, plural } from '../../../results/report/wording/figures.ts'
+import { quoted } from '../../../results/report/wording/shell.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
+import { changedFields, hidingFields } from './changes.ts'
+import { compare, drawnFrom, isFailed, isRarer, rateOf, type Standing, standingOf } from './comparison.ts'
+import type { Made } from './experiments.ts'
+import { isOfSystem } from './judged.ts'
+import { type Evidence, type Experiment, type State, searchOfOldCode, stateOf } from './next.ts'
+import { ignoredError, type Reproducer } from './reproducer.ts'
+import { tableOf } from './table.ts'
+import type { OtherFailure, Verification } from './verify.ts'
+
+/** A search of the old code and the proof after it usually take as long as so many runs of the failed plan. */
+const usualRuns = 25
+
+/** The first line of a call: the finding, and how long its proof may take. */
+export function openingText({ finding, title }: Reproducer, evidence: Evidence, forMs: number): string {
+  const state = stateOf(evidence, forMs)
+  const { passes, needed, plan } = state
+  const left = Math.max(1, needed - passes)
+  const more = passes > 0 ? 'more ' : ''
+  const estimate = searchOfOldCode(state)
+    ? `A proof takes about ${roughly(usualRuns * plan.passMs)}, because the failure is first measured with the old code`
+    : `A proof needs ${plural(left, `${more}pass`, `${more}passes`)}, about ${roughly(left * plan.passMs)}`
+  return `${finding.signature}: ${title}. ${estimate}.`
+}
+
+function roughly(ms: number): string {
+  const seconds = ms / 1000
+  if (seconds < 100) return `${Math.max(5, Math.round(seconds / 5) * 5)} s`
+  return seconds < 6000 ? `${Math.round(seconds / 60)} min` : `${count(Math.round(seconds / 3600))} h`
+}
+
+export function experimentText(experiment: Experiment): string {
+  const code = `the ${experiment.code} code`
+  const texts = {
+    'stored run': `Repeating the stored run with ${code}.`,
+    'failed seed': `Repeating other runs that have failed, with ${code}.`,
+    rate: `Measuring how often ${code} fails.`,
+    test: `Testing ${code}.`,
+    'other failure': `Testing whether ${code} had ${'other' in experiment ? experiment.other?.signature : ''} too.`,
+    search: `Searching for a plan with which ${code} fails more often.`,
+  }
+  return texts[experiment.reason]
+}
+
+/** `passed   12.3 s  3 of 5 passes`. */
+export function tryText({ code, finished, reason, result }: Made, standing: State): string {
+  const { outcome, plan, run } = finished
+  const progress = code === 'current' && standing.passes > 0 ? passesText(standing) : ''
+  const detail =
+    result === 'passed'
+      ? progress
+      : (reason ?? headlineOf(withProblemNamed(plan.system.name, outcome, standing.named)).title)
+  return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${detail}`.trimEnd()
+}
+
+export function passesText({ passes, needed }: Pick<Standing, 'passes' | 'needed'>): string {
+  return `${count(passes)} of ${plural(needed, 'pass', 'passes')}`
+}
+
+/** `--set a=1 --set b=2`. */
+export function setFlags(options: Options): string {
+  return Object.entries(options)
+    .map(([name, value]) => `--set ${quoted(`${name}=${value}`)}`)
+    .join(' ')
+}
+
+/** A row without a text is left out. */
+type Row = readonly [label: string, text: string]
+
+/** The first line begins with the answer. */
+export function verificationText(reproducer: Reproducer, verification: Verification): string {
+  const { answer, changes, differences, failure, now, used } = verification
+  const fields = changedFields(reproducer)
+  const useless = Map.groupBy(drawnFrom(now, verification.plan.id), ({ reason }) => reason)
+  const rows: readonly Row[] = [
+    ['passes', failure && reproducer.isFromFile ? '' : standingText(verification)],
+    ...[...useless].map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
+    ['options', setFlags(changes)],
+    [
+      'reproducer',
+      used.planFile === reproducer.planFile ? '' : `${dirname(used.planFile ?? '')}, which needs fewer passes`,
+    ],
+    ['branch', branchText(verification)],
+    ['changed', fields.length === 0 ? '' : `the definition, in ${fields.join(', ')}`],
+    ...differences.map((text): Row => ['changed', text]),
+    ['failure', failureText(reproducer, verification)],
+    ['run', failure?.run.dir ?? ''],
+  ]
+  return [
+    `${answer}: ${reproducer.finding.signature}`,
+    ...tableOf(verification),
+    '',
+    ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
+    ...adviceFor(reproducer, verification),
+  ].join('\n')
+}
+
+function standingText(verification: Verification): string {
+  const { failure, needed, newer, now, passes, plan } = verification
+  if (failure || newer.length > 0)
+    return `a fix needs ${count(standingOf(compare({ ...verification, call: '' }), plan.id).needed)} in a row`
+  const before = passes - drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
+  return `${count(passes)} in a row${before > 0 ? `, ${count(before)} of them in earlier calls` : ''}; ${count(needed)} are needed`
+}
+
+function branchText({ hasDiverged, used }: Verification): string {
+  const at = `${((used.plan.world?.branches?.at(-1)?.atMs ?? 0) / 1000).toFixed(1)} s`
+  if (hasDiverged) return `not used, because the run now differs before ${at}`
+  return used.keptFingerprint === undefined ? '' : `the run is unchanged until ${at}, and the tries vary what follows`
+}
+
+/** Describes the named failure of the cited run, which need not be its headline. */
+function failureText({ finding }: Reproducer, { failure }: Verification): string {
+  if (failure === undefined) return ''
+  const { outcome, plan } = failure
+  if (failuresOf(plan.system.name, outcome).length === 0) return `${outcome.expectedCrashes?.join(', ')}`
+  return explanationOf(withProblemNamed(plan.system.name, outcome, finding.signature))
+}
+
+function otherText({ failure, made }: OtherFailure): string {
+  return failure.headline?.cause ?? explanationOf(made.finished.outcome)
+}
+
+function adviceFor(reproducer: Reproducer, verification: Verification): string[] {
+  const { answer, differences, others } = verification
+  if (answer === 'still failing') return failingAdvice(reproducer, verification)
+  if (answer === 'undecided') return undecidedAdvice(reproducer, verification)
+  return [
+    ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
+    ...others.slice(0, 1).map((other) => `The old code had this failure too: ${otherText(other)}`),
+  ]
+}
+
+function failingAdvice({ plan: { system } }: Reproducer, verification: Verification): string[] {
+  const { changes, failure, named, now, plan, rate } = verification
+  const { bug, name, options } = system
+  const own = Object.entries(systemNamed(name).options).flatMap(([option, { default: usual }]) =>
+    option in changes || (options[option] ?? usual) === usual ? [] : `${option}=${options[option]}`,
+  )
+  const all = [...(bug === undefined || 'bug' in changes ? [] : [`bug=${bug}`]), ...own]
+  const occurrences = now.flatMap(({ failures }) => failures.filter(({ signature }) => signature === named))
+  const isSymptom = occurrences.length > 0 && occurrences.every((each) => each.isSymptom)
+  const isPartial = isRarer(
+    rateOf(drawnFrom(now, plan.id), isFailed, ({ result }) => result !== 'neither'),
+    rate,
+  )
+  return [
+    failure?.outcome.expectedCrashes &&
+      'The definition lists a crash in expectedCrashes, which excuses it but is no fix.',
+    occurrences.length === 0 && 'The failure is another one, but a saved reproducer must pass in every way.',
+    isPartial && 'The failure has become rarer, so the edit may be a partial fix.',
+    isSymptom && 'It occurred only after another failure, which may cause it. Fix that one first.',
+    all.length > 0 && `The reproducer has its own options, unless you set them: ${all.join(', ')}.`,
+  ].flatMap((text) => text || [])
+}
+
+function undecidedAdvice(reproducer: Reproducer, verification: Verification): string[] {
+  const { plan, mode, isFromFile } = reproducer
+  const { newer, now, old, others, rate, searches = [] } = verification
+  const hiding = hidingFields(reproducer)
+  if (hiding.length > 0)
+    return [
+      `The edit of ${hiding.join(', ')} can hide this failure, so it proves no fix. Undo that edit to test your code.`,
+    ]
+  const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
+  if (ignored) return [`${ignored.finished.outcome.ignoredError}.`, 'Catch that error where it occurs, or prevent it.']
+  const added = others.find(({ isNew, failure }) => isNew && (isOfSystem(failure) || !isUntested(verification)))
+  if (added) {
+    const state = verification.isGone ? 'no longer occurs' : 'has not occurred again'
+    const since = old ? 'the old code did not show' : 'is not known from before the edit'
+    return [
+      `The named failure ${state}. The tries have a failure that ${since}, which may be the same bug in another form.`,
+      otherText(added),
+    ]
+  }
+  if (newer.length > 0 && others.every(({ isNew }) => !isNew))
+    return [
+      'The definition now tolerates a crash that is new since the edit, which may be the same bug in another form.',
+    ]
+  if (verification.isInterrupted) return ['The call was interrupted. The next one continues its count.']
+  const last = now.at(-1)
+  if (last === undefined) {
+    const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`
+    return [`No try ended in time.${mode === 'real' ? need : ''}`]
+  }
+  // The files of these tries are removed, so only this text says what went wrong.
+  if (isUntested(verification)) {
+    const { outcome } = last.finished
+    return [
+      'No try tested the bug.',
+      ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
+    ]
+  }
+  const onUnfixed = 'run shrink or verify on the code that has the bug'
+  const way = old === 'kept code' ? `allow more time to measure the old code, or ${onUnfixed}` : onUnfixed
+  return [
+    isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
+    ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
+    ...(rate.hits < 2 ? [`The reproducer has hardly ever failed. To need fewer passes, ${way}.`] : []),
+  ]
+}
+
+/** Whether there were tries, and none of them could have shown the failure. */
+export function isUntested({ now, plan }: Verification): boolean {
+  const drawn = drawnFrom(now, plan.id)
+  return drawn.length > 0 && drawn.every(({ result }) => result === 'neither')
+}

@@ -1,0 +1,212 @@
+import { appendFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { seededRandom } from '../../../cluster/base/random.ts'
+import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
+import { compare, standingOf } from './comparison.ts'
+import { idOf, type Reproducer } from './reproducer.ts'
+import { readTries, storeTry, type Try, triesFile } from './tries.ts'
+
+const named = 'raft-kv/stuck'
+
+/** One letter for each try: `F` failed, `p` passed, `P` passed and completed a count, `-` neither. Spaces separate calls. */
+function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
+  return calls.split(' ').flatMap((call, at) =>
+    [...call].map((letter) => ({
+      ...({ code: 'current', reproducer: 'abc', seed: '', call: String(at), purpose: 'test' } as const),
+      ...(letter === 'P' && { isProof: true }),
+      ...more,
+      result: letter === 'F' ? 'failed' : letter === '-' ? 'neither' : 'passed',
+      failures: letter === 'F' ? [{ signature: named }] : [],
+    })),
+  )
+}
+
+/** What the next call starts with. */
+function tallyOf(tries: readonly Try[], reproducer = 'abc') {
+  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, tries, call: 'next' })
+  const { passes, rate } = standingOf(comparison, reproducer)
+  return { rate, passes, attempt: comparison.attempt }
+}
+
+test.each([
+  [6, 6, 1, 3],
+  [4, 5, 1, 5],
+  [3, 5, 1, 10],
+  [1, 1, 1, 39],
+  [1, 10, 1, 390],
+  [4, 5, 2, 8],
+  [40, 50, 10, 6],
+])('after %d failures in %d tries, count %d needs %d passes', (hits, tries, attempt, passes) => {
+  expect(passesNeeded({ hits, tries }, attempt)).toBe(passes)
+})
+
+test.each([
+  [20, 20, 10, 10],
+  [6, 12, 23, 16],
+  [6, 40, 91, 62],
+  [3, 20, 146, 76],
+  [1, 10, 490, 420],
+])(
+  'after %d failures in %d tries, a simulation needs %d passes, and its saved file %d',
+  (hits, tries, passes, saved) => {
+    expect([simulatedPassesNeeded({ hits, tries }), savedPassesNeeded({ hits, tries }, 'sim')]).toEqual([passes, saved])
+  },
+)
+
+test.each([0.15, 0.3, 0.6, 0.9])(
+  'a simulated bug with the rate %d that was measured until six hits hardly ever passes',
+  (rate) => {
+    const riskAt = (later: number): number => {
+      let [chance, risk] = [rate ** 6, 0]
+      for (let tries = 6; tries < 400; tries++) {
+        risk += chance * (1 - later) ** simulatedPassesNeeded({ hits: 6, tries })
+        chance *= (tries / (tries - 5)) * (1 - rate)
+      }
+      return risk
+    }
+    expect(riskAt(rate)).toBeLessThan(1 / 1000)
+    // An edit may lower the rate without fixing anything.
+    expect(riskAt(rate / 2)).toBeLessThan(1 / 100)
+  },
+)
+
+test('whatever the true rate, the first count calls an unfixed bug fixed in at most 2.5 % of cases', () => {
+  let worst = 0
+  for (const tries of [1, 2, 3, 4, 5, 6, 8, 12, 20, 50]) {
+    const needed = Array.from({ length: tries }, (_none, at) => passesNeeded({ hits: at + 1, tries }))
+    for (let rate = 0.002; rate < 1; rate += 0.002) {
+      let [chanceOfHits, risk] = [(1 - rate) ** tries, 0]
+      for (const [at, passes] of needed.entries()) {
+        chanceOfHits *= ((tries - at) / (at + 1)) * (rate / (1 - rate))
+        risk += chanceOfHits * (1 - rate) ** passes
+      }
+      worst = Math.max(worst, risk)
+    }
+  }
+  expect(worst).toBeGreaterThan(0.015)
+  expect(worst).toBeLessThanOrEqual(0.025)
+})
+
+test.each([0.1, 0.3, 0.6])('in 60 nights of two tries, a bug with the rate %d is rarely called fixed', (rate) => {
+  const random = seededRandom(String(rate))
+  const cases = 400
+  let wrong = 0
+  for (let each = 0; each < cases; each++) {
+    const measured = { hits: Array.from({ length: 6 }).filter(() => random.chance(rate)).length, tries: 6 }
+    const tries: Try[] = []
+    for (let night = 0; night < 60 && measured.hits > 0; night++) {
+      tries.push(...triesOf([1, 2].map(() => (random.chance(rate) ? 'F' : 'p')).join(''), { call: String(night) }))
+      const tally = tallyOf(tries)
+      if (
+        tally.passes <
+        passesNeeded({ hits: measured.hits + tally.rate.hits, tries: measured.tries + tally.rate.tries }, tally.attempt)
+      )
+        continue
+      wrong++
+      break
+    }
+  }
+  expect(wrong / cases).toBeLessThanOrEqual(0.05)
+})
+
+test.each([
+  ['passes add up over calls', 'pp p pp', { hits: 0, tries: 0 }, 5, 1],
+  ['a try that is neither does not count', 'p-p -', { hits: 0, tries: 0 }, 2, 1],
+  ['a failure starts the count again', 'pp pF p', { hits: 1, tries: 4 }, 1, 2],
+  ['the passes after a failure in one call belong to the rate', 'Fpp', { hits: 1, tries: 3 }, 0, 2],
+  ['a complete count is not used again', 'ppP p', { hits: 0, tries: 0 }, 1, 1],
+  ['a complete count does not lower the rate of a bug that is back', 'ppP F', { hits: 1, tries: 1 }, 0, 2],
+])('%s', (_title, calls, rate, passes, attempt) => {
+  expect(tallyOf(triesOf(calls))).toEqual({ rate, passes, attempt })
+})
+
+test('the exact repetition of a simulated run is no pass, and its failure is no part of the rate', () => {
+  const exact = (calls: string): Try[] => triesOf(calls, { isExact: true, call: 'exact' })
+  expect(tallyOf([...triesOf('pp'), ...exact('p')])).toMatchObject({ passes: 2 })
+  expect(tallyOf([...triesOf('pp'), ...exact('F')])).toEqual({ rate: { hits: 0, tries: 2 }, passes: 0, attempt: 2 })
+})
+
+test('measuring a rate uses up no count', () => {
+  expect(tallyOf(triesOf('FpF', { purpose: 'measure' }))).toMatchObject({ rate: { hits: 2, tries: 3 }, attempt: 1 })
+})
+
+const plan = planOf({ seed: 'v2-plain-1' })
+
+function reproducerSeenIn(...campaigns: string[]): Reproducer {
+  const sightings = campaigns.map(
+    (campaign) => ({ campaign, status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} }) as const,
+  )
+  return { finding: { signature: named, sightings }, title: '', mode: 'real', plan, keepsSeed: false, faults: [] }
+}
+
+function tallyIn(root: string, given: Reproducer) {
+  return tallyOf(readTries(root, { given, reproducers: [given], changes: {} }), idOf(given))
+}
+
+function withRoot(): string {
+  const root = freshRoot()
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  return root
+}
+
+test('the count starts again if a campaign sees the finding', () => {
+  const root = withRoot()
+  for (const tried of triesOf('pp')) storeTry(root, tried, reproducerSeenIn('monday'), {})
+  expect([
+    tallyIn(root, reproducerSeenIn('monday')),
+    tallyIn(root, reproducerSeenIn('monday', 'tuesday')),
+  ]).toMatchObject([
+    { passes: 2, attempt: 1 },
+    { passes: 0, attempt: 2 },
+  ])
+})
+
+test('the half line of a killed process loses no other try', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  for (const tried of triesOf('pF p')) {
+    storeTry(root, tried, given, {})
+    appendFileSync(join(root, triesFile), '{"reproducer":"abc","call')
+  }
+  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
+})
+
+test('the tries of 0.4.0 keep their rate, their open count and their other failures', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  const line = (call: string, result: string, more = {}) =>
+    JSON.stringify({ reproducer: idOf(given), finding: named, call, purpose: 'test', seed: '', result, ...more })
+  const crash = { others: ['raft-kv/node-crash'] }
+  const lines = [line('a', 'failed', { hasOwnCause: true }), line('a', 'passed', crash), line('b', 'passed', crash)]
+  appendFileSync(join(root, triesFile), lines.join('\n'))
+  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
+})
+
+test('the failure ends the count even if it occurs in a try of another finding', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  for (const tried of triesOf('pp')) storeTry(root, tried, given, {})
+  const [beside] = triesOf('p', { call: 'other' })
+  const other = { ...given, finding: { signature: 'raft-kv/node-crash', sightings: [] } }
+  storeTry(root, { ...beside!, failures: [{ signature: named }] }, other, {})
+  expect(tallyIn(root, given)).toMatchObject({ passes: 0, attempt: 2 })
+})
+
+test('the failures of all tries from before the bug was last seen are older than its fix', () => {
+  const [root, given] = [withRoot(), reproducerSeenIn()]
+  const failures = [{ signature: 'raft-kv/node-crash' }]
+  const [passed] = triesOf('p', { call: 'now' })
+  const other = { ...given, finding: { signature: 'raft-kv/illegal/stale-read', sightings: [] } }
+  storeTry(root, { ...passed!, call: 'other', failures }, other, {})
+  const newerIf = (seenAt: string) => {
+    const earlier = readTries(root, { given: { ...given, seenAt }, reproducers: [given], changes: {} })
+    return compare({
+      named,
+      mode: 'real',
+      runsPerFailure: 1,
+      tries: [...earlier, { ...passed!, failures }],
+      call: 'now',
+    }).newer
+  }
+  expect([newerIf('2000-01-01'), newerIf('2999-01-01')]).toEqual([['raft-kv/node-crash'], []])
+})

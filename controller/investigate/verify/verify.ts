@@ -1,0 +1,139 @@
+/** `verify`: one loop that asks `next` for an experiment, announces it, and runs it, until there is an answer. */
+import type { Options } from '../../../cluster/base/settings.ts'
+import type { RunFailure } from '../../../results/findings/failures.ts'
+import { failuresIn } from '../../../results/findings/grouping.ts'
+import { deepestFirst } from '../../../results/findings/relation.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { runSimulated } from '../../run/simulate/simulate.ts'
+import { storeSimulated } from '../../run/simulate/store-simulated.ts'
+import { nowOf } from '../try-plans.ts'
+import { differences, observedBefore } from './changes.ts'
+import { hasKind, isFailed, kindsIn } from './comparison.ts'
+import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
+import { type Answer, type Evidence, type Experiment, isGone, next, type State, stateOf } from './next.ts'
+import type { Reproducer } from './reproducer.ts'
+
+export type { Answer }
+
+export const usualVerifyMs = 300_000
+
+export interface VerifyOptions extends ExperimentOptions {
+  readonly forMs: number
+  readonly onBegin?: (evidence: Evidence) => void
+  /** Called before the first experiment of each kind. */
+  readonly onExperiment?: (experiment: Experiment) => void
+}
+
+export interface Verification extends State {
+  readonly answer: Answer
+  /** The count is complete. A new failure may still prevent the answer `fixed`, and then no try is a pass. */
+  readonly isGone: boolean
+  /** The options that differ from those of the reproducer. */
+  readonly changes: Options
+  /** The tries of this call with the current code. */
+  readonly now: readonly Made[]
+  /** The first try that failed. Its run is stored. */
+  readonly failure?: FinishedRun
+  /** The other failures of those tries, without their symptoms. The new ones come first, then the deepest. */
+  readonly others: readonly OtherFailure[]
+  /** The reproducer of the last tries: the given one, its branch, or a better one. */
+  readonly used: Reproducer
+  readonly hasDiverged: boolean
+  readonly isInterrupted: boolean
+  /** What else has changed in the tries. */
+  readonly differences: readonly string[]
+}
+
+export interface OtherFailure {
+  readonly failure: RunFailure
+  /** A try with it, if possible of the last reproducer. The files of a real one are kept. */
+  readonly made: Made
+  readonly isNew: boolean
+}
+
+/** Throws a `UsageError` if the reproducer cannot run with these options, and a `StoreError` if a try cannot be stored. */
+export async function verify(reproducer: Reproducer, options: VerifyOptions): Promise<Verification> {
+  const { forMs, onBegin, onExperiment, trials } = options
+  const endMs = nowOf(trials) + forMs
+  const experiments = new Experiments(reproducer, options)
+  let hasTime = true
+  const leftMs = (): number => (hasTime && !trials.signal.aborted ? endMs - nowOf(trials) : 0)
+  const decide = (): Experiment | Answer => next(experiments.evidence, leftMs())
+  onBegin?.(experiments.evidence)
+  for (const announced = new Set<string>(); ; ) {
+    const step = decide()
+    if (typeof step === 'string') return resultOf(experiments, step, trials)
+    const isOver = (): boolean => nameOf(decide()) !== nameOf(step)
+    if (!announced.has(nameOf(step))) onExperiment?.(step)
+    announced.add(nameOf(step))
+    hasTime = await experiments.run(step, { forMs: leftMs(), isOver })
+  }
+}
+
+function nameOf(step: Experiment | Answer): string {
+  return typeof step === 'string' ? step : `${step.reason} ${step.code} ${'other' in step ? step.other?.signature : ''}`
+}
+
+async function resultOf(
+  experiments: Experiments,
+  answer: Answer,
+  { root, signal }: VerifyOptions['trials'],
+): Promise<Verification> {
+  const { changes, evidence, given, hasDiverged, made } = experiments
+  if (answer === 'fixed') experiments.storeProof()
+  const state = stateOf(evidence)
+  const used = experiments.reproducer(state.plan.id)
+  const now = made.filter(({ code }) => code === 'current')
+  const isOfUsed = ({ isExact, reproducer }: Made): boolean => reproducer === state.plan.id && !isExact
+  const failure = await withDirectory(now.find(isFailed)?.finished, root)
+  // Only the first real try with a failure has kept its files. Storing a simulated one costs another run, so one try should
+  // serve many failures.
+  const richest = now.toSorted((a, b) => failuresIn(b.finished.run).length - failuresIn(a.finished.run).length)
+  const preferred = state.mode === 'sim' ? [...richest.filter(isOfUsed), ...richest] : now
+  const others = kindsIn(now, ({ isSymptom, signature }) => !isSymptom && signature !== state.named).flatMap((kind) =>
+    preferred
+      .flatMap((each) => failuresIn(each.finished.run).map((found) => ({ failure: found, made: each })))
+      .filter((other) => other.failure.signature === kind.signature)
+      .slice(0, 1)
+      .map((other) => ({ ...other, isNew: state.newer.includes(kind.signature) })),
+  )
+  const timesOf = ({ failure: { signature } }: OtherFailure): number =>
+    now.filter((each) => hasKind(each, signature)).length
+  const depthOf = (a: OtherFailure, b: OtherFailure): number =>
+    deepestFirst(failureNamed(a.failure), failureNamed(b.failure))
+  const alike = made.filter((each) => each.code === 'old' && isOfUsed(each))
+  const stored = used.planFile === given.planFile ? [used] : [used, given]
+  const before = failure ? [] : [...stored.flatMap(observedBefore), ...alike.filter(isFailed).map(observedOf)]
+  return {
+    ...state,
+    answer,
+    isGone: isGone(state),
+    passes: state.newer.length > 0 ? 0 : state.passes,
+    changes,
+    now,
+    ...(failure && { failure }),
+    others: others.sort((a, b) => Number(b.isNew) - Number(a.isNew) || depthOf(a, b) || timesOf(b) - timesOf(a)),
+    used,
+    hasDiverged,
+    isInterrupted: signal.aborted,
+    differences: differences({
+      failed: before,
+      old: experiments.observedOld,
+      alike: [...observedBefore(used), ...alike.map(observedOf)],
+      now: now.filter(isOfUsed).map(observedOf),
+    }),
+  }
+}
+
+function observedOf({ observed }: Made): Made['observed'] {
+  return observed
+}
+
+/** A simulated try has no files until it is repeated. */
+async function withDirectory(finished: FinishedRun | undefined, root: string): Promise<FinishedRun | undefined> {
+  if (finished?.run.mode !== 'sim') return finished
+  const { plan, run } = finished
+  const { dir } = await storeSimulated(plan, await runSimulated(plan, { takesStacks: true }), { root })
+  return { ...finished, run: { ...run, dir } }
+}

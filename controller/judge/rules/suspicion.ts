@@ -1,7 +1,0 @@
-import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
-
-/** What looks like a violation. It is one unless it has an excuse. */
-export interface Suspicion extends BrokenInvariant {
-  /** How a correct system could have shown it, as a clause. */
-  readonly excuse?: string | undefined
-}

@@ -1,0 +1,53 @@
+/** Removes faults from a plan. */
+import type { Examination } from '../../../nemesis/plan/examination.ts'
+import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+
+/** Removes all faults of one kind, also from the scenarios and examinations. `hold:TARGET` removes only those holds. */
+export function withoutKind(whole: Plan, kind: string): Plan {
+  const isKind = ({ fault, target }: Pick<PlannedFault, 'fault' | 'target'>): boolean =>
+    fault === kind || `${fault}:${target.pick}` === kind
+  const plan = withTasks(whole, (tasks) => tasks.filter((task) => !('fault' in task && task.fault === kind)))
+  const list = (plan.scenarios?.list ?? []).map((scenario) =>
+    withoutSteps(
+      scenario,
+      scenario.steps.flatMap((step) => (step.step === 'begin' && isKind(step) ? step.as : [])),
+    ),
+  )
+  return withOnlyScenarios({ ...plan, faults: plan.faults.filter((fault) => !isKind(fault)) }, list)
+}
+
+/** Changes the tasks of each examination. One without tasks is removed. */
+export function withTasks(plan: Plan, change: (examination: Examination) => Examination): Plan {
+  const { faults, scenarios } = plan
+  const changed = <Owner extends Pick<Plan, 'examination'>>(owner: Owner): Owner => {
+    const copy = { ...owner, examination: change(owner.examination ?? []) }
+    if (!owner.examination || copy.examination.length === 0) Reflect.deleteProperty(copy, 'examination')
+    return copy
+  }
+  return {
+    ...changed(plan),
+    faults: faults.map(changed),
+    ...(scenarios && { scenarios: { ...scenarios, list: scenarios.list.map(changed) } }),
+  }
+}
+
+/** Replaces the scenarios with those of `all` that begin a fault. */
+export function withOnlyScenarios({ scenarios, ...plan }: Plan, all: readonly PlannedScenario[]): Plan {
+  const list = all.filter(({ steps }) => steps.some(({ step }) => step === 'begin'))
+  return scenarios && list.length > 0 ? { ...plan, scenarios: { ...scenarios, list } } : plan
+}
+
+/** Removes the faults that a scenario begins under these names, and the choices of nodes that no step needs any more. */
+export function withoutSteps(scenario: PlannedScenario, names: readonly string[]): PlannedScenario {
+  const left = scenario.steps.filter((step) =>
+    step.step === 'begin' ? !names.includes(step.as) : !('fault' in step && names.includes(step.fault)),
+  )
+  const used = new Set<string>()
+  const needed = left.toReversed().filter((step) => {
+    if (step.step === 'choose' && !used.has(step.as)) return false
+    for (const label of labelsOf(step)) used.add(label)
+    return true
+  })
+  return { ...scenario, steps: needed.reverse() }
+}

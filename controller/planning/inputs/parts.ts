@@ -1,0 +1,265 @@
+/** Resolves the names in a plan to the system, workload and faults of a run. The later stages look nothing up by name. */
+import { existsSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { DefinitionError } from '../../../cluster/base/definition-error.ts'
+import { obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { isObject } from '../../../cluster/base/schema.ts'
+import { masked } from '../../../cluster/base/secrets.ts'
+import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
+import type { Fault } from '../../../cluster/interfaces/fault.ts'
+import { type Mode, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import { runningCluster } from '../../../cluster/runtimes/already-running/cluster.ts'
+import { isCluster } from '../../../cluster/runtimes/already-running/definition.ts'
+import { maelstromSystem } from '../../../cluster/runtimes/maelstrom/system.ts'
+import { remedyForRefusal } from '../../../cluster/runtimes/nodejs/remedies.ts'
+import { withSimulation } from '../../../cluster/runtimes/nodejs/runtime.ts'
+import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
+import { systems } from '../../../cluster/systems/index.ts'
+import {
+  defaultExportOf,
+  fieldsOfDefinition,
+  isDefinitionFile,
+  loadDefinition,
+  withSecrets,
+} from '../../../cluster/systems/load.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { faultsWith } from '../../../nemesis/registry.ts'
+import { quoted } from '../../../results/report/wording/shell.ts'
+import { readWorkload } from '../../../workloads/definition/read-workload.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import { usualWorkloadsFor, workloadNamed, workloads } from '../../../workloads/index.ts'
+import { refuseCodeInRun } from './code-in-runs.ts'
+import { type FieldHashes, hashesOf } from './field-hashes.ts'
+import { withUserModules } from './user-modules.ts'
+
+export interface Parts {
+  readonly system: SystemPart
+  readonly workload: Workload
+  /** All faults that the plan may name. */
+  readonly faults: Readonly<Record<string, Fault>>
+}
+
+export interface SystemPart extends SystemKind {
+  /** The workloads that its definition lists. */
+  readonly listed?: readonly Workload[]
+  /** Absent unless its definition is a file. */
+  readonly fieldHashes?: FieldHashes
+}
+
+/** The parts that a program has passed to `run` as objects. They come before others of the same name. */
+export type Inline = Partial<Parts>
+
+/** The name of a system that is an object. */
+export const inlineSystem = 'inline'
+
+/** Throws a `UsageError` for an unknown name, a file with a mistake, or an object that is missing. */
+export function partsOf(plan: Plan, inline: Inline = {}): Parts {
+  requireObjects(plan, inline)
+  const system = systemNamed(plan.system.name, inline)
+  return { system, workload: workloadFor(system, plan.workload.name, inline), faults: faultsFor(system, inline) }
+}
+
+/** Loads the definition of the system only if the workload is listed there. */
+export function workloadOf(plan: Plan): Workload {
+  const { system, workload, inline = [] } = plan
+  if (inline.includes('workload') || (workload.isOwn && inline.includes('system') && !isDefinitionFile(workload.name)))
+    requireObjects(plan)
+  if (isDefinitionFile(workload.name)) return workloadIn(workload.name)
+  return workload.isOwn ? workloadFor(systemNamed(system.name), workload.name) : workloadNamed(workload.name)
+}
+
+/** Throws a `UsageError` if the plan was made from objects that are not given. */
+export function requireObjects({ inline: needed = [] }: Plan, inline: Inline = {}, file = 'RUN/plan.json'): void {
+  const missing = needed.filter((part) => inline[part] === undefined)
+  if (missing.length === 0) return
+  throw new UsageError({
+    given: `a plan that was created from objects, without its ${missing.join(' and ')}`,
+    expected: 'the same objects in a call of `run`. Commands can repeat a run only if it was given names and files',
+    type: `await run({ plan: ${JSON.stringify(file)}, ${needed.join(', ')} })`,
+  })
+}
+
+const loaded = new Map<string, SystemPart>()
+
+/** Throws a `UsageError` for an unknown name or a file with a mistake. */
+export function systemNamed(name: string, inline: Inline = {}): SystemPart {
+  if (inline.system !== undefined) return inline.system
+  if (!isDefinitionFile(name)) return withSecrets(lookUp<SystemKind>('system', systems, name))
+  const path = resolve(name)
+  if (!loaded.has(path)) refuseCodeInRun(name)
+  const system =
+    loaded.get(path) ??
+    asUsage(name, () => {
+      const [definition, fields] = withUserModules(() => [loadDefinition(name), fieldsOfDefinition(name)] as const)
+      return { ...systemOfDefinition(definition, dirname(path)), fieldHashes: hashesOf(fields) }
+    })
+  loaded.set(path, system)
+  return system
+}
+
+/** The paths of its workloads start in `directory`. */
+export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>, directory: string): SystemPart {
+  if (definition.protocol === 'maelstrom') return withSecrets(maelstromSystem(definition))
+  const listed = (definition.workloads ?? []).map((each, at) =>
+    typeof each === 'string' ? workloadIn(resolve(directory, each)) : checkedWorkload(each, `workloads[${at}]`),
+  )
+  const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
+  if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
+  const kind = withSecrets(
+    isCluster(definition) ? runningCluster(definition) : withSimulation(thirdPartySystem(definition)),
+  )
+  // A definition that extends a built-in one inherits its default workload, which must not hide the listed ones.
+  const [first] = listed
+  const named = kind.defaults?.workload
+  if (
+    first === undefined ||
+    named === undefined ||
+    isDefinitionFile(named) ||
+    listed.some(({ name }) => name === named)
+  )
+    return { ...kind, listed }
+  return { ...kind, listed, defaults: { ...kind.defaults, workload: first.name } }
+}
+
+/** Finds a workload for a system: an object, a file, one that its definition lists, or a built-in one. */
+export function workloadFor({ listed = [] }: SystemPart, name: string, inline: Inline = {}): Workload {
+  if (inline.workload?.name === name) return inline.workload
+  if (isDefinitionFile(name)) return workloadIn(name)
+  return lookUp<Workload>(
+    'workload',
+    { ...workloads, ...Object.fromEntries(listed.map((own) => [own.name, own])) },
+    name,
+  )
+}
+
+/** The names of the workloads that a system runs if none is chosen. The first one is its default. */
+export function usualWorkloads({ listed = [], operations, usualWorkloads }: SystemPart): readonly string[] {
+  return listed.length > 0 ? listed.map(({ name }) => name) : (usualWorkloads ?? usualWorkloadsFor(operations))
+}
+
+/** Those of the workloads that have all these options. If there are none, all of them, so that a check names the option. */
+export function workloadsWithOptions(
+  kind: SystemPart,
+  names: readonly string[],
+  options: object = {},
+): readonly string[] {
+  const fit = names.filter((name) => Object.keys(options).every((option) => option in workloadFor(kind, name).options))
+  return fit.length > 0 ? fit : names
+}
+
+/** Checks a user's workload and guards its code. Returns a built-in one as it is. `place` says where it was given. */
+export function checkedWorkload(value: unknown, place: string): Workload {
+  const builtIn = Object.values<Workload>(workloads).find((each) => each === value)
+  const name = isObject(value) && typeof value.name === 'string' ? value.name : place
+  return builtIn ?? asWorkloadUsage(name, () => readWorkload(value, name))
+}
+
+const loadedWorkloads = new Map<string, Workload>()
+
+function workloadIn(file: string): Workload {
+  const path = resolve(file)
+  if (!loadedWorkloads.has(path)) refuseCodeInRun(file)
+  const workload =
+    loadedWorkloads.get(path) ??
+    asWorkloadUsage(file, () => {
+      if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
+      return readWorkload(
+        withUserModules(() => defaultExportOf(path, 'defineWorkload')),
+        file,
+      )
+    })
+  loadedWorkloads.set(path, workload)
+  return workload
+}
+
+/** Turns a mistake in a user's workload into a `UsageError`. */
+export function asWorkloadUsage<Result>(name: string, read: () => Result): Result {
+  try {
+    return read()
+  } catch (cause) {
+    if (!(cause instanceof DefinitionError)) throw cause
+    const expected = 'a workload as described in docs/library.md'
+    throw new UsageError({ given: `the workload ${name}: ${cause.message}`, expected }, { cause })
+  }
+}
+
+export function faultsFor(system: SystemKind, inline: Inline = {}): Parts['faults'] {
+  return faultsWith(system, Object.values(inline.faults ?? {}))
+}
+
+/** Throws a `UsageError` if the system has no runtime for this mode. */
+export function runtimeOf<Of extends Mode>(
+  name: string,
+  { runtimes }: SystemKind,
+  mode: Of,
+): NonNullable<SystemKind['runtimes'][Of]> {
+  const runtime = runtimes[mode]
+  if (runtime !== undefined) return runtime
+  throw new UsageError(
+    mode === 'sim'
+      ? {
+          given: `a simulation of ${name}`,
+          expected:
+            'a built-in store, or a definition whose nodes are Node.js programs; other systems run only on real processes',
+          type: realRunAdvice(name),
+        }
+      : {
+          given: `a run of ${name} on real processes`,
+          expected: 'a simulation, as this system has no other runtime',
+          type: `npx faultline simulate --system ${quoted(name)}`,
+        },
+  )
+}
+
+/** The system cannot be simulated, but it may run on real processes. */
+export class NotSimulated extends UsageError {
+  /** The reason, as a clause. */
+  readonly why: string
+
+  constructor(name: string, why: string) {
+    super({
+      given: `a simulation of ${name}, but ${why}`,
+      expected: 'Node.js programs within the limits of docs/node-simulation.md',
+      type: remedyForRefusal(why) ?? realRunAdvice(name),
+    })
+    this.why = why
+  }
+}
+
+/** Turns the refusal of a simulated runtime into a `UsageError`, and returns other errors as they are. */
+export function asSimulationUsage(name: string, error: unknown): unknown {
+  return error instanceof SimulationRefused ? new NotSimulated(name, masked(error.message)) : error
+}
+
+/** Throws a `UsageError` on a machine that cannot test real processes. */
+export function requireLinux(): void {
+  const obstacle = obstacleToProcesses()
+  if (obstacle === undefined) return
+  const simulated = obstacleToNodeSimulation() ? 'the built-in stores' : 'Node.js programs and the built-in stores'
+  throw new UsageError({
+    given: `a real run, but ${obstacle.why}`,
+    expected: `Linux; here, \`simulate\` can test ${simulated}`,
+    type: obstacle.remedy,
+  })
+}
+
+function realRunAdvice(name: string): string {
+  const obstacle = obstacleToProcesses()
+  return obstacle ? `for real processes, ${obstacle.remedy}` : `npx faultline run --system ${quoted(name)}`
+}
+
+/** Turns a mistake in a definition into a `UsageError` that names its file. */
+export function asUsage<Result>(name: string, run: () => Result): Result {
+  try {
+    return run()
+  } catch (cause) {
+    if (!(cause instanceof DefinitionError)) throw cause
+    const given = `the system ${name}: ${cause.message}`
+    const usage =
+      isDefinitionFile(name) || name === inlineSystem
+        ? { given, expected: 'a definition as described in docs/definitions.md' }
+        : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list' }
+    throw new UsageError(usage, { cause })
+  }
+}

@@ -1,0 +1,36 @@
+/** Finds the definition and the workload of a stored plan after its project has moved, as for a run from CI. */
+import { existsSync, realpathSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { warn } from '../../../cluster/base/warnings.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+
+const reported = new Set<string>()
+
+/**
+ * Replaces each absolute path that no longer exists by its longest end that exists in the current directory. If both exist,
+ * as in a second checkout, the stored path stays. The user is told in both cases.
+ */
+export function relocated<Stored extends { readonly plan: Plan }>(stored: Stored): Stored {
+  const plan = withPaths(stored.plan, (path) => {
+    if (!isAbsolute(path) || (path.startsWith(`${process.cwd()}/`) && existsSync(path))) return path
+    const names = path.split('/').slice(1)
+    const found = names.map((_name, at) => `./${names.slice(at).join('/')}`).find((end) => existsSync(end))
+    const isGone = !existsSync(path)
+    if (found === undefined || (!isGone && realpathSync(found) === realpathSync(path))) return path
+    const text = isGone
+      ? `${path} does not exist here, so ${found} is used instead`
+      : `this tests ${path}, as the run did, and not ${found}`
+    if (!reported.has(path)) warn(text)
+    reported.add(path)
+    return isGone ? found : path
+  })
+  return { ...stored, plan }
+}
+
+/** Changes the names of those parts of a plan that are files. */
+export function withPaths(plan: Plan, change: (path: string) => string): Plan {
+  const changed = <Part extends { name: string }>(part: Part): Part =>
+    isDefinitionFile(part.name) ? { ...part, name: change(part.name) } : part
+  return { ...plan, system: changed(plan.system), workload: changed(plan.workload) }
+}

@@ -1,0 +1,93 @@
+/** Writes the commands that repeat a run. */
+
+import { relative } from 'node:path'
+import { storedOptions } from '../../../cluster/base/secrets.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { quoted } from '../../../results/report/wording/shell.ts'
+import type { PlanOptions } from './options.ts'
+import { parseSeed, withVariation } from './seed.ts'
+
+/** The command with these options. Without a seed, it draws a random plan. */
+export function repeatCommand(options: Partial<PlanOptions>): string {
+  const { before, after } = switchesOf(options)
+  const { isSimulated, isVaried, seed, worldSeed } = options
+  return [
+    ...[isSimulated ? simulatedRun : realRun, ...before, ...setupWords(options), ...after],
+    ...(seed === undefined ? [] : ['--seed', quoted(withVariation(seed, isVaried))]),
+    ...(worldSeed === undefined ? [] : ['--world', quoted(worldSeed)]),
+  ].join(' ')
+}
+
+/** The command that runs the plan in a file. Its path is relative if possible, so that it works on other machines. */
+export function repeatPlan(mode: 'real' | 'sim', file: string): string {
+  return `${mode === 'sim' ? simulatedRun : realRun} --plan ${quoted(portable(file))}`
+}
+
+/** The call that repeats the run in `dir`, whose plan was made from objects. */
+export function repeatInline({ inline = [] }: Plan, dir: string): string {
+  return `await run({ plan: ${JSON.stringify(portable(`${dir}/plan.json`))}, ${inline.join(', ')} })`
+}
+
+function portable(file: string): string {
+  const path = relative('', file)
+  return path.startsWith('..') ? file : path
+}
+
+const realRun = 'npx faultline run'
+const simulatedRun = 'npx faultline simulate'
+
+/** The switches that stand before and after the settings. */
+function switchesOf(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
+  const { seed, hasChanges } = options
+  if (seed !== undefined && parseSeed(seed) === undefined) return flagsOfV1(options)
+  const changes = hasChanges === undefined ? [] : [hasChanges ? '--changes' : '--no-changes']
+  return { before: [], after: [...scenarioSwitch(options), ...changes] }
+}
+
+/** From `v4` on, `--scenario all` does more than turn scenarios on. */
+function scenarioSwitch({ hasAllScenarios, hasScenarios, scenarios, seed }: Partial<PlanOptions>): string[] {
+  if (scenarios?.length) return []
+  if (hasAllScenarios) return ['--scenario', 'all']
+  if (hasScenarios === undefined) return []
+  if (!hasScenarios) return ['--scenario', 'none']
+  return seed !== undefined && (parseSeed(seed)?.version ?? 1) < 4 ? ['--scenario', 'all'] : ['--scenarios']
+}
+
+/** The flags that a repeat command needs beside a seed of version 1. */
+function flagsOfV1(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
+  const { hasChanges, hasScenarios, isSimulated, isVaried } = options
+  const flags = { '--vary': !isSimulated && isVaried, '--scenarios': hasScenarios, '--changes': hasChanges }
+  return {
+    before: isSimulated && !isVaried ? ['--plain'] : [],
+    after: Object.entries(flags).flatMap(([flag, isOn]) => (isOn ? flag : [])),
+  }
+}
+
+function setupWords(options: Partial<PlanOptions>): string[] {
+  const words: string[] = []
+  const add = (flag: string, value: unknown): void => {
+    if (value !== undefined) words.push(flag, quoted(String(value)))
+  }
+  add('--system', options.system)
+  add('--bug', options.bug)
+  add('--nodes', options.nodes)
+  add('--workload', options.workload)
+  add('--faults', options.faults && (options.faults.join(',') || 'none'))
+  add('--without', options.without?.join(',') || undefined)
+  add('--scenario', options.scenarios?.join(',') || undefined)
+  add('--start-with', options.startsWith?.join(',') || undefined)
+  add('--clients', options.clients)
+  add('--time', options.durationMs === undefined ? undefined : options.durationMs / 1000)
+  add('--fault-length', options.faultLengthMs === undefined ? undefined : options.faultLengthMs / 1000)
+  add('--calm', options.calmMs === undefined ? undefined : options.calmMs / 1000)
+  add('--op-timeout', options.opTimeoutMs)
+  add('--sessions', options.sessionTtl)
+  add('--availability', options.availability)
+  add('--recovery', options.recoveryMs)
+  if (options.prefersLeader) words.push('--prefer-leader')
+  if (options.isAudited !== undefined) words.push(options.isAudited ? '--audit' : '--no-audit')
+  for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
+    add('--set', `${name}=${value}`)
+  for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)
+  return words
+}

@@ -1,0 +1,86 @@
+/** Adds examinations to a plan: one on the calm cluster, and one after each scenario or burst of faults. */
+import { type Random, type Weighted, weighted } from '../../../cluster/base/random.ts'
+import type { Examination, FaultTask, Task } from '../../../nemesis/plan/examination.ts'
+import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import { allows } from './scenarios/script.ts'
+
+export interface DrawExaminationsOptions {
+  /** The faults that the run may use, as `NAME` or `NAME:TARGET`. */
+  readonly faults: readonly string[]
+  readonly random: Random
+}
+
+type Kind = Exclude<FaultTask['task'], 'bare-restart'>
+
+/** The targets that allow a fault to hit any minority, any one node, the leader, or a follower. */
+const targets = {
+  partition: { minority: 'halves', one: 'isolate-one', leader: 'isolate-leader', follower: 'isolate-one' },
+  kill: { minority: 'minority', one: 'one', leader: 'leader', follower: 'follower' },
+  pause: { minority: 'minority', one: 'one', leader: 'leader', follower: 'follower' },
+  power: { minority: 'minority', one: 'one', leader: 'leader', follower: 'follower' },
+}
+
+/** A fault that is listed twice is twice as likely. */
+const faultsOfTask: Readonly<Record<Kind, readonly (keyof typeof targets)[]>> = {
+  restart: ['kill', 'power'],
+  'followers-away': ['partition', 'partition', 'kill', 'pause'],
+  'leader-away': ['partition', 'partition', 'kill', 'pause'],
+  lead: ['partition'],
+}
+
+/** What follows a scenario. Each examination also ends with `catch-up`. */
+const afterFaults: readonly Weighted<readonly (Kind | 'idle')[]>[] = [
+  { weight: 7, item: [] },
+  { weight: 2, item: ['idle'] },
+  { weight: 3, item: ['followers-away'] },
+  { weight: 2, item: ['leader-away'] },
+  { weight: 2, item: ['lead'] },
+  { weight: 1, item: ['restart'] },
+  { weight: 2, item: ['restart', 'lead'] },
+]
+
+const catchUp: Task = { task: 'catch-up' }
+
+export function withExaminations(plan: Plan, { faults, random }: DrawExaminationsOptions): Plan {
+  const { scenarios, system } = plan
+  const tasksOf = (kinds: readonly (Kind | 'idle')[], stream: Random): Task[] =>
+    kinds.flatMap((kind): Task | [] => {
+      if (kind === 'idle') return { task: kind }
+      return kind === 'restart' || system.nodes >= 3 ? (drawTask(kind, faults, stream) ?? []) : []
+    })
+  const after = (id: string): Examination => {
+    const stream = random.fork(id)
+    const tasks = tasksOf(weighted(stream, afterFaults), stream)
+    // Catching up shows a node that is stuck, but repairs one that has lost data. So it comes first only by chance.
+    const isFirst = tasks.some((task) => 'fault' in task) && stream.chance(0.5)
+    return [...(isFirst ? [catchUp] : []), ...tasks, catchUp]
+  }
+  const calm = random.fork('calm')
+  const opening = tasksOf([...(calm.chance(0.3) ? (['idle'] as const) : []), 'leader-away', 'followers-away'], calm)
+  const list = scenarios?.list.map((scenario) => ({ ...scenario, examination: after(scenario.id) })) ?? []
+  const endsBurst = (fault: PlannedFault): boolean => scenarios === undefined && isLastOfBurst(fault, plan.faults)
+  return {
+    ...plan,
+    ...(opening.length > 0 && { examination: [...opening, catchUp] }),
+    faults: plan.faults.map((fault) => (endsBurst(fault) ? { ...fault, examination: after(fault.id) } : fault)),
+    ...(scenarios && { scenarios: { ...scenarios, list } }),
+  }
+}
+
+/** Returns `undefined` if the run has no fault for it. Faults that may take a whole minority away are preferred. */
+function drawTask(task: Kind, faults: readonly string[], random: Random): FaultTask | undefined {
+  const role = task === 'leader-away' ? 'leader' : task === 'followers-away' ? 'follower' : 'one'
+  const hitting = (target: keyof (typeof targets)['kill']) =>
+    faultsOfTask[task].filter((fault) => allows(faults, `${fault}:${targets[fault][target]}`))
+  const [many, single] = [hitting('minority'), [...hitting('one'), ...hitting(role)]]
+  if (many.length + single.length === 0) return undefined
+  const fault = random.pick(many.length > 0 ? many : single)
+  return { task, fault, draw: random.uint32(), ...(many.length === 0 && { most: 1 }) }
+}
+
+/** Whether no other fault is planned to outlast this one. A fault that waits for an event has no planned end. */
+function isLastOfBurst(fault: PlannedFault, all: readonly PlannedFault[]): boolean {
+  if (!('atMs' in fault.begin)) return false
+  const endMs = fault.begin.atMs + fault.forMs
+  return !all.some(({ begin, forMs }) => 'atMs' in begin && begin.atMs <= endMs && endMs < begin.atMs + forMs)
+}

@@ -1,0 +1,87 @@
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { emptyTally } from '../../../results/situations/tally.ts'
+import { Steering } from '../../campaign/schedule/steering.ts'
+import type { PlanOptions } from '../inputs/options.ts'
+import { emphasesOfV3 as emphases } from './emphases.ts'
+import { hasOwnScenarios, planOf } from './planner.ts'
+import { repertoireOf } from './repertoire.ts'
+
+const system = 'controller/tests/fixtures/stores/open-raft.yaml'
+const round = Object.values(emphases).reduce((sum, { weight }) => sum + weight, 0)
+const seeds = Array.from({ length: round }, (_none, at) => `v3-${at}`)
+
+const plansOf = (options: Partial<PlanOptions>): Plan[] => seeds.map((seed) => planOf({ system, ...options, seed }))
+const scenariosIn = (plans: readonly Plan[]) =>
+  plans.flatMap((plan) => plan.scenarios?.list ?? []).map(({ name }) => name)
+const faultsIn = (plans: readonly Plan[]) => new Set(plans.flatMap(faultsOf).map(({ fault }) => fault))
+
+beforeAll(() => assumeMachine({}))
+
+test.each([true, false])('one round of seeds plans each scenario of the repertoire (simulated: %s)', (isSimulated) => {
+  const emphasized = Object.values(emphases).flatMap((row) => row.scenarios ?? [])
+  const offered = repertoireOf({ system, isSimulated, nodes: 5, seed: 'v3-1' })
+    .filter(({ leftOut, name }) => !leftOut && emphasized.includes(name))
+    .map(({ name }) => name)
+  expect(offered).toContain('dropout')
+  expect(scenariosIn(plansOf({ isSimulated, nodes: 5 }))).toEqual(expect.arrayContaining(offered))
+})
+
+test('no emphasis overrides a flag', () => {
+  const given = { clients: 4, durationMs: 25_000, opTimeoutMs: 700 }
+  for (const plan of plansOf({ ...given, isSimulated: true, nodes: 5, workload: 'append' })) {
+    expect(plan).toMatchObject({ ...given, system: { nodes: 5 }, workload: { name: 'append' } })
+    expect(plan.patienceMs ?? plan.readBackShare).toBeUndefined()
+  }
+  expect(faultsIn(plansOf({ isSimulated: true, faults: ['partition'] }))).toEqual(new Set(['partition']))
+  expect(new Set(scenariosIn(plansOf({ scenarios: ['tie'] })))).toEqual(new Set(['tie']))
+  expect(scenariosIn(plansOf({ hasScenarios: false }))).toEqual([])
+})
+
+test('no emphasis overrides the limits of a definition', () => {
+  const listed = plansOf({ system: 'controller/tests/fixtures/stores/raft.yaml', isSimulated: true })
+  expect(faultsIn(listed)).toEqual(new Set(['partition', 'pause']))
+  const excluding = faultsIn(plansOf({ system: 'redis-sentinel' }))
+  expect(['power', 'clock'].filter((fault) => excluding.has(fault))).toEqual([])
+})
+
+test('clients differ in each run, and writes are repeated only after a promise', () => {
+  const plans = plansOf({})
+  expect(plans.filter(({ patienceMs, readBackShare }) => !patienceMs || !readBackShare)).toEqual([])
+  expect(plans.some(({ repeatShare }) => repeatShare)).toBe(false)
+  expect(plansOf({ system: 'calibration/library/kv.yaml' }).some(({ repeatShare }) => repeatShare)).toBe(true)
+})
+
+test('a campaign leaves a run with its own scenarios as it is', () => {
+  const asked = seeds.map((seed) => ({ system, seed })).find(hasOwnScenarios)!
+  expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
+})
+
+test('a campaign never moves a scenario or fault out of its emphasis', () => {
+  const asked = seeds
+    .map((seed) => ({ system, seed }))
+    .find((each) => !hasOwnScenarios(each) && planOf(each).scenarios)!
+  const steering = new Steering()
+  const first = seeds.flatMap(() => steering.steered(asked, { ...emptyTally, runs: 5 }).startsWith ?? [])
+  expect(first).toContain('kill')
+  expect(first.filter((name) => ['dropout', 'hold'].includes(name))).toEqual([])
+})
+
+test('a run with hiccup ends with a restart, also if a flag names the scenario', () => {
+  const { durationMs, faults } = planOf({ system, isSimulated: true, scenarios: ['hiccup'], seed: 'v3-plain-1' })
+  expect(faults).toMatchObject([{ fault: 'kill', target: { pick: 'all' }, begin: { atMs: durationMs - 1 } }])
+})
+
+test('from version 4 on, each campaign on real processes begins with the telling scenarios', () => {
+  for (const seed of seeds.map((each) => each.replace('v3', 'v4'))) {
+    const steering = new Steering()
+    const firstOf = (more = {}) => steering.steered({ system, seed, ...more }, emptyTally).startsWith
+    if (planOf({ system, seed }).scenarios === undefined) continue
+    expect([firstOf({ isSimulated: true }), firstOf(), firstOf()]).toEqual([
+      undefined,
+      ['sleeper', 'handover', 'blackout'],
+      ['handover', 'blackout'],
+    ])
+  }
+})

@@ -1,0 +1,161 @@
+/** The draws that version 3 of the seeds adds to `drawPlan`. */
+
+import { type Picker, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { isMembership } from '../../../nemesis/registry.ts'
+import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import { workloadFor } from '../inputs/parts.ts'
+import { type Seed, seedText } from '../inputs/seed.ts'
+import { supportOf, type WhyNot } from '../inputs/subject.ts'
+import { checkedSystem } from '../inputs/validate.ts'
+import { drawPlan } from './draw-plan.ts'
+import type { Emphasis } from './emphases.ts'
+import { addable, withFaults } from './needs.ts'
+import type { Ranges } from './ranges.ts'
+import { generalScenarios, minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
+import { allows } from './scenarios/script.ts'
+
+/** Long enough for a write at an isolated leader to see the partition heal. */
+const patienceMs = 6000
+/** A run with a few scenarios has played them all by then, so a new run finds more. */
+const shortRunMs = 20_000
+
+export function drawEmphasizedPlan(ranges: Ranges, seed: Seed, emphases: readonly Emphasis[]): Plan {
+  const { pick, row } = emphasisOf(ranges, seed, emphases)
+  const open = row.scenarios
+    ? cheaper(withScenarios(ranges, row))
+    : { ...ranges, among: keptScenarios(ranges, emphases) }
+  const drawn = drawPlan({ ...open, ...row.narrow?.(open) }, seed, pick)
+  const plan = { ...drawn, ...drawClients(ranges, drawn, pick) }
+  return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), ranges }) ?? plan
+}
+
+/** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
+export function emphasisOf(
+  ranges: Ranges,
+  { number }: Seed,
+  emphases: readonly Emphasis[],
+): { readonly row: Emphasis; readonly pick: Picker } {
+  const round = emphasesFor(ranges, emphases).flatMap((row, index) =>
+    Array.from({ length: row.weight }, (_none, turn) => ({ row, index, turn })),
+  )
+  const { index, row, turn } = stratifiedPicker(number)('emphasis', round)
+  const pick = stratifiedPicker(Math.floor(number / round.length) * row.weight + turn)
+  return { row, pick: (label, values) => pick(`${index} ${label}`, values) }
+}
+
+/** The rows that these ranges allow, each with only its playable scenarios. */
+export function emphasesFor(ranges: Ranges, emphases: readonly Emphasis[]): Emphasis[] {
+  return emphases.flatMap((row) => {
+    if (row.applies?.(ranges) === false) return []
+    if (row.scenarios === undefined) return row
+    const scenarios = playableScenarios(ranges, row)
+    return scenarios.length === 0 ? [] : { ...row, scenarios }
+  })
+}
+
+/**
+ * The scenario of an emphasis that does the work of a general one in fewer steps. Real processes keep both, because the
+ * messages of many cannot be read.
+ */
+export function replacementOf(name: string, ranges: Ranges, emphases: readonly Emphasis[]): string | undefined {
+  const { replacedBy } = scenarioNamed(name)
+  if (replacedBy === undefined || ranges.subject.mode === 'real') return undefined
+  return emphasesFor(ranges, emphases).some(({ scenarios }) => scenarios?.includes(replacedBy)) ? replacedBy : undefined
+}
+
+function keptScenarios(ranges: Ranges, emphases: readonly Emphasis[]): string[] {
+  return (ranges.among ?? generalScenarios).filter((name) => replacementOf(name, ranges, emphases) === undefined)
+}
+
+function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
+  const { given, subject } = ranges
+  if (ranges.onlyScenarios || ranges.among || !ranges.scenarios.includes(true)) return []
+  // Ops on cue would distort the share of successes.
+  if (given.availability !== undefined) return []
+  const needsChanges = !ranges.changes.includes(false) || given.faults?.some((fault) => isMembership(fault, subject))
+  if (needsChanges && !row.changesCluster) return []
+  const nodes = Math.max(...ranges.nodes)
+  const whyNot = supportAtLargest(ranges)
+  const allowed = [...new Set(ranges.workloads)].flatMap((name) =>
+    allowedFaults(ranges, row, workloadFor(subject.kind, name, subject.inline)),
+  )
+  const hasFault = (fault: string): boolean => allows(allowed, fault) && !whyNot(fault)
+  return (row.scenarios ?? []).filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
+}
+
+export function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
+  return supportOf(subject, checkedSystem(subject, { ...given, nodes: Math.max(...nodes) }).stored)
+}
+
+function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Workload): string[] {
+  const { names, rare = [] } = ranges.faults(workload)
+  return [...names, ...rare, ...addable(adds, ranges, workload)]
+}
+
+/** Gives the run the scenarios of the row, with the faults and nodes that they need. */
+function withScenarios(ranges: Ranges, row: Emphasis): Ranges {
+  const scenarios = (row.scenarios ?? []).map((name) => scenarioNamed(name))
+  const whyNot = supportAtLargest(ranges)
+  const needs = [
+    ...new Set(scenarios.flatMap(({ needs, uses = [] }) => [...needs, ...uses.filter((each) => !whyNot(each))])),
+  ]
+  const fewest = Math.min(...scenarios.map(minNodesOf))
+  const cued = ranges.workloads.filter((name) => takesCues(ranges, name))
+  return {
+    ...ranges,
+    ...(cued.length > 0 && { workloads: cued, rareWorkloads: [] }),
+    nodes: ranges.nodes.filter((size) => size >= fewest),
+    rareNodes: [],
+    // The clients of a burst would keep expiring each other's sessions.
+    ...(ranges.sessionTtls.includes(0) && { sessionTtls: [0] }),
+    changes: [false],
+    scenarios: [true],
+    onlyScenarios: row.scenarios,
+    faults(workload) {
+      const wanted = ranges.faults(workload)
+      const kept = needs.filter((fault) => allows(allowedFaults(ranges, row, workload), fault))
+      return { ...wanted, names: withFaults(wanted.names, kept), rare: [], kept }
+    },
+  }
+}
+
+/** Prefers the smallest cluster and low rates, and shortens the run unless a setting suggests that the system is slow. */
+function cheaper(ranges: Ranges): Ranges {
+  const { calmMs, durationsMs, faultLengthMs, given, nodes, subject } = ranges
+  const times = [given.durationMs, subject.preset.timeLimitS, subject.kind.vary?.timeLimitS, faultLengthMs, calmMs]
+  const { rates = [] } = subject.kind.runtimes.sim ?? {}
+  const smallest = Math.min(...nodes)
+  return {
+    ...ranges,
+    nodes: [smallest, smallest, ...nodes],
+    workloadOptions(workload) {
+      const options = ranges.workloadOptions(workload)
+      // The cost of a simulated program grows with its requests, and these scenarios send their own bursts.
+      const isOpen = rates.length > 1 && options.rate === rates
+      return isOpen ? { ...options, rate: rates.toSorted((a, b) => a - b).slice(0, -1) } : options
+    },
+    ...(times.every((each) => each === undefined) && {
+      durationsMs: durationsMs.map((ms) => Math.min(ms, shortRunMs)),
+    }),
+  }
+}
+
+function takesCues({ subject }: Ranges, name: string): boolean {
+  return keyRequestsOf(workloadFor(subject.kind, name, subject.inline), {}) !== undefined
+}
+
+/** A given timeout holds for all clients, and a given number of clients leaves no room for extra readers. */
+function drawClients(
+  { given, subject: { kind } }: Ranges,
+  { availability, opTimeoutMs }: Plan,
+  pick: Picker,
+): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
+  if (availability !== undefined) return {}
+  return {
+    ...(given.opTimeoutMs === undefined && opTimeoutMs < patienceMs && { patienceMs }),
+    ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
+    ...(kind.promises?.exactlyOnce && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * Cuts some scenarios short, from version 5 of the seeds on. Each scenario heals what it has broken, so the states in its
+ * middle never have to survive on their own. At such a cut, all nodes die and only bare majorities return.
+ */
+import { type Random, seededRandom } from '../../../cluster/base/random.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { PlannedScenario, Step } from '../../../nemesis/plan/scenario.ts'
+import { changes } from '../../../nemesis/registry.ts'
+import { workloadFor } from '../inputs/parts.ts'
+import { supportOf } from '../inputs/subject.ts'
+import { wantedFaults } from './needs.ts'
+import type { Ranges } from './ranges.ts'
+import { allows } from './scenarios/script.ts'
+
+const share = 0.25
+/** The share of the other scenarios with slow syncs that end with the same restarts. Only a restart shows a race between writes. */
+const slowShare = 0.6
+
+export function withEndings(plan: Plan, ranges: Ranges): Plan {
+  const { scenarios, system, workload } = plan
+  const { given, subject } = ranges
+  // A user who names a scenario wants all of it. On real processes, the restarts would take the time of other scenarios.
+  if (!scenarios || system.nodes < 3 || subject.mode !== 'sim' || given.scenarios || given.startsWith) return plan
+  const { names } = wantedFaults(ranges, workloadFor(subject.kind, workload.name, subject.inline))
+  const whyNot = supportOf(subject, system)
+  const deaths = ['power', 'power', 'kill'].filter((fault) => allows(names, `${fault}:all`) && !whyNot(fault))
+  const random = seededRandom(plan.seed).fork('endings')
+  const list = scenarios.list.map((scenario) => {
+    const own = random.fork(scenario.id)
+    const mayEnd = deaths.length > 0 && scenario.examination !== undefined && !scenario.steps.some(changesCluster)
+    if (!mayEnd) return scenario
+    const examination = [
+      { task: 'bare-restart', fault: own.pick(deaths), draw: own.uint32() },
+      { task: 'catch-up' },
+    ] as const
+    if (own.chance(share)) return { ...cutShort(scenario, own), examination }
+    return scenario.steps.some(slowsSyncs) && own.chance(slowShare) ? { ...scenario, examination } : scenario
+  })
+  return { ...plan, scenarios: { ...scenarios, list } }
+}
+
+/** The rest of such a scenario restores the members. */
+function changesCluster(step: Step): boolean {
+  return step.step === 'begin' && Object.hasOwn(changes, step.fault)
+}
+
+function slowsSyncs(step: Step): boolean {
+  return step.step === 'begin' && step.target.isOfSyncs === true
+}
+
+/** The cut follows a step that waits, after the first fault on chosen nodes. */
+function cutShort(scenario: PlannedScenario, random: Random): PlannedScenario {
+  const { steps } = scenario
+  const first = steps.findIndex((step) => step.step === 'begin' && step.on !== undefined)
+  const ends = steps.flatMap(({ step }, at) =>
+    at > first && ['wait', 'writes', 'election', 'failover', 'held'].includes(step) ? at + 1 : [],
+  )
+  return {
+    ...scenario,
+    steps: steps.slice(0, ends.length > 0 ? random.pick(ends) : steps.length),
+    isCutShort: true,
+  }
+}

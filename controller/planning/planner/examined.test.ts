@@ -1,0 +1,77 @@
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
+import { withoutKind, withTasks } from '../inputs/fewer-faults.ts'
+import type { PlanOptions } from '../inputs/options.ts'
+import { planOf } from './planner.ts'
+
+const raft = 'calibration/progress/kv.yaml'
+const other = 'docs/example/store.yaml'
+
+const plansOf = (options: Partial<PlanOptions>, prefix = 'v4-'): Plan[] =>
+  Array.from({ length: 12 }, (_none, at) =>
+    planOf({ system: raft, isSimulated: true, ...options, seed: `${prefix}${at}` }),
+  )
+
+function tasksOf(plan: Plan) {
+  return [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination = [] }) => examination)
+}
+
+beforeAll(() => assumeMachine({}))
+
+test('each run takes a minority from the calm cluster, and examines it after each scenario', () => {
+  for (const plan of plansOf({})) {
+    expect(planProblem(plan)).toBeUndefined()
+    expect(plan.examination?.map(({ task }) => task).slice(-3)).toEqual(['leader-away', 'followers-away', 'catch-up'])
+    for (const { examination } of plan.scenarios?.list ?? []) expect(examination?.at(-1)).toEqual({ task: 'catch-up' })
+  }
+  const kinds = new Set(
+    plansOf({})
+      .flatMap(tasksOf)
+      .map(({ task }) => task),
+  )
+  expect([...kinds].sort()).toEqual(['catch-up', 'followers-away', 'idle', 'lead', 'leader-away', 'restart'])
+})
+
+test('faults at fixed times are examined at the end of each burst', () => {
+  const faults = plansOf({ hasScenarios: false }).flatMap((plan) => plan.faults)
+  expect(new Set(faults.map(({ examination }) => examination !== undefined))).toEqual(new Set([true, false]))
+})
+
+test.each([
+  [['pause'], 'followers-away pause, leader-away pause'],
+  [['kill:leader'], 'leader-away kill 1'],
+  [['kill:follower'], 'followers-away kill 1'],
+  [['kill:all', 'weather:slow'], ''],
+  [['kill:one'], 'followers-away kill 1, leader-away kill 1, restart kill 1'],
+])('examinations keep to the faults %j', (faults, expected) => {
+  const tasks = plansOf({ faults }).flatMap(tasksOf)
+  const used = tasks.flatMap((task) => ('fault' in task ? `${task.task} ${task.fault} ${task.most ?? ''}`.trim() : []))
+  expect([...new Set(used)].sort().join(', ')).toBe(expected)
+})
+
+test.each<[string, Partial<PlanOptions>, string, boolean]>([
+  ['a varied run of another system', { system: other, isSimulated: false }, 'v4-', true],
+  ['a plain run of a Raft store', {}, 'v4-plain-', true],
+  ['a plain run of another system', { system: other, isSimulated: false }, 'v4-plain-', false],
+  ['a run without faults', { faults: [] }, 'v4-', false],
+  ['a run that checks availability', { availability: 0.5 }, 'v4-', false],
+  ['a run of a released seed', {}, 'v3-', false],
+])('%s is examined: %#', (_name, options, prefix, isExamined) => {
+  expect(new Set(plansOf(options, prefix).map((plan) => tasksOf(plan).length > 0))).toEqual(new Set([isExamined]))
+})
+
+test('times that the user has given hold', () => {
+  const [open] = plansOf({})
+  const [given] = plansOf({ recoveryMs: 3000, durationMs: 9000 })
+  expect([open?.hasOpenRecovery, open?.hasOpenPace]).toEqual([true, true])
+  expect([given?.hasOpenRecovery, given?.hasOpenPace]).toEqual([undefined, undefined])
+})
+
+test('a plan without a kind of fault has it in no examination', () => {
+  for (const plan of plansOf({})) {
+    expect(faultsOf(withoutKind(plan, 'partition')).map(({ fault }) => fault)).not.toContain('partition')
+    expect(JSON.stringify(withTasks(plan, () => []))).not.toContain('examination')
+  }
+})

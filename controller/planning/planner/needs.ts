@@ -1,0 +1,106 @@
+/** What `--scenario` and `--start-with` need of a plan: certain faults, and enough nodes. */
+import { setting, UsageError } from '../../../cluster/base/usage.ts'
+import { hold } from '../../../nemesis/faults/hold-fault.ts'
+import { nameIn } from '../../../nemesis/registry.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import type { PlanOptions } from '../inputs/options.ts'
+import { firstSeed } from '../inputs/seed.ts'
+import { type Subject, supportOf } from '../inputs/subject.ts'
+import { checkedSystem } from '../inputs/validate.ts'
+import { keepsToDefaults } from './candidates.ts'
+import type { Ranges, WantedFaults } from './ranges.ts'
+import { minNodesOf, scenarioNamed } from './scenarios/scenarios.ts'
+import { allows } from './scenarios/script.ts'
+
+/** The faults of the ranges, with those that are `needed`. Throws a `UsageError` if the given faults lack one. */
+export function wantedFaults(
+  ranges: Ranges,
+  workload: Workload,
+): WantedFaults & { readonly needed: readonly string[] } {
+  const { given, subject } = ranges
+  const wanted = ranges.faults(workload)
+  const first = (given.startsWith ?? []).filter((name) => isFault(name, subject))
+  const needed = [
+    ...first.map((name) => choiceFor(name, wanted.names)),
+    ...namedScenarios(ranges).flatMap((name) => scenarioNamed(name).needs),
+  ]
+  const uses = namedScenarios(ranges).flatMap((name) => scenarioNamed(name).uses ?? [])
+  const kept = [...(wanted.kept ?? []), ...addable(uses, ranges, workload)]
+  const names = withFaults(wanted.names, [...needed, ...addable(uses, ranges, workload)])
+  if (given.faults === undefined || names.length === given.faults.length) return { ...wanted, names, needed, kept }
+  throw new UsageError({
+    given: [
+      setting('faults', given.faults),
+      ` for ${[...(given.scenarios ?? []), ...(given.startsWith ?? [])].join(', ')}`,
+    ],
+    expected: `also ${names.slice(given.faults.length).join(', ')}`,
+    type: setting('faults', names),
+  })
+}
+
+/** Those of these faults that a run may get beside its usual ones. A list of faults rules out all of them. */
+export function addable(faults: readonly string[], ranges: Ranges, workload: Workload): string[] {
+  const { given, isExcluded, subject } = ranges
+  if ((given.faults ?? subject.kind.vary?.faults ?? workload.faults) || keepsToDefaults(subject)) return []
+  return faults.filter((fault) => {
+    if (isExcluded(fault)) return false
+    // An own fault may have taken the name. A reason against slow links also speaks against late messages.
+    if (fault === 'hold') return subject.known.hold === hold && !isExcluded('weather')
+    // A reason against crash points also speaks against these deaths.
+    return fault !== 'disk-step:kill' || !isExcluded('crash-point')
+  })
+}
+
+/** Adds those of the needed faults that are not allowed yet. */
+export function withFaults(faults: readonly string[], needed: readonly string[]): readonly string[] {
+  return [...faults, ...new Set(needed.filter((fault) => !allows(faults, fault)))]
+}
+
+/** Whether a name in `--start-with` is that of a fault. Otherwise it is that of a scenario. */
+export function isFault(name: string, { known }: Subject): boolean {
+  return Object.hasOwn(known, nameIn(name))
+}
+
+/** `disk` stands for `disk:slow` if the faults have only that target. */
+export function choiceFor(fault: string, faults: readonly string[]): string {
+  return faults.includes(fault) ? fault : (faults.find((choice) => nameIn(choice) === fault) ?? fault)
+}
+
+export function fewestNodes(ranges: Ranges): number {
+  return Math.max(1, ...namedScenarios(ranges).map((name) => minNodesOf(scenarioNamed(name))))
+}
+
+/** Whether a cluster of this size allows the scenarios and faults that the user has named. */
+export function fits(ranges: Ranges, nodes: number): boolean {
+  const { given, subject } = ranges
+  const faults = [...(given.faults ?? []), ...(given.startsWith ?? []).filter((name) => isFault(name, subject))]
+  const whyNot = supportOf(subject, checkedSystem(subject, { ...given, nodes }).stored)
+  return nodes >= fewestNodes(ranges) && faults.every((fault) => whyNot(fault) === undefined)
+}
+
+export function refuseSmallCluster(ranges: Ranges, nodes: number): void {
+  const name = namedScenarios(ranges).find((each) => minNodesOf(scenarioNamed(each)) > nodes)
+  if (name === undefined) return
+  const fewest = fewestNodes(ranges)
+  throw new UsageError({
+    given: [`the scenario ${name} with `, setting('nodes', nodes)],
+    expected: `at least ${fewest} nodes`,
+    ...(fewest <= ranges.subject.kind.nodes.max && { type: setting('nodes', fewest) }),
+  })
+}
+
+/** For a seed of version 1, whose planner knows neither option. */
+export function refuseNamedScenarios({ scenarios = [], seed, startsWith = [] }: PlanOptions): void {
+  if (scenarios.length + startsWith.length === 0) return
+  throw new UsageError({
+    given: [
+      scenarios.length > 0 ? setting('scenario', scenarios) : setting('start-with', startsWith),
+      ` with the seed ${seed}`,
+    ],
+    expected: `a seed with a version, such as ${firstSeed}`,
+  })
+}
+
+function namedScenarios({ given, subject }: Ranges): string[] {
+  return [...(given.scenarios ?? []), ...(given.startsWith ?? []).filter((name) => !isFault(name, subject))]
+}

@@ -1,0 +1,220 @@
+/** Lists what the seeds of a campaign can draw. For every other workload, fault and scenario, it gives the reason. */
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
+import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
+import type { CoverageItem } from '../../../results/situations/coverage.ts'
+import type { PlanOptions } from '../inputs/options.ts'
+import { workloadFor } from '../inputs/parts.ts'
+import { parseSeed, type Seed, withVariation } from '../inputs/seed.ts'
+import { type Subject, subjectOf, supportOf, type WhyNot } from '../inputs/subject.ts'
+import { checkedSystem } from '../inputs/validate.ts'
+import { fieldsToAdd, hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
+import { addedChanges, changesMembers } from './draw-plan.ts'
+import type { Emphasis } from './emphases.ts'
+import { emphasesFor, replacementOf } from './emphasize.ts'
+import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
+import type { Ranges } from './ranges.ts'
+import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
+import { allows, type Scenario } from './scenarios/script.ts'
+import { emphasesOf, knownToSeed, rangesFor } from './versions.ts'
+
+/** The ranges of a campaign, with what follows from them. */
+interface Drawn {
+  readonly ranges: Ranges
+  readonly isVaried: boolean
+  /** Its largest cluster. */
+  readonly system: Plan['system']
+  readonly workloads: readonly string[]
+  /** As `NAME` or `NAME:TARGET`. The system supports them. */
+  readonly faults: readonly string[]
+  readonly whyNot: WhyNot
+  /** Both are absent if the seeds draw no emphasis. */
+  readonly emphases: readonly Emphasis[] | undefined
+  /** The scenarios of the emphases that apply. */
+  readonly emphasized: readonly string[] | undefined
+}
+
+/** These need an operator's help in many correct systems, so no campaign of a third-party system draws them by itself. */
+const diskDamage = ['full', 'error', 'flip']
+
+/** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
+export function repertoireOf(given: PlanOptions): CoverageItem[] {
+  const seed = parseSeed(withVariation(given.seed, given.isVaried))
+  return itemsOf(given, seed, emphasesOf(seed))
+}
+
+/** The part of the repertoire that any run can play. The scenarios and faults of an emphasis may need its settings. */
+export function generalRepertoireOf(given: PlanOptions): CoverageItem[] {
+  return itemsOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
+}
+
+function itemsOf(given: PlanOptions, seed: Seed | undefined, emphases?: readonly Emphasis[]): CoverageItem[] {
+  const drawn = drawnOf(given, seed, emphases)
+  const items = [...workloadItems(drawn), ...faultItems(drawn), ...scenarioItems(drawn)]
+  if (seed !== undefined) return items
+  const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
+  return items.map(({ isBeyondDefaults: _is, ...item }) => (item.isRequired ? item : { leftOut, ...item }))
+}
+
+function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly Emphasis[] | undefined): Drawn {
+  const isVaried = seed?.isVaried ?? given.isVaried === true
+  const bug = given.bug?.split(',', 1).join()
+  const subject = knownToSeed(subjectOf({ ...given, ...(bug !== undefined && { bug }) }), given)
+  const ranges = rangesFor(subject, given, seed)
+  const mayChange = ranges.changes.includes(true)
+  const mayGrow = changesMembers(ranges, {
+    faults: given.faults ?? subject.kind.vary?.faults ?? [],
+    hasChanges: mayChange,
+  })
+  const sizes = [...ranges.nodes, ...ranges.rareNodes, ...(mayGrow ? ranges.nodesForMembership : [])]
+  const nodes = Math.max(fewestNodes(ranges), ...sizes)
+  const system = checkedSystem(subject, { ...given, nodes }).stored
+  const whyNot = supportOf(subject, system)
+  const workloads = [...new Set([...ranges.workloads, ...ranges.rareWorkloads])]
+  const faults = workloads.flatMap((name) => {
+    const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
+    return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
+  })
+  const emphasized = emphases && emphasesFor(ranges, emphases).flatMap((row) => row.scenarios ?? [])
+  const needs = (emphasized ?? []).flatMap((name) => scenarioNamed(name).needs)
+  const supported = withFaults([...new Set(faults)], needs).filter((each) => !whyNot(each))
+  return { ranges, isVaried, system, workloads, whyNot, emphases, emphasized, faults: supported }
+}
+
+function workloadItems(drawn: Drawn): CoverageItem[] {
+  const { given, subject } = drawn.ranges
+  const { kind, preset } = subject
+  const all = new Set([...drawn.workloads, ...(kind.listed ?? []).map(({ name }) => name), ...servedWorkloads(kind)])
+  const hasDefault = isDefinitionFile(subject.name) && preset.workload !== undefined
+  return [...all].map((name) => {
+    if (drawn.workloads.includes(name))
+      return {
+        kind: 'workload',
+        name,
+        ...(hasDefault && drawn.ranges.rareWorkloads.includes(name) && { isBeyondDefaults: true }),
+      }
+    if (given.workload !== undefined && drawn.isVaried)
+      return { kind: 'workload', name, leftOut: 'Not in `--workload`.' }
+    const lacksOption = drawn.isVaried && !hasOptions(kind, name, given)
+    return {
+      kind: 'workload',
+      name,
+      leftOut: lacksOption ? 'It lacks an option of `--with`.' : whyLeftOut(name, 'workloads', drawn),
+    }
+  })
+}
+
+function faultItems(drawn: Drawn): CoverageItem[] {
+  const { given, subject } = drawn.ranges
+  const fields = fieldsToAdd(subject, drawn.system.nodes)
+  const items = Object.keys(subject.known).flatMap((name): CoverageItem[] => {
+    const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
+    if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
+    if (!drawn.faults.map(nameIn).includes(name))
+      return isOnlyEmphasized(name) && !drawn.emphasized
+        ? []
+        : [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn), ...(fields[name] && { field: fields[name] }) }]
+    const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
+    return [
+      {
+        kind: 'fault',
+        name,
+        ...(leftOut && { leftOut }),
+        ...(isBeyondDefaults(name, drawn) && { isBeyondDefaults: true }),
+      },
+    ]
+  })
+  const isOpen = drawn.isVaried && given.faults === undefined && drawn.faults.includes('disk:slow')
+  const damage = diskDamage.filter(
+    (pick) => isOpen && !allows(drawn.faults, `disk:${pick}`) && !drawn.whyNot(`disk:${pick}`),
+  )
+  const leftOut = `Many correct systems need an operator afterwards. Use ${commandWith('faults', subject)}, or name it in \`vary.faults\`.`
+  return [
+    ...items,
+    ...damage.map((pick): CoverageItem => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut })),
+  ]
+}
+
+function requiredFault(name: string, { ranges, system }: Drawn): CoverageItem {
+  const { pick } = parseFault(name, { known: ranges.subject.known, names: nodeNames(system) }).fixed
+  // Scenarios choose the leader themselves.
+  const picks = pick === undefined ? undefined : ['leader', 'isolate-leader'].includes(pick) ? [pick, 'these'] : [pick]
+  return { kind: 'fault', name, isRequired: true, ...(picks && { picks }) }
+}
+
+/** Own faults and changes of the cluster were always drawn beside the defaults. */
+function isBeyondDefaults(name: string, { isVaried, ranges: { subject } }: Drawn): boolean {
+  const { faults = [] } = subject.preset
+  const isOpen = isVaried && isDefinitionFile(subject.name) && subject.kind.vary?.faults === undefined
+  return isOpen && faults.length > 0 && !isExtra(name) && !faults.map(nameIn).includes(name)
+}
+
+function whyFaultLeftOut(name: string, drawn: Drawn): string {
+  const { given, subject } = drawn.ranges
+  if (given.faults !== undefined && drawn.isVaried) return 'Not in `--faults`.'
+  if (!drawn.isVaried || drawn.ranges.isExcluded(name)) return whyLeftOut(name, 'faults', drawn)
+  const why = supportOf({ ...subject, whyUndrawn: () => undefined }, drawn.system)(name)
+  if (why !== undefined) return `Not supported: ${why}.`
+  if (drawn.whyNot(name) !== undefined) return 'Seeds before `v4` do not draw it.'
+  const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
+  if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
+  if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
+  if (isOnlyEmphasized(name)) return `No scenario of these runs needs it. Use ${commandWith('faults', subject)}.`
+  const reason = isChange ? 'Drawn only if `kill` is' : 'The workload has its own faults'
+  return `${reason}. Use ${commandWith('faults', subject)}.`
+}
+
+function isOnlyEmphasized(fault: string): boolean {
+  return (
+    Object.hasOwn(builtInFaults, fault) && isExtra(fault) && !Object.hasOwn({ ...changes, ...restartFaults }, fault)
+  )
+}
+
+/** The reasons that workloads and faults have in common. */
+function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ranges }: Drawn): string {
+  const { bug, kind, mode } = ranges.subject
+  if (!isVaried)
+    return `Runs with default settings use only some. ${mode === 'real' ? 'Use `--for` without `--seeds`' : 'Omit `--plain`'}.`
+  const command = commandWith(field === 'faults' ? 'faults' : 'workload', ranges.subject)
+  if (bug !== undefined) return `Not needed for the bug. Use ${command}.`
+  const { exclude = {} } = kind.vary ?? {}
+  if (Object.hasOwn(exclude, name)) return `Excluded: ${exclude[name]?.replace(/\.$/, '')}. To run it, use ${command}.`
+  if (kind.vary?.[field] !== undefined) return `Not in \`vary.${field}\` of the definition.`
+  return `A cluster that already runs gets only its defaults. Name it in \`vary.${field}\`.`
+}
+
+function scenarioItems(drawn: Drawn): CoverageItem[] {
+  const { scenarios: named } = drawn.ranges.given
+  return Object.entries(allScenarios).flatMap(([name, scenario]): CoverageItem | [] => {
+    if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
+    if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
+    if (drawn.emphases && replacementOf(name, drawn.ranges, drawn.emphases)) return []
+    const isGeneral = (drawn.ranges.among ?? generalScenarios).includes(name)
+    // Other scenarios have replaced it in this version of the seeds, or it came with a later one.
+    if (!isGeneral && !drawn.emphases?.some(({ scenarios }) => scenarios?.includes(name))) return []
+    const undrawn = isGeneral
+      ? undefined
+      : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`
+    const leftOut = named ? 'Not in `--scenario`.' : (whyNotPlayed(name, scenario, drawn) ?? undrawn)
+    return { kind: 'scenario', name, ...(leftOut && { leftOut }) }
+  })
+}
+
+function whyNotPlayed(name: string, scenario: Scenario, { faults, ranges, system }: Drawn): string | undefined {
+  const { onlyScenarios, scenarios, subject } = ranges
+  const command = commandWith('scenario', subject)
+  if (faults.length === 0) return 'The runs have no faults.'
+  if (!scenarios.includes(true)) return `The faults of these runs have fixed times. Use ${command}.`
+  if (onlyScenarios?.includes(name) === false) return `Not needed for the bug. Use ${command}.`
+  const lack = whyUnplayable(scenario, { nodes: system.nodes, hasFault: (fault) => allows(faults, fault) })
+  if (lack === undefined) return undefined
+  if ('fault' in lack) return `Needs a fault that these runs lack. ${command} adds it, or says what is missing.`
+  return lack.nodes > subject.kind.nodes.max
+    ? `Needs ${lack.nodes} nodes, which the system cannot have.`
+    : `Needs \`--nodes ${lack.nodes}\` or more.`
+}
+
+/** Advice names its command, because `nightly` prints it too, and lacks some of these flags. */
+function commandWith(flag: string, { mode }: Subject): string {
+  return `\`${mode === 'real' ? 'campaign' : 'simulate'} --${flag} NAME\``
+}

@@ -1,0 +1,142 @@
+/**
+ * Draws what the nemesis does in a run: which of the usable faults, as scenarios or at fixed times. A campaign gives each
+ * run a random subset, because many bugs show only while some other fault is absent (Groce et al., Swarm Testing, ISSTA
+ * 2012). A correct system survives every subset, as all faults are healed at the end.
+ */
+
+import type { Picker, Random } from '../../../../cluster/base/random.ts'
+import { setting, UsageError } from '../../../../cluster/base/usage.ts'
+import { drawTarget } from '../../../../cluster/interfaces/fault.ts'
+import { type DrawFaultsOptions, drawFaults } from '../../../../nemesis/draw.ts'
+import { weather } from '../../../../nemesis/faults/link-faults.ts'
+import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { isExtra, isMembership, nameIn } from '../../../../nemesis/registry.ts'
+import { drawScenarios } from './scenarios.ts'
+import { allows } from './script.ts'
+
+export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'lengthScale'> {
+  /** That of the seed. */
+  readonly version: number
+  readonly without: readonly string[]
+  /** Which of `faults` the run uses: all, as many as fit into its main phase, or a random subset. */
+  readonly subset: 'all' | 'fitting' | 'random'
+  /** Faults that change the cluster. With `fitting`, they are used in addition to the faults that fit. */
+  readonly added: readonly string[]
+  readonly hasScenarios: boolean
+  /** Faults on whole requests. They last through some scenarios of the runs that have slow links. Default: none. */
+  readonly requestFaults?: readonly string[]
+  /** The names of the only scenarios that are drawn. Default: all. */
+  readonly only?: readonly string[] | undefined
+  /** The names of the scenarios that may be drawn. Default: the general ones. */
+  readonly among?: readonly string[] | undefined
+  /** The scenarios and faults with which the scenarios begin. Default: none. */
+  readonly first?: readonly string[] | undefined
+  /** Faults that every subset keeps. */
+  readonly needed: readonly string[]
+  /** Faults that every subset keeps, and that overlap the steps of scenarios. */
+  readonly overlapping: readonly string[]
+  readonly pick: Picker
+}
+
+/**
+ * Length of the main phase for each kind of fault, if only some fit. Each kind then occurs several times, as some faults
+ * hit nodes that another one has stopped, and have no effect.
+ */
+const msPerKind = 6_000
+
+/** Throws a `UsageError` if the main phase is too short for faults that must all occur. */
+export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'scenarios'> {
+  const { added, durationMs, random, subset } = options
+  const all = [...options.faults, ...added]
+  if (all.length === 0) return { faults: [] }
+  if (options.hasScenarios) {
+    const faults = subset === 'random' ? drawSubset({ ...options, faults: all }) : all
+    const slowShare = subset === 'random' ? 0.6 : 0.3
+    const requestFaults = faults.includes('weather:slow') ? options.requestFaults : []
+    const scenarios = drawScenarios({ ...options, faults, slowShare, requestFaults, random: random.fork('scenarios') })
+    return { faults: [], scenarios }
+  }
+  if (subset === 'random') return { faults: drawSwarm({ ...options, faults: all }) }
+  const room = Math.max(2, Math.floor(durationMs / msPerKind))
+  const faults = subset === 'all' ? all : [...random.fork('faults').shuffle(options.faults).slice(0, room), ...added]
+  return { faults: drawEach({ ...options, faults, random: random.fork('schedule') }) }
+}
+
+/** Slow links and traced disks each cost much of the throughput, so some runs with scenarios leave them out. */
+function drawSubset(options: NemesisOptions): readonly string[] {
+  const { faults, known, pick } = options
+  // Races between changes of members need slow links. The scenarios for disks would take their time.
+  const changesMembers = faults.some((fault) => isMembership(fault, { known }))
+  const hasSlowLinks = pick('links', changesMembers ? [true, true, true, false] : [true, false])
+  const hasMachineFaults = pick('machines', changesMembers ? [true, false, false, false] : [true, false])
+  const kept = faults.filter(
+    (fault) =>
+      takesOut(fault) ||
+      isExtra(fault) ||
+      isKept(fault, options) ||
+      (nameIn(fault) === 'weather' ? hasSlowLinks : hasMachineFaults),
+  )
+  return kept.length > 0 ? kept : faults
+}
+
+function isKept(fault: string, { needed, overlapping }: NemesisOptions): boolean {
+  return overlapping.includes(fault) || needed.some((each) => allows([fault], each))
+}
+
+function takesOut(fault: string): boolean {
+  return ['partition', 'kill', 'pause'].includes(nameIn(fault))
+}
+
+/** Draws a schedule in which each of the faults occurs. */
+function drawEach(options: DrawFaultsOptions): PlannedFault[] {
+  const { calmMs = 0, durationMs, faultLengthMs = 2000, faults } = options
+  const planned = drawFaults(options)
+  const missing = faults.filter((name) => !planned.some(({ fault }) => fault === nameIn(name)))
+  if (missing.length > 0)
+    throw tooShortFor(missing, { durationMs, count: faults.length, eachMs: faultLengthMs + calmMs })
+  return planned
+}
+
+/** The error for a main phase without room for the `missing` ones of `count` faults. */
+export function tooShortFor(
+  missing: readonly string[],
+  { durationMs, count, eachMs }: { readonly durationMs: number; readonly count: number; readonly eachMs: number },
+): UsageError {
+  const neededS = Math.ceil(3 + (count * eachMs) / 1000)
+  return new UsageError({
+    given: `a main phase of ${durationMs / 1000} s, which is too short for ${missing.join(', ')}`,
+    expected: `about ${neededS} s or more for ${count} faults`,
+    type: [setting('time', neededS), ', or ', setting('faults', [])],
+  })
+}
+
+/** Draws a schedule with a random subset of the faults, and with a random density. */
+function drawSwarm(options: NemesisOptions): PlannedFault[] {
+  const { durationMs, nodes, random } = options
+  // The planner has already decided which runs change their members, so the subset keeps that fault.
+  const chosen = options.faults.filter(
+    (name) => isMembership(name, options) || isKept(name, options) || random.fork(`fault ${name}`).chance(0.5),
+  )
+  const faults = chosen.length > 0 ? chosen : [random.fork('one fault').pick(options.faults)]
+  const schedule = drawFaults({
+    ...options,
+    faults,
+    // Without a majority that serves meanwhile, dense faults would keep the nodes down for the whole run.
+    intensity: nodes < 3 ? 0.3 : random.fork('intensity').pick([0.3, 0.6, 1, 1.5, 2.5, 4]),
+    lengthScale: random.fork('length').pick([0.25, 0.5, 1, 1, 1.5]),
+    random: random.fork('schedule'),
+  })
+  return [...(faults.includes('weather') ? drawBackgroundWeather(random.fork('climate'), durationMs) : []), ...schedule]
+}
+
+/** In some runs, a mild `weather` fault lasts for the whole main phase. */
+export function drawBackgroundWeather(random: Random, durationMs: number): PlannedFault[] {
+  if (!random.chance(0.4)) return []
+  const target = {
+    ...drawTarget(weather, random),
+    pick: 'unsettled',
+    at: 'all',
+    draw: random.below(0x80000000) * 2 + 1,
+  } as const
+  return [{ id: 'f0', fault: 'weather', target, begin: { atMs: 0 }, forMs: durationMs }]
+}

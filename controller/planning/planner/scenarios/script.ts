@@ -1,0 +1,292 @@
+/** The language in which scenarios write their steps. */
+
+import type { Random } from '../../../../cluster/base/random.ts'
+import { drawTarget, type MemberChange } from '../../../../cluster/interfaces/fault.ts'
+import type { Place, Target } from '../../../../cluster/interfaces/fault-target.ts'
+import type { HeldMessage, HoldExtent } from '../../../../cluster/interfaces/hold.ts'
+import type { Label, Step } from '../../../../nemesis/plan/scenario.ts'
+import { type FaultNames, nameIn, parseFault } from '../../../../nemesis/registry.ts'
+
+export interface DrawScenariosOptions extends FaultNames {
+  /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
+  readonly faults: readonly string[]
+  /** Targets that are never drawn, as `NAME:TARGET`. */
+  readonly without: readonly string[]
+  readonly nodes: number
+  readonly random: Random
+  /** Length of the main phase. */
+  readonly durationMs: number
+  /** The length of faults that the system needs to fail over, if it is known. */
+  readonly faultLengthMs?: number | undefined
+  /** Time without faults after each scenario, for systems that need longer to recover. */
+  readonly calmMs?: number | undefined
+  /** The names of the only scenarios that are drawn. Default: all that the faults allow. */
+  readonly only?: readonly string[] | undefined
+  /** The scenarios that come first, in this order. The name of a fault stands for a scenario with only that fault. */
+  readonly first?: readonly string[] | undefined
+  /** Faults that overlap the steps of scenarios, as own faults do. Default: none. */
+  readonly overlapping?: readonly string[]
+  /** The names of the scenarios that may be drawn. Default: the general ones. */
+  readonly among?: readonly string[] | undefined
+  /** That of the seed. Each version keeps the steps that were released with it. Default: the newest. */
+  readonly version?: number
+  /** The share of scenarios during which all links are slow. */
+  readonly slowShare: number
+  /** Faults of all links, one of which lasts through each of half of the other scenarios. Default: none. */
+  readonly requestFaults?: readonly string[] | undefined
+}
+
+export interface Scenario {
+  /** The faults that it cannot do without. */
+  readonly needs: readonly string[]
+  /** Further faults that it uses if the run has them. A run of an emphasis gets them. Default: none. */
+  readonly uses?: readonly string[]
+  /** Default: 3. */
+  readonly minNodes?: number
+  /** No slow links are added to it, because its steps depend on the delay of the links. */
+  readonly keepsLinks?: true
+  /** It may be the first scenario of a run with `membership`, because a majority can commit its first change. */
+  readonly mayOpen?: true
+  /** A scenario that reaches the same situation by holding messages. */
+  readonly replacedBy?: string
+  write(script: Script): void
+}
+
+interface ChangeOptions extends Pick<Target, 'fewestVoters'> {
+  readonly at?: Label
+  readonly of?: Label
+}
+
+/** `fault` is `NAME:TARGET`, or `NAME` for all its targets. */
+export function allows(faults: readonly string[], fault: string): boolean {
+  return faults.includes(fault) || faults.includes(nameIn(fault))
+}
+
+/** Writes the steps of one scenario. */
+export class Script {
+  readonly steps: Step[] = []
+  readonly random: Random
+  readonly nodes: number
+  readonly version: number
+  readonly #options: DrawScenariosOptions
+
+  /** `options.random` is the stream of the run, and `random` that of this scenario. */
+  constructor(options: DrawScenariosOptions, random = options.random) {
+    this.#options = options
+    this.random = random
+    this.nodes = options.nodes
+    this.version = options.version ?? Number.POSITIVE_INFINITY
+  }
+
+  /** The size of the largest minority, or 1 if partitions may only isolate the leader. */
+  get minority(): number {
+    return Math.min((this.nodes - 1) >> 1, this.has('partition') ? this.nodes : 1)
+  }
+
+  has(fault: string): boolean {
+    const { faults, without } = this.#options
+    return allows(faults, fault) && !(fault.includes(':') && without.includes(fault))
+  }
+
+  /** Whether this is among the share of the runs that have an ingredient. All scenarios of a run get the same answer. */
+  mixes(ingredient: string, share: number): boolean {
+    return this.#options.random.fork(`mix ${ingredient}`).chance(share)
+  }
+
+  /** Whether the faults name exactly this target, and not only its kind. */
+  names(fault: string): boolean {
+    return this.#options.faults.includes(fault)
+  }
+
+  /** A fault that takes nodes out of the cluster. */
+  anyWay(): string {
+    const target = this.has('partition') ? '' : ':leader'
+    return this.random.pick(['partition', 'partition', ...['kill', 'pause'].filter((name) => this.has(name + target))])
+  }
+
+  /** A fault that ends a node's process. */
+  anyDeath(): string {
+    return this.has('power') && this.random.chance(0.3) ? 'power' : 'kill'
+  }
+
+  choose(role: 'leader' | 'follower', count: number, outside: readonly Label[] = []): Label {
+    const as = `${role}${this.steps.filter((step) => step.step === 'choose' && step.role === role).length + 1}`
+    this.steps.push({ step: 'choose', as, role, count, outside, draw: this.random.uint32() })
+    return as
+  }
+
+  /** Begins a fault on chosen nodes. Returns the name for `end`. */
+  hit(fault: string, on: Label, from?: Label, { isLossy = false } = {}): string {
+    const { fixed, name } = parseFault(fault)
+    return this.#begin(
+      name,
+      { pick: fixed.pick ?? 'these', draw: this.random.uint32(), ...(isLossy && { isLossy }) },
+      { on, ...(from === undefined ? {} : { from }) },
+    )
+  }
+
+  /** Begins a fault with a random target, at the place if one is given. */
+  drawn(choice = this.random.pick(this.#options.faults), at?: Place): string {
+    const { without } = this.#options
+    const { fault, fixed, name } = parseFault(choice, this.#options)
+    for (;;) {
+      const target = { ...drawTarget(fault, this.random), ...fixed, ...(at && { at }) }
+      const isUsual = !without.includes(`${name}:${target.pick}`) && !fault.rarePicks?.includes(target.pick)
+      if (fixed.pick !== undefined || isUsual) return this.#begin(name, target)
+    }
+  }
+
+  /** Begins a change of members. `at` gets the requests, and `of` is removed or added. Default: the leader, and a follower. */
+  change(pick: MemberChange, { at, of, fewestVoters }: ChangeOptions = {}): string {
+    return this.#begin(
+      'membership',
+      { pick, draw: this.random.uint32(), ...(fewestVoters && { fewestVoters }) },
+      { ...(at && { on: at }), ...(of && { from: of }) },
+    )
+  }
+
+  /** Waits until a change of members is complete. */
+  finish(fault: string, failovers = 6): void {
+    this.steps.push({ step: 'finish', fault, failovers })
+  }
+
+  /** Waits until a node outside says that it leads. It may not have committed anything yet. */
+  election(outside: readonly Label[], failovers = 4): void {
+    this.steps.push({ step: 'election', outside, failovers })
+  }
+
+  /** Begins one more fault at a random point of the steps so far at which they wait. It lasts until the scenario ends. */
+  overlap(choice: string): void {
+    const waits = this.steps.flatMap(({ step }, at) =>
+      ['wait', 'writes', 'failover', 'finish'].includes(step) ? at : [],
+    )
+    this.drawn(choice)
+    if (waits.length > 0) this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
+  }
+
+  end(fault: string): void {
+    this.steps.push({ step: 'end', fault })
+  }
+
+  /** Lets frozen nodes run for a moment. Returns the name of the fault that freezes them again. */
+  turn(pause: string, nodes: Label): string {
+    this.end(pause)
+    this.wait(0.08, 0.15)
+    const again = this.hit('pause', nodes)
+    this.wait(0.1, 0.1)
+    return again
+  }
+
+  /** Ends a fault almost at once. */
+  endSoon(fault: string): void {
+    this.wait(0.03, 0.03)
+    this.end(fault)
+  }
+
+  /** Waits for a random time between these multiples of the failover time. */
+  wait(min: number, max: number, atLeastMs?: number): void {
+    this.steps.push({
+      step: 'wait',
+      failovers: this.random.between(Math.round(min * 100), Math.round(max * 100)) / 100,
+      ...(atLeastMs !== undefined && { atLeastMs }),
+    })
+  }
+
+  writes(count: number, outside: readonly Label[], failovers = 4): void {
+    if (count > 0) this.steps.push({ step: 'writes', count, outside, failovers })
+  }
+
+  failover(outside: readonly Label[]): void {
+    this.steps.push({ step: 'failover', outside })
+  }
+
+  /** Begins to hold messages of the senders. Default: those to all other nodes. */
+  hold(extent: HoldExtent, message: HeldMessage, senders: Label, receivers?: Label): string {
+    return this.#begin(
+      'hold',
+      { pick: message, draw: 0, extent },
+      { on: senders, ...(receivers && { from: receivers }) },
+    )
+  }
+
+  /** Waits until a hold has caught a message. */
+  held(fault: string, failovers = 2): void {
+    this.steps.push({ step: 'held', fault, failovers })
+  }
+
+  /** Waits for a message, and lets it arrive. */
+  pass(message: HeldMessage, senders: Label, receivers?: Label): void {
+    const hold = this.hold('onward', message, senders, receivers)
+    this.held(hold)
+    this.end(hold)
+  }
+
+  /** Kills the node once, at the `nth` of its next disk steps. */
+  dieAtStep(node: Label, nth: number): string {
+    return this.#begin('disk-step', { pick: 'kill', draw: 0, nth }, { on: node })
+  }
+
+  /** Cuts only the links from these nodes to the receivers. Default: those to all other nodes. */
+  mute(nodes: Label, receivers?: Label, { isLossy = false } = {}): string {
+    return this.#begin(
+      'partition',
+      { pick: 'one-way', draw: 0, ...(isLossy && { isLossy }) },
+      { on: nodes, ...(receivers && { from: receivers }) },
+    )
+  }
+
+  silence(): void {
+    this.steps.push({ step: 'silence' })
+  }
+
+  resume(): void {
+    this.steps.push({ step: 'resume' })
+  }
+
+  write(on: Label, count: number, timeoutMs?: number): void {
+    this.steps.push({ step: 'write', on, count, ...(timeoutMs !== undefined && { timeoutMs }) })
+  }
+
+  /** Gives an isolated leader more entries than most appends carry. The clients give up soon, as few may wait at once. */
+  longTail(on: Label): void {
+    for (let bursts = 4; bursts > 0; bursts--) {
+      this.write(on, 30, 50)
+      this.wait(0, 0, 60)
+    }
+  }
+
+  /** Gives the read just enough time to arrive. */
+  read(on: Label): void {
+    this.steps.push({ step: 'read', on })
+    this.wait(0.03, 0.1)
+  }
+
+  /** Writes enough for many stores to compact their logs. Returns the leader. */
+  manyWrites(outside: readonly Label[], count?: number): Label {
+    const leader = this.choose('leader', 1, outside)
+    for (let bursts = count ?? this.random.pick([10, 10, 10, 10, 50]); bursts > 0; bursts--) {
+      this.write(leader, 12)
+      this.writes(12, outside, 0.5)
+    }
+    return leader
+  }
+
+  /** Makes the node the next leader if its log allows that, and lets the clients see its state. */
+  makeLeader(node: Label): void {
+    const others = this.choose('follower', this.nodes, [node])
+    const old = this.choose('leader', 1, [node])
+    const rivals = this.hold('each', 'candidacy', others)
+    this.hit('partition', old)
+    this.election([others], 2)
+    this.end(rivals)
+    this.read(node)
+    this.resume()
+    this.writes(5, [old], 2)
+  }
+
+  #begin(fault: string, target: Target, nodes: { on?: Label; from?: Label } = {}): string {
+    const as = `${fault}${this.steps.filter((step) => step.step === 'begin' && step.fault === fault).length + 1}`
+    this.steps.push({ step: 'begin', as, fault, target, ...nodes })
+    return as
+  }
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest'
+import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import { runSimulated } from '../../run/simulate/simulate.ts'
+import { planOf } from './planner.ts'
+
+const campaigns = (common: { readonly system?: string; readonly sessionTtl?: number }) => [
+  simulatedRuns({ ...common, seed: 'v2-1' }, 20),
+  realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v2-1', common } }),
+]
+const firstRuns = (runs: ReturnType<typeof realRuns>) => Array.from({ length: 20 }, (_none, at) => runs.at(at))
+
+test.each(['raft-kv', 'raft-kv-blind'])('some runs of %s draw sessions', (system) => {
+  for (const runs of campaigns({ system }).map(firstRuns)) {
+    const ttls = runs.map(({ plan }) => plan.sessionTtl)
+    expect(new Set(ttls.map((ttl) => ttl === undefined)).size).toBe(2)
+  }
+})
+
+test('a plain seed draws no sessions, and neither does a campaign with --sessions 0', () => {
+  const alone = Array.from({ length: 20 }, (_none, seed) => planOf({ seed: `v2-plain-${seed}`, isSimulated: true }))
+  const refused = campaigns({ sessionTtl: 0 }).flatMap(firstRuns)
+  expect([...alone, ...refused.map(({ plan }) => plan)].filter((plan) => 'sessionTtl' in plan)).toEqual([])
+})
+
+test('a system without sessions refuses them', () => {
+  expect(() => planOf({ seed: '1', system: 'single-copy', sessionTtl: 5 })).toThrow(/--sessions 5 with --system/)
+})
+
+test('an append that is retried at another node is one op, and is applied once', async () => {
+  const options = { isVaried: false, workload: 'append', nodes: 3, durationMs: 6000, opTimeoutMs: 2000 }
+  const faults = ['crash-point:after-send', 'pause:leader']
+  const { history, outcome } = await runSimulated(
+    planOf({ ...options, faults, sessionTtl: 1000, seed: '1', isSimulated: true }),
+  )
+  const asked = new Map<unknown, unknown>()
+  const moved = history.filter(({ f, node, process, type }) => {
+    if (type === 'invoke') asked.set(process, node)
+    return f === 'append' && node !== asked.get(process)
+  })
+  expect([outcome.outcome, moved.length > 0]).toEqual(['valid', true])
+})

@@ -1,0 +1,60 @@
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Cause } from 'porcupine-ts/cli'
+import { afterAll, expect, test } from 'vitest'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { check } from '../../commands/recorded/check.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-check-run-'))
+afterAll(() => rmSync(root, { recursive: true }))
+
+const blind = { system: 'raft-kv-blind', hasScenarios: true, isSimulated: true }
+
+async function causeOf(path: string): Promise<Cause> {
+  let text = ''
+  const write = (more: string) => {
+    text += more
+  }
+  await check([path, '--json'], { out: write, err: write, hasColour: false })
+  return JSON.parse(text).files[0].cause
+}
+
+/** Returns the anomaly of the run, after comparing it with what `check` says about the run and about its history alone. */
+async function compared(plan: Plan) {
+  const run = await runSimulated(plan)
+  const { anomaly, verdict } = run.outcome
+  if (verdict !== 'illegal') return undefined
+  const { dir } = await storeSimulated(plan, run, { root })
+  const file = join(root, 'copy.jsonl')
+  copyFileSync(join(dir, 'history.jsonl'), file)
+  for (const path of [dir, file]) {
+    const { kind, key, damage, text } = await causeOf(path)
+    expect([kind, key, damage, text]).toEqual([anomaly?.class, anomaly?.key, anomaly?.damage, anomaly?.sentence])
+  }
+  return anomaly
+}
+
+test('check names the lost writes of a run, although a shorter key has a stale read', { tags: ['long'] }, async () => {
+  const anomaly = await compared(
+    planOf({ ...blind, systemOptions: { bug: 'commit-minority' }, seed: '6', isVaried: true }),
+  )
+  expect(anomaly).toMatchObject({ class: 'lost acknowledged write', damage: expect.stringMatching(/^173 of /) })
+})
+
+test.each(['commit-minority', 'leader-local-read', 'double-vote'])(
+  'check names the same anomaly and damage as each illegal run with %s',
+  { tags: ['long'], timeout: 300_000 },
+  async (bug) => {
+    let illegal = 0
+    for (let seed = 1; seed <= 40 && illegal < 3; seed++) {
+      const workload = seed % 2 === 0 ? 'append' : 'register'
+      if (await compared(planOf({ ...blind, systemOptions: { bug }, workload, seed: `${seed}`, durationMs: 15_000 })))
+        illegal++
+    }
+    expect(illegal).toBeGreaterThan(0)
+  },
+)

@@ -1,0 +1,74 @@
+/** Turns the deaths of nodes into problems, one for each name of a crash. */
+import { crashName, crashText, type Death } from '../../../cluster/interfaces/crashes.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
+import { outcomeTitles } from '../../../results/report/headline/headline.ts'
+import { count, moment, shortened } from '../../../results/report/wording/figures.ts'
+import { occurrences, type Problem } from '../../../results/store/problems.ts'
+
+/** In order of their first occurrence. The cause quotes the end of the log of that one. */
+export function crashProblems(deaths: readonly Death[]): Problem[] {
+  const crashes = deaths.filter(({ cause }) => cause !== 'runaway')
+  const detail = isOnceEach(crashes) ? nodesOf(crashes) : `${nodesOf(crashes)} (${count(crashes.length)} crashes)`
+  return byName(crashes).map(({ first, name, same }) => {
+    const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
+    const log = first.logEnd === undefined ? '' : `. The log of ${first.node} ends with:\n${first.logEnd}`
+    return {
+      outcome: 'node-crash',
+      type: 'crash',
+      name,
+      title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortened(name, 80)}`}`,
+      cause: `${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})${log}`,
+      ...occurrences(same.map(({ timeUs }) => timeUs)),
+    }
+  })
+}
+
+/** The node that has exceeded the budget of a simulated run, which has ended the run. */
+export function runawayProblems(deaths: readonly Death[], faults: readonly FaultEvidence[]): Problem[] {
+  const active = faults.filter(isStillActive).map(faultText)
+  const situation = active.length === 0 ? 'No fault was active' : `Active faults: ${[...new Set(active)].join('; ')}`
+  return deaths
+    .filter(({ cause }) => cause === 'runaway')
+    .map((death) => {
+      const { logEnd, node, timeUs, what } = death
+      const name = crashName(death)
+      const log = logEnd === undefined ? '' : `. The log of ${node} ends with:\n${logEnd}`
+      return {
+        outcome: 'runaway',
+        type: 'crash',
+        name,
+        title: `${outcomeTitles.runaway}: ${node} with ${shortened(name, 80)}`,
+        cause: `${node} ${what} ${situation}${log}`,
+        ...occurrences([timeUs]),
+      }
+    })
+}
+
+function faultText({ planned, resolved }: FaultEvidence): string {
+  return resolved ? `${planned.fault} (${resolved.text})` : planned.fault
+}
+
+/** Counts the crashes that the definition lists in `expectedCrashes`. */
+export function expectedCrashNotes(events: readonly SystemEvent[]): string[] {
+  return expectedCrashes(events).map(({ first, name, same }) => {
+    const crashes = same.length === 1 ? '1 expected crash' : `${count(same.length)} expected crashes`
+    return `${crashes} of ${nodesOf(same)}, first at ${moment(first.timeUs)}: ${name}`
+  })
+}
+
+export function expectedCrashes(events: readonly SystemEvent[]): ReturnType<typeof byName> {
+  return byName(events.flatMap((event) => (event.type === 'node-dead' && event.isExpected ? event : [])))
+}
+
+function byName(deaths: readonly Death[]): { name: string; first: Death; same: Death[] }[] {
+  return [...Map.groupBy(deaths, crashName)].flatMap(([name, same]) => (same[0] ? { name, first: same[0], same } : []))
+}
+
+function nodesOf(deaths: readonly Death[]): string {
+  return [...new Set(deaths.map(({ node }) => node))].sort().join(', ')
+}
+
+function isOnceEach(deaths: readonly Death[]): boolean {
+  return new Set(deaths.map(({ node }) => node)).size === deaths.length
+}

@@ -1,0 +1,74 @@
+/** Checks the history of a key-value store, and converts the result for the outcome of a run. */
+
+import { adviseUnknown, type CheckOptions, type Examination, examine, unexaminedNote } from 'porcupine-ts'
+import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
+import { proofOf } from 'porcupine-ts/visualize'
+import { matchedOperations, shownOperation } from '../../../results/store/operations.ts'
+import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
+import { anomalyProblem } from '../../../results/store/problems.ts'
+import { countsOf } from '../../../results/store/statistics.ts'
+import { runLimits } from '../../../workloads/checking/model.ts'
+
+/** The checker's part of an outcome. */
+export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'problems' | 'checker' | 'counts'> & {
+  /** The reason if the history could not be checked. */
+  readonly problem?: string
+  /** Why the check of a workload has not decided. */
+  readonly reason?: string
+  /** The history has nothing to check, for that reason. */
+  readonly isVacuous?: boolean
+  /** What else the check has to say, such as what it did not examine. */
+  readonly notes?: readonly string[]
+}
+
+/** Checks a history against the model with this name. `recorded` are the operations of the same events. */
+export function decideKeyValue(
+  model: string,
+  events: readonly HistoryEvent[],
+  limits: CheckOptions = runLimits,
+  recorded: readonly Matched[] = matchedOperations(events),
+): Verdict {
+  const startMs = performance.now()
+  const counts = countsOf(recorded)
+  try {
+    const { verdict, anomalies, undecided, ...spent } = examine({ events, model }, { limits, recorded })
+    const ms = performance.now() - startMs - spent.explainMs
+    const problems = anomalies.map((each) => anomalyProblem(anomalyOf(each, recorded), each.times))
+    const note = unexaminedNote(spent.unexamined)
+    const anomaly = problems[0]?.anomaly
+    return {
+      counts,
+      verdict,
+      checker: { configurations: spent.explored, ms, partitions: spent.partitionCount },
+      ...(anomaly && { anomaly, problems }),
+      ...(note !== undefined && { notes: [note] }),
+      ...(verdict === 'unknown' && { undecided: undecided.map(adviseUnknown) }),
+    }
+  } catch (error) {
+    if (!(error instanceof HistoryError)) throw error
+    const checker = { configurations: 0, ms: 0, partitions: 0 }
+    return { counts, checker, verdict: 'unchecked', problem: `the history contradicts itself: ${error.message}` }
+  }
+}
+
+function anomalyOf(found: Examination['anomalies'][number], recorded: readonly Matched[]): Anomaly {
+  const { key = '', kind, text, damage, shown, mentioned, core, confirmed, weaker, input } = found
+  const proof = confirmed ? proofOf(input.model, core, shown) : undefined
+  // In a core, part of a response may have been removed, so the operations are shown as recorded.
+  const ids = new Set(shown.map(({ id }) => id))
+  const byId = Map.groupBy(
+    recorded.filter(({ invocation }) => ids.has(invocation.index)),
+    ({ invocation }) => invocation.index,
+  )
+  return {
+    key,
+    sentence: text,
+    ...(kind === undefined ? {} : { class: kind }),
+    ...(damage === undefined ? {} : { damage }),
+    core: shown.flatMap(({ id }) => byId.get(id) ?? []).map(shownOperation),
+    mentioned: mentioned.map((operation) => shown.indexOf(operation)),
+    ...(proof === undefined ? {} : { proof }),
+    confirmed,
+    ...(weaker === undefined ? {} : { weaker }),
+  }
+}

@@ -1,0 +1,59 @@
+import type { Matched } from 'porcupine-ts/formats'
+import { expect, test } from 'vitest'
+import type { Absence } from '../../../../nemesis/plan/examination.ts'
+import { excuseFor, type Known } from './excuses.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const absence: Absence = {
+  nodes: ['n2', 'n3'],
+  absent: ['n1'],
+  leader: 'n1',
+  faults: [],
+  fromUs: 0,
+  toUs: 120e6,
+  refusals: [],
+}
+const known: Known = { kind: { protocol: 'raft' }, voters: nodes, candidates: nodes, mayMissChange: false }
+const promising = { promises: { progress: 'clean-partitions' } } as const
+
+/** One failed write at each of these nodes, late in the wait. */
+function writes(type: 'fail' | 'info', { at = nodes, takes = 0.1, f = 'write' } = {}): Partial<Known> {
+  const clientWrites = at.map((node): Matched => {
+    const op = { index: 0, process: 0, f, key: 'k', value: 1, node }
+    return {
+      invocation: { ...op, type: 'invoke', timeUs: 110e6 },
+      completion: { ...op, type, timeUs: (110 + takes) * 1e6 },
+    }
+  })
+  return { clientWrites }
+}
+
+test.each<[string, Partial<Absence>, Partial<Known>, string]>([
+  ['in a Raft store', {}, {}, 'no excuse'],
+  ['in another system', {}, { kind: {} }, 'progress: clean-partitions'],
+  ['in another system that promises progress', {}, { kind: promising }, 'no excuse'],
+  ['with other quorums', {}, { kind: { protocol: 'raft', audit: { skip: ['commit-without-majority'] } } }, 'has no'],
+  ['in memory', {}, { kind: { protocol: 'raft', audit: { durable: false } } }, 'has no'],
+  ['under a partial partition', { isPartial: true }, {}, 'progress: partial-partitions'],
+  [
+    'against a promise for those',
+    { isPartial: true },
+    { kind: { promises: { progress: 'partial-partitions' } } },
+    'no excuse',
+  ],
+  ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'] }, 'learners'],
+  ['with a list that marks no learner', { isCalm: true }, { mayHideLearners: true }, 'isLearner'],
+  ['with messages that are not understood', {}, { voters: [] }, 'no excuse'],
+  ['with a voter that never stood for election', {}, { candidates: ['n1', 'n2'] }, 'n3 never stood'],
+  ['the same with equal logs', { isCalm: true }, { candidates: ['n1'] }, 'no excuse'],
+  ['the same beside the leader', { leader: 'n2' }, { candidates: ['n2'] }, 'no excuse'],
+  ['the same against a promise', {}, { candidates: ['n1'], kind: promising }, 'no excuse'],
+  ['after a change of members', {}, { mayMissChange: true }, 'newest members'],
+  ['to clients that are refused', {}, writes('fail'), 'no excuse'],
+  ['while a node gets no request', {}, writes('fail', { at: ['n2'] }), 'no client sent a write to n3'],
+  ['to transactions', {}, writes('fail', { f: 'txn' }), 'locks'],
+  ['to hasty clients', { leader: 'n2' }, writes('info'), 'n2 may only have been slower'],
+  ['to patient clients', { leader: 'n2' }, writes('info', { takes: 5 }), 'no excuse'],
+])('a majority acknowledges no write %s', (_name, situation, facts, expected) => {
+  expect(excuseFor({ ...absence, ...situation }, { ...known, ...facts })?.text ?? 'no excuse').toContain(expected)
+})

@@ -1,0 +1,84 @@
+/**
+ * The ways in which a correct system can serve no write although a majority is connected. An examination waits with silent
+ * clients and for a generous time, so split votes, backlogs, slow leaders and slow elections need no excuse.
+ */
+import type { Matched } from 'porcupine-ts/formats'
+import type { NodeId } from '../../../../cluster/interfaces/system.ts'
+import { promisedProgress, type SystemKind } from '../../../../cluster/interfaces/system-kind.ts'
+import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
+import type { Absence, Excuse, Majority } from '../../../../nemesis/plan/examination.ts'
+
+export type Promising = Pick<SystemKind, 'protocol' | 'promises' | 'audit'>
+
+/** What a run has shown so far. */
+export interface Known {
+  readonly kind: Promising
+  /** The nodes that have asked for a vote or granted one. Empty if the messages are not understood. */
+  readonly voters: readonly NodeId[]
+  /** The nodes that have stood for election, or led. */
+  readonly candidates: readonly NodeId[]
+  /** The definition promotes learners, and a node has joined, but no list has ever marked one. Default: false. */
+  readonly mayHideLearners?: boolean
+  /** The members have changed, and the majority may not know that yet. */
+  readonly mayMissChange: boolean
+  /** The writes of the ordinary clients. Present only if the examination cannot send its own. */
+  readonly clientWrites?: readonly Matched[]
+}
+
+export function excuseFor(absence: Absence, known: Known): Excuse | undefined {
+  const text = whyUnpromised(absence, known.kind) ?? lacksVoters(absence, known) ?? blamesClients(absence, known)
+  return text === undefined ? unequalLogs(absence, known) : { text }
+}
+
+export function whyUnpromised({ isPartial }: Pick<Majority, 'isPartial'>, kind: Promising): string | undefined {
+  const needed = isPartial ? 'partial-partitions' : 'clean-partitions'
+  const promised = promisedProgress(kind)
+  if (promised === needed || promised === 'partial-partitions') return undefined
+  return `the definition has no \`promises: { progress: ${needed} }\``
+}
+
+function lacksVoters({ nodes }: Majority, { mayHideLearners, voters }: Known): string | undefined {
+  if (mayHideLearners)
+    return 'a new member may still be a learner, as no list has marked one. Check `members.list.isLearner`'
+  const hasMajority = voters.filter((node) => nodes.includes(node)).length >= majorityOf(voters.length)
+  return voters.length === 0 || hasMajority ? undefined : 'some of these nodes never voted, and may be learners'
+}
+
+/** Other operations, such as transactions, may wait for a lock of a client at a lost node. */
+const plainWrites = ['write', 'cas', 'delete', 'append', 'add', 'put', 'send']
+/** A leader may wait this long for a lost follower before it responds. */
+const patientUs = 4_000_000
+
+/** The ordinary clients may hang at an absent node, wait for locks, or give up on a slow leader. */
+function blamesClients({ fromUs, leader, nodes, toUs }: Absence, { clientWrites, kind }: Known): string | undefined {
+  if (clientWrites === undefined) return undefined
+  const lateUs = toUs - (toUs - fromUs) / 4
+  const late = clientWrites.filter(
+    ({ invocation, completion }) => invocation.timeUs > fromUs && (completion?.timeUs ?? 0) > lateUs,
+  )
+  const at = (node: NodeId): Matched[] => late.filter(({ invocation }) => invocation.node === node)
+  const unasked = nodes.find((node) => at(node).length === 0)
+  if (unasked !== undefined) return `no client sent a write to ${unasked} in the end`
+  if (!kind.promises?.progress && !late.every(({ invocation }) => plainWrites.includes(invocation.f)))
+    return 'these operations may have waited for locks, and the definition has no `promises: { progress: clean-partitions }`'
+  const isSlow = (node: NodeId): boolean => {
+    const waitsUs = at(node).flatMap(({ invocation, completion }) =>
+      completion?.type === 'info' ? completion.timeUs - invocation.timeUs : [],
+    )
+    return waitsUs.length > 0 && waitsUs.every((us) => us < patientUs)
+  }
+  const slow = (leader !== undefined && nodes.includes(leader) ? [leader] : nodes).find(isSlow)
+  return slow && `${slow} may only have been slower than the timeout of its clients`
+}
+
+/**
+ * A voter that never stands for election blocks the others if it has the longest log. That cannot happen if all logs are
+ * equal, or the leader stays. A definition that promises progress explicitly rules it out too.
+ */
+function unequalLogs({ isCalm, leader, nodes }: Majority, known: Known): Excuse | undefined {
+  if (isCalm) return undefined
+  if (known.mayMissChange) return { text: 'some of these nodes may not have known the newest members', needsCalm: true }
+  const passive = nodes.filter((node) => !known.candidates.includes(node))
+  if (passive.length === 0 || nodes.includes(leader ?? '') || known.kind.promises?.progress) return undefined
+  return { text: `${passive.join(', ')} never stood for election, and may have had the longest log`, needsCalm: true }
+}

@@ -1,0 +1,59 @@
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
+import { LogGrowth } from '../log-growth.ts'
+import { logErrorsOf, simulatedLines } from './log-errors.ts'
+
+const faults = [{ beganUs: 1e6 }]
+
+test.each([
+  ["TypeError: Cannot read properties of undefined (reading 'electionTimeout')", true],
+  ['12:00:01 [\u001b[31mERROR\u001b[0m] raft: log not found', true],
+  ['{"level":"error","msg":"failed to apply"}', true],
+  ['java.lang.IllegalStateException: gap in the log', true],
+  ['{"level":"warn","msg":"retrying after an error"}', false],
+  ['2026-01-02 08:38:36.616193 W | etcdhttp: /health error; no leader', false],
+  ['2026-01-02 08:38:36.616193 E | wal: sync error', true],
+  ['W0102 08:38:36.616193 17 node.cpp:9] retrying after an error', false],
+  ['[17] 2026/01/02 08:38:36.616193 [WRN] catchup error', false],
+  ['ERROR I cannot read the log', true],
+  ['applied entry 7 error=nil', false],
+  ['ERROR append to n2: connect ECONNREFUSED', false],
+  ['    at onError (store.js:1:1)', false],
+  ['$ store --log-level error', false],
+])('%s is shown: %s', (text, isShown) => {
+  expect('logErrors' in logErrorsOf([{ node: 'n1', timeUs: 2e6, text }], faults).summary).toBe(isShown)
+})
+
+test('an error that any node logged before the first fault is usual', () => {
+  const n1 = '2.000000 ERROR no file /n1/wal\n3.000000 ERROR gap at 7\n'
+  const n2 = '-0.500000 ERROR no file /n2/wal\n2.500000 ERROR gap at 12\n'
+  expect(logErrorsOf(simulatedLines({ n1, n2 }), faults).summary).toEqual({
+    logErrors: [{ node: 'n2', timeUs: 2.5e6, text: 'ERROR gap at 12', pattern: 'ERROR gap at #', count: 2 }],
+    usualLogErrors: ['ERROR no file #'],
+  })
+})
+
+test('causes also get an error that is repeated, or that another node logged first', () => {
+  const n1 = '2.000000 ERROR gap at 7\n2.100000 ERROR gap at 8\n20.000000 ERROR gap at 9\n21.000000 ERROR usual\n'
+  const n2 = '0.500000 ERROR usual\n3.000000 ERROR gap at 12\n'
+  const { occurrences } = logErrorsOf(simulatedLines({ n1, n2 }), faults)
+  expect(occurrences.map(({ node, timeUs }) => `${node} ${timeUs / 1e6}`)).toEqual(['n1 2', 'n1 20', 'n2 3'])
+})
+
+test('a log file needs no timestamps, and its shutdown does not count', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'faultline-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const n1 = join(dir, 'n1.log')
+  const growth = new LogGrowth({ logs: () => ({ n1, n2: join(dir, 'absent.log') }) })
+  appendFileSync(n1, 'ERROR → early\n')
+  const clock = new Scheduler()
+  growth.start(clock, () => clock.monotonicUs())
+  clock.after(1.95e6, () => appendFileSync(n1, 'ERROR late\n'))
+  clock.after(9e6, () => growth.stop())
+  clock.after(10e6, () => appendFileSync(n1, 'ERROR stopping\n'))
+  while (clock.step());
+  expect(logErrorsOf(growth.lines(), faults).summary.logErrors).toMatchObject([{ text: 'ERROR late', timeUs: 2e6 }])
+})

@@ -1,0 +1,332 @@
+/** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
+import type { Matched } from 'porcupine-ts/formats'
+import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
+import type { NodeId } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { isOfExamination, planTimeUs } from '../../../nemesis/plan/examination.ts'
+import type { FaultEvidence, HungNodes, Plan } from '../../../nemesis/plan/plan.ts'
+import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
+import { stillServedText } from '../../../results/report/headline/facts.ts'
+import { outcomeTitles } from '../../../results/report/headline/headline.ts'
+import { count, plural } from '../../../results/report/wording/figures.ts'
+import type { OutcomeName, SetupError } from '../../../results/store/outcome.ts'
+import type { Problem, Reason } from '../../../results/store/problems.ts'
+import { ofNode, spansAt, timelineOf } from '../../../results/timeline/timeline.ts'
+import type { Guarantee } from '../../../workloads/definition/guarantee.ts'
+import type { Verdict } from './key-value.ts'
+import { mainEndUs, type SessionResult } from './session-result.ts'
+
+/** A run with fewer `ok` ops than this number, or this share of the ops that a node could have served, is `vacuous`. */
+export const fewOks = 50
+const fewOksShare = 0.05
+/**
+ * A run is also `vacuous` if the system answered in less than this share of the seconds from the first fault to the end of
+ * the last one. Correct nodes reach 27 % even if each fault stops all of them, and 42 % under random faults. A single
+ * fault may fill a few seconds, so shorter times do not count.
+ */
+const fewServedShare = 0.1
+const fewestFaultSeconds = 10
+/** A healthy system may need longer than a timeout below this one. */
+export const shortTimeoutMs = 1000
+
+/** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
+const tellingTries = 3
+/** If the seed has chosen the faults, a run with this many effective ones counts although a kind had no effect. */
+const enoughEffects = 3
+
+/** `detail` follows the name of the outcome in the title. */
+export function reasonFor(outcome: OutcomeName, cause: string, detail?: string): Reason {
+  return { outcome, cause, ...(detail && { title: `${outcomeTitles[outcome]}: ${detail}` }) }
+}
+
+export function setupReason(kind: SetupError['kind'], message: string, cause = message): Reason {
+  return { ...reasonFor('harness', cause), setupError: { kind, message } }
+}
+
+/** The failures of the tester or its setup that the session has seen, each once. */
+export function harnessReasons({ events, harness, startError, workloadErrors = [] }: SessionResult): Reason[] {
+  const inDefinition = events.flatMap((event) => (event.type === 'harness' && event.isInDefinition ? event.what : []))
+  return [...new Set(harness)].map((cause, place) => {
+    if (startError && place === 0)
+      return setupReason(startError instanceof TrialError ? 'trial' : 'start', startError.message, cause)
+    if (inDefinition.includes(cause)) return setupReason('definition', cause)
+    return workloadErrors.includes(cause) ? setupReason('workload', cause) : reasonFor('harness', cause)
+  })
+}
+
+/**
+ * Adds storage errors of the tester to the result. The nodes use the same disk and may have crashed for the same
+ * reason, so their crashes then count as `harness` too.
+ */
+export function withStoreErrors(result: SessionResult, errors: readonly string[]): SessionResult {
+  if (errors.length === 0) return result
+  const { harness, crashes } = result
+  const deaths = crashes.map(({ node, how }) => `a node also exited unexpectedly (${node}: ${how})`)
+  return { ...result, harness: [...new Set([...harness, ...errors, ...deaths])], crashes: [] }
+}
+
+/** Nodes that never came back. If commands had to bring them back, the commands may be wrong, and the system correct. */
+export function absenceReasons({ crashes, events, recovery }: SessionResult): Reason[] {
+  if (recovery?.absent === undefined) return []
+  const { absent, behind, boundMs, servedMs } = recovery
+  const notBack = `${boundMs / 1000} s after the last fault, ${absent.nodes.join(', ')} had not come back`
+  if (!absent.isByCommand) {
+    if (behind.length > 0 || crashes.length > 0) return [] // These are problems already.
+    return absent.nodes.every((node) => hasDamagedFiles(node, events))
+      ? [
+          reasonFor(
+            'vacuous',
+            `${notBack}, perhaps because of the files that faultline had damaged`,
+            'damaged nodes did not come back',
+          ),
+        ]
+      : [stuck('node did not come back', notBack, `${absent.nodes.join(', ')} did not come back`)]
+  }
+  const title = 'A fault was not undone'
+  const { starting } = timelineOf(events)
+  const closed = absent.nodes.filter((node) => ofNode(starting, node).at(-1)?.toUs === Infinity).join(', ')
+  if (closed !== '') {
+    const advice = 'Does the command `restart` always start a node? If it does, see the log of the node'
+    return [{ ...reasonFor('harness', `${closed} accepted no connection after the restart. ${advice}`), title }]
+  }
+  // A cluster whose nodes all run and serve no request is stuck.
+  if (servedMs === undefined) return []
+  return [
+    {
+      ...reasonFor('harness', `${notBack}. Do the commands \`restart\`, \`resume\` and \`heal\` undo their faults?`),
+      title,
+    },
+  ]
+}
+
+/** A correct node may refuse to work with damaged files. */
+function hasDamagedFiles(node: NodeId, events: readonly SystemEvent[]): boolean {
+  return events.some(
+    (event) => event.type === 'disk-broken' && event.node === node && ['flip', 'truncate'].includes(event.how),
+  )
+}
+
+function hadDiskError(node: NodeId, events: readonly SystemEvent[]): boolean {
+  const { disks, starting } = timelineOf(events)
+  const startedUs = ofNode(starting, node).at(-1)?.fromUs ?? -Infinity
+  return ofNode(disks, node).some(({ how, toUs }) => how !== 'slow' && toUs > startedUs)
+}
+
+/** A hung node may also be behind or unreadable. That is one problem, so the hang is then only a note. */
+export function recoveryProblems(result: SessionResult): Problem[] {
+  const problems = serviceProblems(result)
+  const { hung } = result.recovery ?? {}
+  if (problems.length > 0 || hung === undefined || excuseFor(hung, result) !== undefined) return problems
+  return [
+    stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped ${hung.refusals ? 'serving' : 'responding'}`),
+  ]
+}
+
+/** Names the hung nodes that are not reported as a separate problem. */
+export function hungNotes(result: SessionResult): string[] {
+  const { hung } = result.recovery ?? {}
+  if (hung === undefined) return []
+  if (serviceProblems(result).length > 0) return [hungText(hung)]
+  const excuse = excuseFor(hung, result)
+  return excuse === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${excuse}`]
+}
+
+function hungText({ forMs, nodes, refusals }: HungNodes): string {
+  const when = `for ${forMs / 1000} s at the end of the run`
+  if (refusals === undefined) return `${nodes.join(', ')} had responded earlier, but let every request time out ${when}`
+  return `${nodes.join(', ')} had worked earlier, but failed every request ${when}. The last errors were ${refusalsText(refusals)}`
+}
+
+function excuseFor(
+  { mayBeNormal, nodes, refusals = [] }: HungNodes,
+  { crashes, events }: SessionResult,
+): string | undefined {
+  if (mayBeNormal) return 'healthy followers of this system may ignore requests'
+  if (crashes.length > 0) return 'a crash may explain it'
+  if (nodes.every((node) => refusals.some((each) => each.node === node) && hadDiskError(node, events)))
+    return 'a node may refuse requests from a disk error until its restart'
+  return nodes.every((node) => hasDamagedFiles(node, events)) ? 'faultline had damaged files there' : undefined
+}
+
+function serviceProblems({ recovery, unread }: SessionResult): Problem[] {
+  if (!recovery) return []
+  if (unread.length > 0 && recovery.servedMs !== undefined) {
+    const some = unread.slice(0, 3).join(', ')
+    return [
+      stuck(
+        'unreadable keys',
+        `after the recovery, ${plural(unread.length, 'key')} could not be read (${some}${unread.length > 3 ? ' …' : ''})`,
+        `${plural(unread.length, 'key')} unreadable`,
+      ),
+    ]
+  }
+  const { servedMs, caughtUpMs, behind, boundMs, stillServed } = recovery
+  if (servedMs === undefined) {
+    const others = stillServed ? `. ${stillServedText(stillServed)}` : ''
+    return [
+      stuck(
+        'no service',
+        `${boundMs / 1000} s after the last fault, ${behind.join('; ')}${others}`,
+        `no ${stillServed ? 'full ' : ''}service within ${boundMs / 1000} s`,
+      ),
+    ]
+  }
+  if (caughtUpMs !== undefined || behind.length === 0) return []
+  return [
+    stuck(
+      'nodes still behind',
+      `${boundMs / 1000} s after the last fault, some nodes had not caught up (${behind.join('; ')})`,
+      `nodes still behind after ${boundMs / 1000} s`,
+    ),
+  ]
+}
+
+/** A failed recovery is a state at the end of the run, so it has no time. */
+function stuck(name: string, cause: string, detail: string): Problem {
+  return { ...reasonFor('stuck', cause, detail), type: 'recovery', name, count: 1, timesUs: [] }
+}
+
+export function unknownReasons(
+  { verdict, checker, undecided }: Omit<Verdict, 'problem'>,
+  guarantee: Guarantee,
+  reason?: string,
+): Reason[] {
+  if (verdict !== 'unknown') return []
+  if (undecided === undefined) {
+    return [reasonFor('unknown', `the history does not show whether ${guarantee.text}${reason ? `: ${reason}` : ''}`)]
+  }
+  const cause = `the checker reached its limit after ${plural(checker.configurations, 'search step')} on ${plural(checker.partitions, 'key')}`
+  const [first] = undecided
+  return [
+    reasonFor(
+      'unknown',
+      first === undefined
+        ? cause
+        : `${cause}. ${first.text} That option belongs to npx faultline check, which can check this run again`,
+      'the checker reached its limit',
+    ),
+  ]
+}
+
+export function vacuousReasons(
+  { counts, verdict }: Omit<Verdict, 'problem'>,
+  plan: Plan,
+  result: SessionResult,
+): Reason[] {
+  // The faults of examinations are no substitute for those that the run was meant to test.
+  const evidence = result.evidence.filter((each) => !isOfExamination(each))
+  if (result.isInterrupted) {
+    const missing = result.recovery ? 'before its final reads' : 'before the recovery'
+    const hasRunaway = result.crashes.some(({ cause }) => cause === 'runaway')
+    const how = hasRunaway ? 'ended with its runaway node' : 'was interrupted'
+    return [reasonFor('vacuous', `the run ${how}${hasRunaway ? ',' : ''} ${missing}`, 'interrupted')]
+  }
+  const refuted = evidence.find((each) => each.refuted !== undefined)
+  if (refuted)
+    return [
+      reasonFor(
+        'vacuous',
+        `the fault ${refuted.planned.fault} was refuted: ${refuted.refuted}`,
+        `the fault ${refuted.planned.fault} did not happen`,
+      ),
+    ]
+  // The final reads have a longer timeout, and alone they prove nothing.
+  const endUs = mainEndUs(plan, { examinations: result.examinations })
+  const isServed = result.history.some(({ timeUs, type }) => type === 'ok' && timeUs < endUs)
+  if (!isServed && counts.info > 0 && plan.opTimeoutMs < shortTimeoutMs) {
+    const advice = `The timeout of ${plan.opTimeoutMs} ms may be too short. Use --op-timeout 1000`
+    return [reasonFor('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
+  }
+  const total = counts.ok + counts.fail + counts.info
+  if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
+  if (counts.ok < fewOks || counts.ok < (total - refusedByDeadNodes(result)) * fewOksShare) {
+    // Few answers can still prove that a history is illegal.
+    const meaning = verdict === 'illegal' || result.examinations?.at(-1)?.isLast ? '' : ', too few to prove anything'
+    return [
+      reasonFor(
+        'vacuous',
+        `only ${count(counts.ok)} of ${plural(total, 'operation')} succeeded${meaning}`,
+        'too few operations succeeded',
+      ),
+    ]
+  }
+  const { served, seconds } = servedUnderFaults(evidence, result)
+  if (seconds >= fewestFaultSeconds && served < seconds * fewServedShare) {
+    const text = `the system was down. From the first to the last fault, it served requests in only ${served} of ${seconds} seconds`
+    return [reasonFor('vacuous', text, 'the system was down')]
+  }
+  if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin')))
+    return [reasonFor('vacuous', 'no scenario began in time', 'no fault began')]
+  const effects = evidence.filter(({ effect }) => effect !== undefined).length
+  if (plan.hasDrawnFaults && effects >= enoughEffects) return []
+  const needless = needlessFaults(plan, result)
+  // Slow syncs only accompany other faults, and a store may never sync.
+  const required = evidence.filter(({ planned }) => !planned.target.isOfSyncs)
+  const kinds = [...new Set(required.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
+  return kinds.flatMap((kind) => {
+    const ofKind = required.filter(({ planned }) => planned.fault === kind)
+    if (ofKind.some(({ effect }) => effect !== undefined)) return []
+    if (effects > 0 && ofKind.some(({ isUnsimulated }) => isUnsimulated)) return []
+    if (effects > 0 && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
+    const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
+    if (unconfirmed !== undefined)
+      return [
+        reasonFor('vacuous', `the fault ${kind} is unconfirmed: ${unconfirmed}`, `the fault ${kind} is unconfirmed`),
+      ]
+    const why =
+      ofKind.map(({ skipped }) => skipped).find((reason) => reason !== undefined) ??
+      'there is no evidence that it took effect'
+    return [reasonFor('vacuous', `the fault ${kind} had no effect: ${why}`, `the fault ${kind} had no effect`)]
+  })
+}
+
+/**
+ * The faults of links that began in a run whose nodes sent each other no message. The tester carries all messages of such
+ * a system, so the run shows that the nodes work without links. In other systems, the messages may have bypassed it.
+ */
+export function needlessFaults({ system }: Plan, { evidence, hasSilentNodes }: SessionResult): string[] {
+  if (system.nodes === 1 || !hasSilentNodes) return []
+  return ['partition', 'weather'].filter((kind) =>
+    evidence.some(({ beganUs, planned }) => planned.fault === kind && beganUs !== undefined),
+  )
+}
+
+/** Without a trial before the run, a mistake in one operation of a definition shows only here. */
+export function untriedReasons(recorded: readonly Matched[]): Reason[] {
+  return [...Map.groupBy(recorded, ({ invocation }) => invocation.f)].flatMap(([f, ops]) => {
+    if (ops.some(({ completion }) => completion?.type === 'ok')) return []
+    const error = ops.findLast(({ completion }) => completion?.error !== undefined)?.completion?.error
+    return reasonFor(
+      'vacuous',
+      `${f} never succeeded in ${plural(ops.length, 'attempt')}. The last error was: ${error}`,
+      `${f} never succeeded`,
+    )
+  })
+}
+
+/** Counts the ops that failed at a node between its death and its return. They fail at once, so there can be very many. */
+function refusedByDeadNodes({ events, history }: SessionResult): number {
+  const down = Map.groupBy(timelineOf(events).down, ({ node }) => node)
+  return history.filter(
+    ({ node = '', timeUs, type }) => type === 'fail' && spansAt(down.get(node) ?? [], timeUs).length > 0,
+  ).length
+}
+
+/** Counts the seconds from the first fault to the end of the last one, and those of them in which an op was answered. */
+function servedUnderFaults(
+  evidence: readonly FaultEvidence[],
+  { examinations, history }: SessionResult,
+): { readonly served: number; readonly seconds: number } {
+  const secondOf = (timeUs: number): number => Math.floor(planTimeUs(timeUs, examinations) / 1_000_000)
+  const times = evidence
+    .filter(({ effect }) => effect !== undefined)
+    .flatMap(({ beganUs, endedUs }) => [beganUs ?? [], endedUs ?? []].flat())
+    .toSorted((a, b) => a - b)
+  const [first, last] = [secondOf(times[0] ?? 0), secondOf(times.at(-1) ?? 0)]
+  const answered = new Set<number>()
+  for (const { type, timeUs } of history) if (type === 'ok') answered.add(secondOf(timeUs))
+  return {
+    served: [...answered].filter((second) => second >= first && second <= last).length,
+    seconds: last - first + 1,
+  }
+}

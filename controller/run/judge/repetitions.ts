@@ -1,0 +1,31 @@
+/** Tells the reader about the writes that were sent again, because the history shows only their first attempts. */
+import { moment, plural } from '../../../results/report/wording/figures.ts'
+import type { Anomaly } from '../../../results/store/outcome.ts'
+import { namedSentence } from '../../../results/store/problems.ts'
+import type { Repetitions } from '../../../workloads/clients/repeated-writes.ts'
+import type { Verdict } from './key-value.ts'
+
+/** Adds a note, and a sentence to each anomaly that involves a repeated write. */
+export function withRepetitions(verdict: Verdict, repetitions: Repetitions | undefined): Verdict {
+  if (repetitions === undefined || repetitions.writes.length === 0) return verdict
+  const { acknowledged, writes } = repetitions
+  const note = `faultline repeated ${plural(writes.length, 'write')} with the same client id and serial, and ${plural(acknowledged, 'repetition')} succeeded. The history shows only first attempts`
+  const problems = verdict.problems?.map((problem) => {
+    const anomaly = problem.anomaly && explained(problem.anomaly, repetitions)
+    return anomaly && anomaly !== problem.anomaly ? { ...problem, anomaly, cause: namedSentence(anomaly) } : problem
+  })
+  return {
+    ...verdict,
+    ...(verdict.anomaly && { anomaly: explained(verdict.anomaly, repetitions) }),
+    ...(problems && { problems }),
+    notes: [...(verdict.notes ?? []), note],
+  }
+}
+
+function explained(anomaly: Anomaly, { writes }: Repetitions): Anomaly {
+  const { core, sentence } = anomaly
+  const write = writes.find(({ process, timeUs }) => core.some((op) => op.process === process && op.callUs === timeUs))
+  if (write === undefined) return anomaly
+  const repeated = `The ${write.f} that began at ${moment(write.timeUs)} was sent again with the same client id and serial, as \`promises.exactlyOnce\` allows.`
+  return { ...anomaly, sentence: `${sentence} ${repeated}` }
+}

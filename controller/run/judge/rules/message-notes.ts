@@ -1,0 +1,51 @@
+/** Says which rules the audit of messages could not check in a run, and why. */
+
+import { masked } from '../../../../cluster/base/secrets.ts'
+import { messageRules } from '../../../../cluster/interfaces/audit-settings.ts'
+import type { MessageAuditResult } from '../../../../cluster/messages/audit/audit.ts'
+import type { BlindSpot } from '../../../../cluster/messages/audit/doubts/blind-spots.ts'
+import { moment } from '../../../../results/report/wording/figures.ts'
+import type { AuditCoverage } from '../../../../results/store/outcome.ts'
+
+export function coverageOf({ mapping, messages, reached, understood, switchedOff }: MessageAuditResult): AuditCoverage {
+  return {
+    messages,
+    understood,
+    mapping,
+    ...(reached && { reached }),
+    uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
+    weakenedRules: [...new Set(switchedOff.flatMap(({ toUs, weakened }) => (toUs === undefined ? weakened : [])))],
+    blindSpots: switchedOff.map((spot) => textOf(spot, roughPeriodOf(spot))),
+  }
+}
+
+/** The corrections of the definition that matched nothing, and the rules that were not checked in full. */
+export function auditNotes({ switchedOff, understood, unseenRoles }: MessageAuditResult): string[] {
+  const unseen = unseenRoles.map((role) => `no message of Raft had the field that audit.fields.${role} names`)
+  return [...(understood > 0 ? unseen : []), ...switchedOff.map((spot) => textOf(spot, periodOf(spot)))]
+}
+
+function periodOf({ fromUs = 0, toUs }: BlindSpot): string {
+  if (fromUs <= 0) return ''
+  return toUs === undefined ? `from ${moment(fromUs)} on, ` : `between ${moment(fromUs)} and ${moment(toUs)}, `
+}
+
+/** The summary of a campaign counts the runs with the same note. */
+function roughPeriodOf({ fromUs = 0, toUs }: BlindSpot): string {
+  if (fromUs <= 0) return ''
+  return toUs === undefined ? 'from some moment on, ' : 'for some time, '
+}
+
+/** The reason and the remedy come before the names of the rules, as a terminal may cut off that long list. */
+function textOf({ advice, rules, weakened, why }: BlindSpot, when: string): string {
+  const reason = `because ${why}${advice ? `. ${advice}` : ''}`
+  if (rules.length === messageRules.length)
+    return masked(`${when}the audit of messages did not check any rule, ${reason}`)
+  const effects = [
+    rules.length === 0 ? [] : `did not check ${rules.join(', ')}`,
+    weakened.length === 0
+      ? []
+      : `checked only a part of ${weakened.length === messageRules.length ? 'each rule' : weakened.join(', ')}`,
+  ]
+  return masked(`${when}the audit of messages was limited, ${reason}. The audit ${effects.flat().join(', and ')}`)
+}

@@ -1,0 +1,68 @@
+/** The rules in whole runs: simulated, replayed and interrupted. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { createRun, readRun } from '../../../../results/store/store.ts'
+import { plansOfCommand } from '../../../planning/planner/commands.fixture.ts'
+import { describeEnvironment } from '../../environment.ts'
+import { differences } from '../../simulate/differences.ts'
+import { runSimulated } from '../../simulate/simulate.ts'
+import { judgeInterrupted } from '../judge-interrupted.ts'
+import { checkRules } from './rules.ts'
+
+const planFor = (options: string) => plansOfCommand(`simulate ${options}`.split(' '))[0]!
+const blind = '--system raft-kv-blind --scenarios --seed 2'
+
+test('two leaders in one term explain an illegal run of a black box', { tags: ['slow'] }, async () => {
+  const { outcome } = await runSimulated(planFor(`${blind} --set bug=double-vote`))
+  expect(outcome).toMatchObject({ outcome: 'illegal', invariant: { name: 'election-safety' } })
+  expect(outcome.why).toMatch(/^Term \d+ had two leaders, n\d from .* and n\d from /)
+  const correct = await runSimulated(planFor(blind))
+  expect([correct.outcome.outcome, correct.outcome.invariant]).toEqual(['valid', undefined])
+})
+
+test('the events and the traces give two leaders the same name', { tags: ['slow'] }, async () => {
+  const { events, outcome } = await runSimulated(planFor('--bug double-vote --scenarios --seed 2'))
+  expect(checkRules(events, 'raft').broken.map(({ name }) => name)).toEqual([outcome.invariant?.name])
+})
+
+const leaders = ['n1', 'n2'].map(
+  (node, at) => ({ timeUs: 20 + at, type: 'trace', node, event: { type: 'role', role: 'leader', term: 2 } }) as const,
+)
+
+test('a run that was recorded before these rules were checked still replays', { tags: ['slow'] }, async () => {
+  const run = await runSimulated(planFor(`${blind} --time 3 --faults none`))
+  const recorded = { ...run, events: [...run.events, ...leaders] }
+  const list = { node: 'n1', members: [] }
+  const odd = { ...list, timeUs: 1, member: { id: 'n2', node: 'n2' }, earlier: { ...list, agoUs: 1 } }
+  const again = {
+    ...recorded,
+    events: [...recorded.events, { ...odd, type: 'member-list', finding: 'missing' } as const],
+    outcome: { ...run.outcome, outcome: 'invariant', invariant: checkRules(leaders, 'raft').broken[0]! } as const,
+  }
+  expect(differences(recorded, again)).toEqual([])
+  expect(differences(again, recorded).map(({ what }) => what)).toEqual([
+    `system event ${recorded.events.length}`,
+    'outcome',
+  ])
+})
+
+test.each([
+  [{ protocol: 'raft' } as const, 'election-safety'],
+  [{}, undefined],
+])('an interrupted run with two leaders and %j has the violation %s', (promised, name) => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-rules-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const environment = { ...describeEnvironment('real'), ...promised }
+  const stored = createRun(root, 'run', { plan: planFor(`${blind} --workload register`), environment })
+  const history = stored.historyWriter({ workload: 'register', model: 'register' })
+  history.add({ index: 0, timeUs: 10, process: 0, type: 'invoke', f: 'read', key: 'k' })
+  history.close()
+  const events = stored.eventsWriter()
+  for (const event of leaders) events.add(event)
+  events.close()
+  expect(judgeInterrupted(stored.dir)).toBe(true)
+  const { outcome } = readRun(stored.dir)
+  expect([outcome?.outcome === 'invariant', outcome?.invariant?.name]).toEqual([name !== undefined, name])
+})

@@ -1,0 +1,65 @@
+/** What a session hands to the judge. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { HistoryAlarm, LogAlarm } from 'porcupine-ts/monitor'
+import type { Death } from '../../../cluster/interfaces/crashes.ts'
+import type { NodeId, NodeStatus } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { type Examined, historyTimeUs } from '../../../nemesis/plan/examination.ts'
+import type { FaultEvidence, Plan, Recovery } from '../../../nemesis/plan/plan.ts'
+import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
+import type { Traffic } from '../../../results/store/outcome.ts'
+import type { Repetitions } from '../../../workloads/clients/repeated-writes.ts'
+import type { Responses } from '../../../workloads/clients/responses.ts'
+
+/** What a session has recorded, from which the outcome is decided. The first three fields are those of a `LoadedRun`. */
+export interface SessionResult {
+  readonly history: readonly HistoryEvent[]
+  readonly events: readonly SystemEvent[]
+  readonly evidence: readonly FaultEvidence[]
+  /** Absent if the clients never began, or if the run was read from its files. */
+  readonly responses?: Responses
+  /** How a third-party system behaved before the first fault. */
+  readonly baseline?: Baseline
+  readonly recovery: Recovery | undefined
+  /** Absent if the run had none. */
+  readonly examinations?: readonly Examined[] | undefined
+  readonly nodes: readonly NodeStatus[]
+  /** Keys for which no final read was answered, although the system had recovered. */
+  readonly unread: readonly string[]
+  /** Nodes that died without being killed by a fault, and how they died. */
+  readonly crashes: readonly Death[]
+  /** Failures of the tester or its environment. */
+  readonly harness: readonly string[]
+  /** Those of `harness` that a client of the workload has thrown. Default: none. */
+  readonly workloadErrors?: readonly string[]
+  /** Why the system did not start. Absent if it did. */
+  readonly startError?: Error
+  readonly traffic?: Traffic
+  /** Absent if no write had a client id and a serial. */
+  readonly repetitions?: Repetitions
+  /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
+  readonly hasSilentNodes?: boolean
+  readonly isInterrupted: boolean
+  /** Why and when the main phase was ended before its time. Absent if it was not. */
+  readonly shortened?: { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean } | undefined
+  /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
+  readonly onlyLeader?: NodeId
+  /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */
+  readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
+}
+
+/** The audit of messages has proven a violation. */
+interface RuleAlarm {
+  readonly time: number
+  readonly rule: string
+}
+
+export type Alarm = HistoryAlarm | LogAlarm | RuleAlarm
+
+/** When the main phase ended, on the history's clock. Its length does not include the examinations. */
+export function mainEndUs(
+  { durationMs }: Pick<Plan, 'durationMs'>,
+  { examinations, shortened }: Pick<SessionResult, 'examinations' | 'shortened'>,
+): number {
+  return shortened?.timeUs ?? historyTimeUs(durationMs * 1000, examinations)
+}

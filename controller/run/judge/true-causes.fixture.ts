@@ -1,0 +1,483 @@
+/**
+ * Checks the sentences of a cause against the records of a simulated run. It reads only the sentences, and shares no code
+ * with `results/origin/`, so that a mistake there does not recur here.
+ */
+import { type Matched, matched } from 'porcupine-ts/formats'
+import type { Link } from '../../../cluster/interfaces/controls.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Problem } from '../../../results/store/problems.ts'
+import type { SimulatedRun } from '../simulate/simulate.ts'
+
+export type Records = Pick<SimulatedRun, 'events' | 'evidence' | 'history' | 'nodes' | 'outcome'>
+
+/** Returns the sentences that are false, or of a form that is not known here. */
+export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: Records): string[] {
+  const { invariant } = run.outcome
+  const responses = (anomaly?.core ?? []).flatMap(({ node = '', returnUs: us }) => (us ? { node, us } : []))
+  const failedUs = anomaly === undefined ? (timesUs[0] ?? Infinity) : Math.max(...responses.map(({ us }) => us))
+  const reader: Reader = { run, key: anomaly?.key, responses, failedUs, subjects: responses, fromUs: 0, toUs: 0 }
+  // The sentence of an invariant is quoted, and may have several parts.
+  const sentences = why.replace(invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/)
+  return sentences.filter((sentence) => sentence !== '' && !isTrue(sentence.replace(/\.$/, ''), reader))
+}
+
+interface Moment {
+  readonly node: string
+  readonly us: number
+}
+
+interface Reader {
+  readonly run: Records
+  readonly key: string | undefined
+  readonly responses: readonly Moment[]
+  readonly failedUs: number
+  /** The responses that the previous sentence may be about. */
+  subjects: readonly Moment[]
+  /** The node of the current story, and the moment that it leads up to. */
+  story?: Moment
+  /** The period of the last loss. */
+  fromUs: number
+  toUs: number
+}
+
+function isTrue(sentence: string, reader: Reader): boolean {
+  // The counts in parentheses have their own tests.
+  const plain = sentence.replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
+  const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
+  const [, events] = /^In that time, (.+)$/.exec(plain) ?? []
+  const clauses =
+    act && story
+      ? [act, ...story.split(/, and (?=then )/)]
+      : (events?.split(/, and (?=n\d)/) ?? plain.split(/, and (?=then )/))
+  return clauses.every((clause) => isTrueClause(clause.replace(/^then /, 'it '), reader))
+}
+
+function isTrueClause(plain: string, reader: Reader): boolean {
+  return forms.some(([form, check]) => {
+    const found = new RegExp(`^${expanded(form)}$`, 'i').exec(plain)
+    return found !== null && check(found.slice(1), reader)
+  })
+}
+
+function expanded(form: string): string {
+  return form
+    .replaceAll('SUBJECT', '(?:When )?NODE(?: (?:served|acknowledged) [^,]+, it)?')
+    .replaceAll('RESPONSE', 'NODE (?:served|acknowledged) (?:this \\S+|T\\d+|the \\S+ at \\S+ s),?')
+    .replaceAll('CUT', '(isolated|partitioned from [n\\d, ]+?)')
+    .replaceAll('NODE', '(n\\d+)')
+    .replaceAll('TIME', '(-?[\\d.]+) s')
+    .replaceAll('SPAN', '([\\d.]+ [µm]?s|just)')
+}
+
+/** How late a change of role may be recorded. */
+const pollUs = 251_000
+
+type Check = (parts: readonly string[], reader: Reader) => boolean
+
+const forms: readonly (readonly [string, Check])[] = [
+  ['The cause is unknown', () => true],
+  [
+    'The members were changing when the writes stopped: (.+)',
+    ([list = ''], reader) =>
+      list.split(', ').every((change) => {
+        const [, node = '', words = '', time = ''] = /^(\S+) (.+) at (\S+) s$/.exec(change) ?? []
+        return isIncident(['it', words, time], { ...reader, story: { node, us: Infinity } })
+      }),
+  ],
+  ['The run had no faults', (_, { run }) => run.evidence.length === 0],
+  [
+    'No fault had begun yet',
+    (_, r) => r.run.evidence.every(({ beganUs = Infinity }) => beganUs >= (r.toUs || r.failedUs)),
+  ],
+  [
+    'The first Raft invariant broke at TIME: it',
+    ([time], reader) => {
+      const { node = '', timeUs = Number.NaN } = reader.run.outcome.invariant ?? {}
+      reader.story = { node, us: timeUs + 500 }
+      return isAt(time, timeUs) && usOf(time) <= reader.failedUs + 500
+    },
+  ],
+  [
+    'Term (\\d+) had two leaders, NODE from TIME and NODE from TIME',
+    ([term, a, aTime, b, bTime], { run, failedUs }) =>
+      a !== b &&
+      isElection(run, [a, term, aTime]) &&
+      isElection(run, [b, term, bTime]) &&
+      usOf(bTime) <= failedUs + pollUs,
+  ],
+  [
+    'SUBJECT had been CUT for SPAN( and still acted as leader)?',
+    ([node, cut, span, leads], r) =>
+      about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, span) && (!leads || isSoleLeader(r.run, at))),
+  ],
+  [
+    'SUBJECT was CUT until SPAN earlier( and still acted as leader)?',
+    ([node, cut, span, leads], r) =>
+      about(r, node, (at) => {
+        const heals = r.run.events.filter(({ type, timeUs }) => type === 'link-healed' && isSpan(span, at.us - timeUs))
+        const wasCut = heals.some(({ timeUs }) => isCut(r.run, { ...at, us: timeUs - 1 }, cut))
+        return wasCut && (!leads || isSoleLeader(r.run, at))
+      }),
+  ],
+  [
+    'SUBJECT was CUT just as it responded( and still acted as leader)?',
+    ([node, cut, leads], r) =>
+      about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, 'just') && (!leads || isSoleLeader(r.run, at))),
+  ],
+  ['NODE (served|acknowledged|refused|crashed|broke)(?: the \\S+)? at TIME', beginsStory],
+  ['(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?', isIncident],
+  ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
+  ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
+  [
+    'NODE had (?:taken over|been leader for) SPAN(?: earlier)?',
+    ([node = '', span], { run, subjects }) => subjects.some((at) => tookOver(run, at, node, span)),
+  ],
+  [
+    'RESPONSE SPAN after NODE had taken over as leader',
+    ([node, span, other = ''], r) => about(r, node, (at) => tookOver(r.run, at, other, span)),
+  ],
+  [
+    'RESPONSE SPAN after it had become the leader',
+    ([node, span], r) =>
+      about(r, node, (at) => elections(r.run).some((each) => each.node === node && isSpan(span, at.us - each.us))),
+  ],
+  [
+    'RESPONSE SPAN after it had (started|been resumed from a pause)',
+    ([node, span, what], r) =>
+      about(r, node, (at) =>
+        eventsOf(r.run, node, what === 'started' ? 'node-ready' : 'node-resumed').some((us) =>
+          isSpan(span, at.us - us),
+        ),
+      ),
+  ],
+  [
+    'RESPONSE SPAN before (?:it|all nodes) (died|was paused).*',
+    ([node, span, what], r) =>
+      about(r, node, (at) =>
+        eventsOf(r.run, node, what === 'died' ? 'node-dead' : 'node-paused').some(
+          (us) => isSpan(span, us - at.us) && us <= r.failedUs,
+        ),
+      ),
+  ],
+  [
+    'RESPONSE SPAN before it was CUT',
+    ([node, span, cut], r) =>
+      about(r, node, (at) =>
+        r.run.events.some(
+          ({ timeUs: us }) => isSpan(span, us - at.us) && us <= r.failedUs && isCut(r.run, { ...at, us }, cut),
+        ),
+      ),
+  ],
+  [
+    'RESPONSE during the fault (.+)',
+    ([node, fault], r) => about(r, node, ({ us }) => activeFaults(r.run, us, us).includes(fault ?? '')),
+  ],
+  ['The value was (?:acknowledged|last read|last seen) on NODE at TIME, and first missing on NODE at TIME', isLoss],
+  ['The newer value was seen again on NODE at TIME', isSeenAgain],
+  [
+    '(all nodes|[n\\d, ]+) (lost power|died \\(.*\\)) at TIME( with unsynced data)?',
+    ([who, what, time, unsynced], { run, fromUs, toUs }) => {
+      const nodes = who?.toLowerCase() === 'all nodes' ? nodesOf(run) : (who?.split(', ') ?? [])
+      const deaths = run.events
+        .filter((each) => each.type === 'node-dead')
+        .filter(
+          ({ node, timeUs }) => nodes.includes(node) && timeUs >= Math.max(fromUs, usOf(time) - 500) && timeUs <= toUs,
+        )
+        .filter(({ cause, how }) => (what === 'lost power' ? cause === 'power-cut' : what === `died (${how})`))
+      const isUnsynced = !unsynced || deaths.some(({ hadUnsyncedData }) => hadUnsyncedData)
+      const haveDied = nodes.every((node) => deaths.some((each) => each.node === node))
+      return haveDied && isUnsynced && isAt(time, deaths[0]?.timeUs ?? Number.NaN)
+    },
+  ],
+  [
+    'NODE became leader of term (\\d+) at TIME',
+    (parts, { run, fromUs, toUs }) =>
+      isElection(run, parts) && usOf(parts[2]) >= fromUs - 500 && usOf(parts[2]) <= toUs + 500,
+  ],
+  [
+    'no election was seen and no fault took effect',
+    (_, { run, fromUs, toUs }) =>
+      activeFaults(run, fromUs, toUs).length === 0 && elections(run).every(({ us }) => us < fromUs || us > toUs),
+  ],
+  [
+    'NODE was first seen as leader of term (\\d+) just afterwards, at TIME',
+    (parts, { run, toUs }) => isElection(run, parts) && usOf(parts[2]) >= toUs - 500 && usOf(parts[2]) <= toUs + pollUs,
+  ],
+  [
+    'RESPONSE SPAN before it was first seen as leader',
+    ([node, span], r) =>
+      about(r, node, (at) => elections(r.run).some((each) => each.node === node && isSpan(span, each.us - at.us))),
+  ],
+  [
+    '(?:The removal of )?NODE had been (added|removed|requested) SPAN earlier',
+    ([node, what = '', span], { run, responses, failedUs, toUs }) => {
+      const states = { added: ['member', 'learner', 'joining'], removed: ['removed', 'wiped'], requested: ['leaving'] }
+      const moments = [...responses.map(({ us }) => us), failedUs, toUs]
+      return run.events.some(
+        (each) =>
+          each.type === 'member' &&
+          each.node === node &&
+          Object.entries(states).some(([name, all]) => name === what && all.includes(each.state)) &&
+          moments.some((us) => isSpan(span, us - each.timeUs)),
+      )
+    },
+  ],
+  [
+    'No operation succeeded after TIME, for the last SPAN of the run',
+    ([time, span], { run: { history, events } }) => {
+      const lastUs = history.findLast(({ type }) => type === 'ok')?.timeUs ?? Number.NaN
+      return (
+        isAt(time, lastUs) && isSpan(span, Math.max(history.at(-1)?.timeUs ?? 0, events.at(-1)?.timeUs ?? 0) - lastUs)
+      )
+    },
+  ],
+  [
+    'Some other requests still succeeded at TIME',
+    ([time], { run: { history } }) => isAt(time, history.findLast(({ type }) => type === 'ok')?.timeUs ?? Number.NaN),
+  ],
+  [
+    'There was no leader after TIME',
+    ([time], { run }) =>
+      [usOf(time) + 501, ...roles(run).map(({ us }) => us + 1)].every(
+        (us) => us <= usOf(time) + 500 || nodesOf(run).every((node) => termLedAt(run, { node, us }) === undefined),
+      ),
+  ],
+  [
+    '(?:The last operation at )?([n\\d, ]+) ((?:reported|last|had been (?:dead|paused) since|ended with) .+)',
+    ([nodes = '', text = ''], r) => nodes.split(', ').every((node) => isLastReport([node, text], r)),
+  ],
+]
+
+function beginsStory([node = '', act, time]: readonly string[], reader: Reader): boolean {
+  const { events, history, outcome } = reader.run
+  const records =
+    act === 'broke'
+      ? [outcome.invariant ?? [], outcome.invariants ?? []].flat()
+      : act === 'crashed'
+        ? events.filter((each) => each.type === 'node-dead').filter(({ wanted }) => !wanted)
+        : history.filter(({ type }) => type === (act === 'refused' ? 'fail' : 'ok'))
+  reader.story = { node, us: usOf(time) }
+  return records.some((each) => each.node === node && isAt(time, each.timeUs))
+}
+
+/** The words of an incident, and the events of its node that may begin and end it. */
+const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp])[] = [
+  [/^died/, /^node-dead/, /^node-started/],
+  [/^lost power/, /^node-dead power-cut/, /^node-started/],
+  [/^was paused/, /^node-paused/, /^node-(resumed|dead)/],
+  [/^was (isolated|partitioned)/, /^(link-cut|message-held)/, /^(link-healed|messages-released)/],
+  [/held back$/, /^message-held/, /^messages-released/],
+  [/^had .*(disk|file)/, /^disk-broken/, /^disk-healed/],
+  [/^had its clock/, /^clock-set/, /^clock-/],
+  [/^was asked to leave/, /^member leaving/],
+  [/^was removed/, /^member removed/],
+  [/^lost all its data/, /^(member wiped|node-wiped)/],
+  [/^began to join/, /^member joining/],
+  [/^became a learner/, /^member learner/],
+  [/^became a voter/, /^member member/],
+  [/^transferred its leadership/, /^leadership-transferred/],
+  [/^stepped down/, /^(follower|candidate|pre-candidate)/],
+  [/^took a snapshot/, /^snapshot-taken/],
+  [/^installed a snapshot/, /^snapshot-installed/],
+  [/^truncated its log/, /^log-truncated/],
+  [/^repaired its torn log/, /^wal-repaired/],
+]
+
+function isIncident([subject = '', words = '', time, until, restart]: readonly string[], reader: Reader): boolean {
+  // A sentence that names its node may be about any time before the failure.
+  if (/\d/.test(subject) && subject !== reader.story?.node) reader.story = { node: subject, us: reader.failedUs + 500 }
+  const { run, story } = reader
+  const end = until ?? restart
+  if (story === undefined || usOf(end ?? time) > story.us) return false
+  const isOwn = ({ from, to }: Link): boolean => from === story.node || to === story.node
+  if (words.startsWith('became leader')) return isElection(run, [story.node, words.split(' ').at(-1), time])
+  if (words === 'had slow or lossy links')
+    return run.evidence.some(
+      ({ planned, resolved, beganUs = Number.NaN }) =>
+        planned.fault === 'weather' && resolved?.links.some(isOwn) && isAt(time, beganUs),
+    )
+  const own = run.events.filter((each) =>
+    'link' in each ? isOwn(each.link) : 'node' in each && each.node === story.node,
+  )
+  const has = (name: RegExp | undefined, when: string | undefined): boolean =>
+    own.some((each) => name?.test(nameOf(each)) && isAt(when, each.timeUs))
+  const [, first, last] = incidents.find(([form]) => form.test(words)) ?? []
+  return has(first, time) && (end === undefined || has(last, end))
+}
+
+function nameOf(event: SystemEvent): string {
+  if (event.type === 'trace') return event.event.type === 'role' ? event.event.role : event.event.type
+  if (event.type === 'member') return `member ${event.state}`
+  return event.type === 'node-dead' ? `node-dead ${event.cause}` : event.type
+}
+
+/** The first operation must show a value that the second one lacks, and that no later operation shows again. */
+function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reader): boolean {
+  const { history } = reader.run
+  const all = matched(history).filter(
+    ({ invocation, completion }) => completion?.type === 'ok' && invocation.key === reader.key,
+  )
+  const at = (name: string | undefined, when: string | undefined): Matched[] =>
+    all.filter(
+      ({ invocation, completion }) =>
+        (completion?.node ?? invocation.node) === name && isAt(when, endOf({ invocation, completion })),
+    )
+  const shown = ({ completion }: Matched): string[] => wordsIn(completion?.output)
+  return at(hadNode, hadTime).some((had) =>
+    at(node, time).some((lacked) => {
+      const later = all.filter(({ invocation }) => invocation.timeUs > endOf(had))
+      const sentAgain = history.filter(({ type, timeUs }) => type === 'invoke' && timeUs > endOf(had))
+      const isGone = (word: string): boolean =>
+        !shown(lacked).includes(word) &&
+        (later.every((each) => !shown(each).includes(word)) ||
+          sentAgain.some(({ value }) => wordsIn(value).includes(word)))
+      Object.assign(reader, { fromUs: had.invocation.timeUs, toUs: endOf(lacked) })
+      const hadWords = had.invocation.f === 'delete' ? ['null'] : [...shown(had), ...wordsIn(had.invocation.value)]
+      return later.includes(lacked) && reader.toUs <= reader.failedUs && hadWords.some(isGone)
+    }),
+  )
+}
+
+/** The operation must begin after a response of the example, and show a value which that response lacks. */
+function isSeenAgain([node, time]: readonly string[], { run, key, responses }: Reader): boolean {
+  const all = matched(run.history).filter(
+    ({ invocation, completion }) => completion?.type === 'ok' && invocation.key === key,
+  )
+  const shown = ({ invocation, completion }: Matched): string[] =>
+    wordsIn([completion?.output, invocation.f === 'cas' ? invocation.value : []])
+  const example = all.filter((each) => responses.some(({ us }) => us === endOf(each)))
+  return all
+    .filter((each) => (each.completion?.node ?? each.invocation.node) === node && isAt(time, endOf(each)))
+    .some((again) =>
+      example.some(
+        (lacking) =>
+          endOf(lacking) < again.invocation.timeUs &&
+          shown(again).some((word) => !wordsIn(lacking.completion?.output).includes(word)),
+      ),
+    )
+}
+
+/** The values in a request or response, without versions. */
+function wordsIn(value: unknown): string[] {
+  if (typeof value === 'string') return value.trim().split(' ')
+  if (typeof value !== 'object' || value === null) return value === undefined ? [] : [String(value)]
+  return Object.entries(value).flatMap(([name, each]) => (['version', 'swapped'].includes(name) ? [] : wordsIn(each)))
+}
+
+function isLastReport([node, text = '']: readonly string[], { run }: Reader): boolean {
+  const status = run.nodes.find((each) => each.node === node)
+  const role = roles(run).findLast((each) => each.node === node)
+  const last = matched(run.history).findLast(
+    ({ invocation, completion }) => completion && (completion.node ?? invocation.node) === node,
+  )
+  const at = (us = Number.NaN): string => `${(us / 1e6).toFixed(3)} s`
+  const { type, error, timeUs } = last?.completion ?? {}
+  const truths = [
+    `reported ${status?.role} in term ${status?.term}, with ${status?.applied} of ${status?.commit} committed entries applied`,
+    `reported ${status?.role}, with ${status?.applied} of ${status?.commit} committed entries applied`,
+    `last reported ${role?.role} in term ${role?.term} at ${at(role?.us)}`,
+    `last reported ${role?.role} at ${at(role?.us)}`,
+    `had been dead since ${at(eventsOf(run, node, 'node-dead').at(-1))}`,
+    type === 'ok' ? `last served an operation at ${at(timeUs)}` : `ended with "${error}"`,
+  ]
+  return text.split(', and ').every((part) => truths.includes(part))
+}
+
+/** Whether a claim holds for a response of this node. The next sentence is about the same response. */
+function about(reader: Reader, node: string | undefined, holds: (at: Moment) => boolean): boolean {
+  reader.subjects = reader.responses.filter((at) => at.node === node && holds(at))
+  return reader.subjects.length > 0
+}
+
+function isCut(run: Records, { node, us }: Moment, state = ''): boolean {
+  const cut = new Set<string>()
+  for (const each of run.events.filter(({ timeUs }) => timeUs <= us)) {
+    if (each.type === 'link-cut') cut.add(`${each.link.from}>${each.link.to}`)
+    if (each.type === 'link-healed') cut.delete(`${each.link.from}>${each.link.to}`)
+  }
+  const wasOutside = (peer: string) => run.events.some((each) => each.type === 'member' && each.node === peer)
+  const others = nodesOf(run).filter((peer) => peer !== node && !wasOutside(peer))
+  const peers = state === 'isolated' ? others : state.replace('partitioned from ', '').split(', ')
+  return peers.every((peer) => cut.has(`${node}>${peer}`) || cut.has(`${peer}>${node}`))
+}
+
+/** Whether a link of the node was cut this long ago. */
+function began({ events }: Records, { node, us }: Moment, span: string | undefined): boolean {
+  return events.some(
+    (each) =>
+      each.type === 'link-cut' && [each.link.from, each.link.to].includes(node) && isSpan(span, us - each.timeUs),
+  )
+}
+
+function roles({ events }: Records): (Moment & { role: string; term: number })[] {
+  return events.flatMap((each) =>
+    each.type === 'trace' && each.event.type === 'role' ? [{ node: each.node, us: each.timeUs, ...each.event }] : [],
+  )
+}
+
+/** The first report of each leader and term. */
+function elections(run: Records): (Moment & { term: number })[] {
+  return roles(run)
+    .filter(({ role }) => role === 'leader')
+    .filter((each, _, all) => all.find(({ node, term }) => node === each.node && term === each.term) === each)
+}
+
+function isElection(run: Records, [node, term, time]: readonly (string | undefined)[]): boolean {
+  return elections(run).some((each) => each.node === node && each.term === Number(term) && isAt(time, each.us))
+}
+
+function termLedAt(run: Records, { node, us }: Moment): number | undefined {
+  const last = roles(run).findLast((each) => each.node === node && each.us < us)
+  const hasDied = eventsOf(run, node, 'node-dead').some((deadUs) => last && deadUs >= last.us && deadUs < us)
+  return last?.role === 'leader' && !hasDied ? last.term : undefined
+}
+
+/** Whether the node led a term that had no other leader yet. */
+function isSoleLeader(run: Records, at: Moment): boolean {
+  const term = termLedAt(run, at)
+  return (
+    term !== undefined && !elections(run).some((each) => each.node !== at.node && each.term === term && each.us < at.us)
+  )
+}
+
+/** Whether another node led at this moment, in a later term, and had been elected this long before. */
+function tookOver(run: Records, at: Moment, node: string, span: string | undefined): boolean {
+  const term = termLedAt(run, { node, us: at.us }) ?? 0
+  const election = elections(run).find((each) => each.node === node && each.term === term)
+  return term > (termLedAt(run, at) ?? 0) && isSpan(span, at.us - (election?.us ?? Number.NaN))
+}
+
+/** The faults that took effect, and were active at some time of this period. */
+function activeFaults({ evidence }: Records, fromUs: number, toUs: number): string[] {
+  return evidence
+    .filter(({ effect, beganUs = Infinity, endedUs = Infinity }) => effect && beganUs < toUs && endedUs >= fromUs)
+    .map(({ planned, resolved }) => `${planned.fault} (${resolved?.text})`)
+}
+
+function eventsOf({ events }: Records, node: string | undefined, type: SystemEvent['type']): number[] {
+  return events.filter((each) => each.type === type && 'node' in each && each.node === node).map(({ timeUs }) => timeUs)
+}
+
+function nodesOf({ events }: Records): string[] {
+  return [...new Set(events.flatMap((each) => (each.type === 'node-started' ? each.node : [])))]
+}
+
+function endOf({ completion }: Matched): number {
+  return completion?.timeUs ?? Infinity
+}
+
+function usOf(seconds: string | undefined): number {
+  return Number(seconds) * 1e6
+}
+
+function isAt(seconds: string | undefined, us: number): boolean {
+  return Math.abs(usOf(seconds) - us) <= 501
+}
+
+/** Spans have three digits. */
+function isSpan(span: string | undefined, us: number): boolean {
+  if (span === 'just') return us >= 0 && us < 1000
+  const [value, unit] = span?.split(' ') ?? []
+  const said = Number(value) * (unit === 's' ? 1e6 : unit === 'ms' ? 1e3 : 1)
+  return Math.abs(said - us) <= said * 0.0051
+}

@@ -1,0 +1,96 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { bugs } from '../../../cluster/systems/raft-kv.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { failuresOf } from '../../../results/findings/failures.ts'
+import { explain } from '../../../results/report/headline/why.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { falseSentences } from './true-causes.fixture.ts'
+
+/**
+ * Where a known bug fails blind: seeds of `simulate --system raft-kv-blind --set bug=NAME --scenarios --time 12`, and
+ * `plan` for its plan in `regressions/`. The other bugs run that plan on the nodes that it was made for.
+ */
+const blindFailures: Readonly<Record<string, readonly (number | 'plan')[]>> = {
+  'ack-before-commit': [1, 2, 'plan'],
+  'ack-before-fsync': ['plan'],
+  'ack-last-index': [28],
+  'append-no-prev-check': [3, 4, 'plan'],
+  'commit-beyond-verified': [18],
+  'commit-minority': [1, 2, 'plan'],
+  'double-vote': [1, 5],
+  'duplicate-vote-counted': ['plan'],
+  'follower-local-read': [1, 2, 'plan'],
+  'leader-local-read': [2, 3, 'plan'],
+  'no-noop-on-election': ['plan'],
+  'overlapping-changes': [8, 9, 'plan'],
+  'restart-applies-uncommitted': [13, 18],
+  'rpc-failure-counts-as-vote': [1, 2, 'plan'],
+  'slow-backtrack-no-snapshot': [1, 11, 'plan'],
+  'snapshot-forgets-members': [12, 'plan'],
+  'snapshot-index-behind-state': ['plan'],
+  'stepdown-term-not-durable': ['plan'],
+  'unconditional-truncate': ['plan'],
+  'vote-length-only': [4, 8],
+  'vote-no-log-check': [2, 3],
+  'vote-not-persisted': [1, 5],
+}
+/** The seeds of these bugs also need `--changes`. */
+const withChanges = ['overlapping-changes', 'snapshot-forgets-members']
+
+const cases = Object.keys(bugs).flatMap((bug) =>
+  (blindFailures[bug] ?? ['audited' as const]).map((source) => ({ bug, source })),
+)
+
+test.each(cases)(
+  'every sentence about the causes of $bug ($source) is true',
+  { tags: ['long'] },
+  async ({ bug, source }) => {
+    const run = await runSimulated(planFor(bug, source))
+    const { problems = [], why } = run.outcome
+    expect(problems).not.toEqual([])
+    // Known issues and stored findings depend on these names.
+    expect(failuresOf('raft-kv', run.outcome).map(({ signature }) => signature)).toMatchSnapshot()
+    expect(problems.map(({ origin }) => origin?.kind).join(' ')).toMatchSnapshot()
+    if (problems[0]?.type === 'anomaly') expect(why).toBeDefined()
+    for (const problem of problems) {
+      const { why = '', circumstances = [] } = explain(problem)
+      expect(falseSentences([why, ...circumstances].join(' '), problem, run)).toEqual([])
+      expect(
+        why.replace(run.outcome.invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/).length,
+      ).toBeLessThanOrEqual(3)
+    }
+  },
+)
+
+test('the check refuses a cause with another node, time, term or fault', async () => {
+  const run = await runSimulated(planFor('unconditional-truncate', 'plan'))
+  const { why = '', problems: [problem] = [] } = run.outcome
+  expect(why).toMatch(/^The value was last read on n1 .* n1 died .* n3 became leader of term 2 .* lossy links/)
+  expect(falseSentences(why, problem!, run)).toEqual([])
+  for (const [fact, lie] of [
+    ['last read on n1', 'last read on n2'],
+    ['missing on n3 at 2', 'missing on n3 at 3'],
+    ['n1 died', 'n2 died'],
+    ['term 2', 'term 3'],
+    ['had slow or lossy links', 'was paused'],
+    ['n3 served the read', 'n2 served the read'],
+    ['In that time', 'No fault had begun yet. In that time'],
+    ['In that time', 'n3 was not the leader of the pack. In that time'],
+  ] as const)
+    expect(falseSentences(why.replace(fact, lie), problem!, run), lie).not.toEqual([])
+})
+
+function planFor(bug: string, source: number | 'plan' | 'audited'): Plan {
+  const system = 'raft-kv-blind'
+  if (typeof source === 'number') {
+    const options = { system, systemOptions: { bug }, isSimulated: true, hasScenarios: true, durationMs: 12_000 }
+    return planOf({ ...options, seed: String(source), ...(withChanges.includes(bug) && { hasChanges: true }) })
+  }
+  // The main plan of this bug shows only lost time.
+  const name = bug === 'heartbeat-stale-prev-term' ? `${bug}-lost-writes` : bug
+  const file = new URL(`../../../regressions/bug-${name}.json`, import.meta.url)
+  const { plan }: { plan: Plan } = JSON.parse(readFileSync(file, 'utf8'))
+  return source === 'plan' ? { ...plan, system: { ...plan.system, name: system } } : plan
+}

@@ -1,0 +1,177 @@
+/** Does runs on this machine. */
+
+import { once } from 'node:events'
+import { availableParallelism } from 'node:os'
+import { setImmediate } from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
+import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import { emptyTally, withTally } from '../../../results/situations/tally.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import { NotSimulated } from '../../planning/inputs/parts.ts'
+import { closeIdleProcesses, Interrupted, isIsolated } from '../simulate/simulate.ts'
+import { type FinishedRun, simulate } from './finished-run.ts'
+import { keepBusy } from './keep-busy.ts'
+import type { PlannedRun, PlannedRuns } from './planned-run.ts'
+import { clustersAtOnce, doReal, type RealOptions } from './real-runs.ts'
+
+export interface RunsOptions extends RealOptions {
+  /** All runs are of this kind. */
+  readonly mode: Mode
+  /** Returns the next run, or `undefined` if there is none. It may be asked again while real runs are in progress. */
+  readonly next: () => PlannedRun | undefined
+  /** Runs that another machine has not begun by then are dropped. Default: never. */
+  readonly isTimeOver?: () => boolean
+  /** May return a promise, for which the next run waits. */
+  readonly onFinished: (finished: FinishedRun) => unknown
+  /** Gets the simulated seconds of the user's programs during a run. */
+  readonly onProgress?: (planned: PlannedRun, seconds: number) => void
+  /** If present, a run of the user's programs that the signal ends counts if it has failed by then. This gets the others. */
+  readonly onCutShort?: (finished: FinishedRun) => void
+}
+
+export type DoRuns = (options: RunsOptions) => Promise<void>
+
+/** Thrown if the simulation or the checker crashed, which is a bug in faultline. */
+export class RunError extends Error {
+  override readonly name = 'RunError'
+  readonly planned: Pick<PlannedRun, 'id' | 'repeat'>
+
+  constructor(planned: Pick<PlannedRun, 'id' | 'repeat'>, cause: unknown) {
+    super(`the simulation of ${planned.id} failed; to repeat it, run ${planned.repeat ?? 'the same command'}`, {
+      cause,
+    })
+    this.planned = planned
+  }
+}
+
+/** With a large young generation, most objects of a run die before a collection would copy them. */
+const resourceLimits = { maxYoungGenerationSizeMb: 192 }
+
+/** The threads that simulate. A new one needs half a second until it is fast, so they stay until `stop`. */
+export class Threads {
+  readonly #workers = new Map<number, Worker>()
+
+  /** Rejects with a `RunError` if the simulation crashes, and with `NotSimulated` if it refuses a program. */
+  async simulate(at: number, planned: PlannedRun): Promise<FinishedRun> {
+    const worker =
+      this.#workers.get(at) ?? new Worker(new URL('./simulation-thread.ts', import.meta.url), { resourceLimits })
+    this.#workers.set(at, worker)
+    worker.postMessage(planned)
+    const [finished] = await once(worker, 'message').catch((cause: unknown) => {
+      throw new RunError(planned, cause)
+    })
+    if ('refusal' in finished) throw new NotSimulated(planned.plan.system.name, finished.refusal)
+    return finished
+  }
+
+  async stop(): Promise<void> {
+    const workers = [...this.#workers.values()]
+    this.#workers.clear()
+    closeIdleProcesses(1) // The searches that follow use one.
+    await Promise.all(workers.map((worker) => worker.terminate()))
+  }
+}
+
+/**
+ * Does runs side by side. Resolves when all runs have ended that were begun, so that the failure with the lowest seed is
+ * always found, even if another one ended first. The signal ends real runs and simulations of the user's programs.
+ */
+export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
+  return options.mode === 'sim' ? doSimulated(options, threads) : doRealRuns(options)
+}
+
+interface PlannedOptions extends Omit<RunsOptions, 'mode' | 'next'> {
+  /** Asked before each run. Default: all planned runs are done. */
+  readonly isOver?: () => boolean
+}
+
+/** Does runs with the plans that a campaign would give them, but keeps no summary and no findings. For measurements. */
+export function doPlanned(planned: PlannedRuns, options: PlannedOptions, run = doRuns): Promise<void> {
+  const { signal, isOver, onFinished } = options
+  let given = 0
+  let seen = emptyTally
+  return run({
+    ...options,
+    mode: planned.mode,
+    next: () => (signal.aborted || given === planned.count || isOver?.() ? undefined : planned.at(given++, seen)),
+    onFinished(finished) {
+      seen = withTally(seen, finished.run.tally)
+      planned.learn?.(finished.plan, finished.outcome)
+      return onFinished(finished)
+    },
+  })
+}
+
+async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
+  const { next, onFinished, onProgress, onCutShort, jobs } = options
+  const threads = given ?? new Threads()
+  const broken = new AbortController()
+  const signal = AbortSignal.any([options.signal, broken.signal])
+  // A child process needs no thread that waits for it.
+  const doOne = (at: number, planned: PlannedRun): Promise<FinishedRun> =>
+    isIsolated(planned.plan.system.name)
+      ? simulate(planned, {
+          signal,
+          keepsInterrupted: onCutShort !== undefined,
+          onProgress: (seconds) => onProgress?.(planned, seconds),
+        })
+      : threads.simulate(at, planned)
+  const doOneByOne = async (at: number): Promise<void> => {
+    try {
+      for (let planned = next(); planned !== undefined; planned = broken.signal.aborted ? undefined : next()) {
+        const finished = await doOne(at, planned)
+        const isCutShort = finished.recorded?.isUnrepeated && outcomes[finished.run.outcome].exitCode !== 1
+        if (isCutShort) onCutShort?.(finished)
+        else if (!broken.signal.aborted) await onFinished(finished)
+      }
+    } catch (error) {
+      if (!(error instanceof Interrupted)) throw error
+    }
+  }
+  try {
+    const length = typeof jobs === 'number' ? jobs : availableParallelism()
+    await Promise.all(Array.from({ length }, (_none, at) => doOneByOne(at)))
+  } catch (error) {
+    broken.abort()
+    await threads.stop() // The others are still simulating.
+    throw error
+  } finally {
+    if (given === undefined) await threads.stop()
+  }
+}
+
+function doRealRuns(options: RunsOptions): Promise<void> {
+  const { next, onFinished, jobs } = options
+  const broken = new AbortController()
+  const signal = AbortSignal.any([options.signal, broken.signal])
+  let system = ''
+  let isInterrupted = false
+  const doOne = async (planned: PlannedRun): Promise<void> => {
+    system = planned.plan.system.name
+    clustersAtOnce(system, jobs) // Refuses a wrong number before the first run.
+    const finished = await doReal(planned, { ...options, signal })
+    if (finished === undefined) isInterrupted = true
+    else await onFinished(finished)
+  }
+  const start = (): Promise<void> | undefined => {
+    const planned = isInterrupted ? undefined : next()
+    return planned && doOne(planned)
+  }
+  return keepBusy(
+    () => clustersAtOnce(system, jobs),
+    start,
+    () => broken.abort(),
+  )
+}
+
+/** Like `doRuns`, but simulates one run after another in this thread. Searches often need only a few short runs. */
+export function doRunsHere(options: RunsOptions): Promise<void> {
+  const thisThread = {
+    async simulate(_at: number, planned: PlannedRun) {
+      await setImmediate() // Lets a Ctrl-C through.
+      return simulate(planned)
+    },
+    stop: () => Promise.resolve(),
+  }
+  return options.mode === 'sim' ? doSimulated({ ...options, jobs: 1 }, thisThread) : doRealRuns(options)
+}

@@ -1,0 +1,130 @@
+/** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
+
+import { planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
+import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
+import type { CampaignRun } from '../../../results/findings/finding.ts'
+import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import { situationsOf } from '../../../results/situations/of-run.ts'
+import { type ResponseCounts, responseCountsOf } from '../../../results/situations/responses.ts'
+import { tallyOf } from '../../../results/situations/tally.ts'
+import { DamagedRunError, readRun } from '../../../results/store/load.ts'
+import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
+import { hintsOf } from '../../../results/summaries/hints.ts'
+import { systemNamed } from '../../planning/inputs/parts.ts'
+import { numberOf } from '../../planning/inputs/seed.ts'
+import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
+import type { SessionResult } from '../judge/session-result.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
+import { asWord, type PlannedRun } from './planned-run.ts'
+
+export interface FinishedRun {
+  readonly run: CampaignRun
+  readonly plan: Plan
+  readonly outcome: Outcome
+  /** The kinds of faults that took effect. */
+  readonly effects?: readonly string[]
+  /** Only a failed run has it, to guide a search. */
+  readonly evidence?: readonly FaultEvidence[]
+  /** The length of the main phase, if it ended early. */
+  readonly mainMs?: number
+  /** Only a simulated run has them. A real one has its history on disk. */
+  readonly responses?: ResponseCounts
+  /** See `SimulatedRun`. */
+  readonly branchFingerprint?: string
+  readonly functions?: SimulatedRun['functions']
+  /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
+  readonly recorded?: SimulatedRun
+}
+
+/** The signatures of the failures that have repeated in a new process. Further ones of these kinds are only counted. */
+const repeated = new Set<string>()
+
+/** Rejects with `Interrupted` if the signal ends the run, unless `keepsInterrupted` is set. */
+export async function simulate(
+  planned: PlannedRun,
+  options: Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress'> = {},
+): Promise<FinishedRun> {
+  const { isTry, plan } = planned
+  const signaturesOf = (outcome: Outcome): string[] =>
+    kindsOf(failuresOf(plan.system.name, outcome)).map(({ signature }) => signature)
+  const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
+  const run = await runSimulated(plan, {
+    ...options,
+    repeats: isTry ? 'never' : repeats,
+    isDiscarded: true,
+    coversFunctions: !isTry,
+  })
+  for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
+  const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
+  const finished = finishedRun(planned, run.outcome, {
+    seconds: run.seconds,
+    situations,
+    tally: tallyOf({ ...run, plan }, allScenarios),
+  })
+  const { branchFingerprint, functions } = run
+  const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
+  return {
+    ...withFaults(finished, run),
+    responses: responseCountsOf(run.history),
+    ...(branchFingerprint && { branchFingerprint }),
+    ...(functions && { functions }),
+    ...(isRecorded && { recorded: run }),
+  }
+}
+
+/** Adds what became of the faults of a run. */
+export function withFaults(
+  finished: FinishedRun,
+  { evidence, shortened }: Pick<SessionResult, 'evidence' | 'shortened'>,
+): FinishedRun {
+  return {
+    ...finished,
+    effects: effectiveKinds(evidence),
+    ...(isFailure(finished.run.outcome) && { evidence }),
+    ...(shortened && { mainMs: planTimeUs(shortened.timeUs, finished.outcome.examinations) / 1000 }),
+  }
+}
+
+/** Counts what a stored real run has tested. Returns nothing if its files are removed, or damaged as on a full disk. */
+export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tally'> {
+  try {
+    const run = readRun(dir)
+    const { outcome, plan } = run
+    const situations = situationsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
+    return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }, allScenarios) }) }
+  } catch (error) {
+    if (error instanceof DamagedRunError) return {}
+    throw error
+  }
+}
+
+export function finishedRun(
+  { id, mode, group, plan, repeat, isSteered }: PlannedRun,
+  outcome: Outcome,
+  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations' | 'tally'>,
+): FinishedRun {
+  const { name, bug } = plan.system
+  const failures = failuresOf(name, outcome)
+  const hints = hintsOf(outcome)
+  const run: CampaignRun = {
+    id,
+    mode,
+    group,
+    workload: asWord(plan.workload.name),
+    outcome: outcome.outcome,
+    ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title, traits: outcome.traits ?? [] }),
+    ...(outcome.warnings && { title: headlineOf(outcome).title }),
+    cause: explanationOf(outcome),
+    ...(failures[0] && { signature: failures[0].signature, failures }),
+    ...(bug === undefined ? {} : { bug }),
+    ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
+    ...(hints.length > 0 && { hints }),
+    ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),
+    ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),
+    ...more,
+    ...(repeat === undefined ? {} : { repeat, seedNumber: numberOf(plan.seed) }),
+    ...(isSteered && { isSteered }),
+  }
+  return { run, plan, outcome }
+}

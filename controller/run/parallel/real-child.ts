@@ -1,0 +1,44 @@
+/** A process that does one real run at a time for `real-runs.ts`. */
+import module from 'node:module'
+import { exitAfterOutput } from '../../terminal/streams.ts'
+import type { FromChild, ToChild } from './real-runs.ts'
+
+// The parent passes Ctrl-C on. If it dies, the nodes die with this process.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
+process.on('disconnect', () => exitAfterOutput())
+
+module.enableCompileCache?.()
+const { UsageError } = await import('../../../cluster/base/usage.ts')
+const { collectingWarnings } = await import('../../../cluster/base/warnings.ts')
+const { StoreError } = await import('../../../results/store/disk.ts')
+const { systemNamed } = await import('../../planning/inputs/parts.ts')
+const { allowUserModules } = await import('../../planning/inputs/user-modules.ts')
+const { handleUncaught } = await import('../../terminal/uncaught.ts')
+const { doRealHere } = await import('./real-runs.ts')
+await import('../../terminal/safe-output.ts')
+
+allowUserModules()
+let interrupt = new AbortController()
+
+handleUncaught({
+  onBug: (crash) => process.send?.({ crash, warnings: [] } satisfies FromChild, () => exitAfterOutput(1)),
+  onMistake: (what, isInRun) => isInRun || console.error(`After a run, ${what}`),
+})
+
+process.on('message', async (message: ToChild) => {
+  if (message === 'abort') return interrupt.abort()
+  interrupt = new AbortController()
+  const { planned, options } = message
+  const warnings: string[] = []
+  const send = (response: FromChild): unknown => process.send?.(response)
+  try {
+    // The parent has printed the warnings about the definition.
+    collectingWarnings([], () => systemNamed(planned.plan.system.name))
+    const run = (): ReturnType<typeof doRealHere> => doRealHere(planned, { ...options, signal: interrupt.signal })
+    send({ finished: await collectingWarnings(warnings, run), warnings })
+  } catch (error) {
+    if (error instanceof UsageError) send({ usage: error.facts, warnings })
+    else if (error instanceof StoreError) send({ path: error.path, cause: error.cause, warnings })
+    else send({ crash: error, warnings })
+  }
+})

@@ -1,0 +1,85 @@
+/** Shows the phases of a real run in the terminal, and the work of its clients. */
+import pc from 'picocolors'
+import { reportsLeaders, type SystemKind } from '../../cluster/interfaces/system-kind.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
+import { count } from '../../results/report/wording/figures.ts'
+import { type ProgressLine, showProgress } from '../terminal/display.ts'
+import type { Session } from './session/session.ts'
+
+type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'examine' | 'stop' | 'check' | 'report'
+
+export interface Display {
+  enter(phase: Exclude<RunPhase, 'main'>): void
+  /** Also shows the work of the session, until the next phase begins. */
+  enterMain(session: Session): void
+  /** Must be called when the run is over. */
+  close(): void
+}
+
+/** Prints a line for each phase. */
+export function showRun(plan: Plan, kind: SystemKind): Display {
+  const titles = titlesOf(plan)
+  const startMs = performance.now()
+  let main: { readonly status: () => string; readonly progress: ProgressLine } | undefined
+  const close = (): void => {
+    main?.progress.stop()
+    if (main !== undefined) console.log(`  ${main.status()}`)
+    main = undefined
+  }
+  const enter = (phase: RunPhase): void => {
+    close()
+    console.log(`${pc.cyan('›')} ${titles[phase]}`)
+  }
+  return {
+    close,
+    enter,
+    enterMain(session) {
+      enter('main')
+      const status = describeWork(session, startMs, reportsLeaders(kind))
+      main = { status, progress: showProgress(() => `  ${status()}`, 5_000) }
+    },
+  }
+}
+
+function titlesOf(plan: Plan): Record<RunPhase, string> {
+  const { system, workload, clients, durationMs } = plan
+  const kinds = [...new Set(faultsOf(plan).map((planned) => planned.fault))].join(', ')
+  const bug = system.bug === undefined ? '' : ` with the bug ${system.bug}`
+  return {
+    start: `start ${system.nodes} ${system.nodes === 1 ? 'node' : 'nodes'} of ${system.name}${bug}`,
+    main: `run ${clients} clients for ${durationMs / 1000} s (${workload.name}) under faults: ${kinds || 'none'}`,
+    recover: 'heal all faults, and wait until the system has recovered',
+    final: 'final reads of all keys',
+    sweep: 'kill each leader in turn, and read all keys again',
+    examine: 'a fault stopped all writes, so take its nodes away again. If the others do not serve, this takes minutes',
+    stop: 'stop the nodes',
+    check: 'check the history',
+    report: 'write the report',
+  }
+}
+
+/** `12.3 s · 1,234 ops/s · ok 9,876 · fail 12 · info 3 · n2 leads term 5 · isolate leader`. The rate is that since the last call. */
+function describeWork(session: Session, startMs: number, reportsLeaders: boolean): () => string {
+  let last = { ms: startMs, ops: 0 }
+  return () => {
+    const { ok, fail, info } = session.history?.counts() ?? { ok: 0, fail: 0, info: 0 }
+    const now = { ms: performance.now(), ops: ok + fail + info }
+    const rate = ((now.ops - last.ops) * 1000) / Math.max(1, now.ms - last.ms)
+    last = now
+    const { newest, term } = session.leaders
+    const leader = newest === undefined ? 'no leader yet' : `leader ${newest}${term ? `, term ${term}` : ''}`
+    const faults = session
+      .activeFaults()
+      .map(({ fault, target }) => `${fault} ${target.nodes?.join(' ') ?? target.pick}`)
+    return [
+      `${((now.ms - startMs) / 1000).toFixed(1)} s`,
+      `${count(Math.round(rate))} ops/s`,
+      `${pc.green('ok')} ${count(ok)}`,
+      `fail ${count(fail)}`,
+      `${pc.yellow('info')} ${count(info)}`,
+      ...(reportsLeaders ? [leader] : []),
+      ...(session.isExamining ? ['examination'] : []),
+      faults.length > 0 ? pc.red(faults.join(', ')) : pc.dim('no fault'),
+    ].join(' · ')
+  }
+}

@@ -1,0 +1,328 @@
+/** Judges the experiments of `healthy.ts` and `isolated.ts`, and words what a definition lacks. */
+
+import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../../cluster/definitions/clients/calls.ts'
+import { isSuccess } from '../../../cluster/definitions/clients/http.ts'
+import { unwrittenAdvice } from '../../../cluster/definitions/clients/trial-messages.ts'
+import {
+  acknowledgedCondition,
+  differsFromAbsent,
+  onlyIfCertain,
+  refusalCondition,
+  successCondition,
+  yamlAdvice,
+} from '../../../cluster/definitions/clients/yaml-advice.ts'
+import { readable } from '../../../cluster/machine/processes/program-output.ts'
+import { type CutCalls, claimsChange, hasEffect, isNew, type Observed } from './experiments.ts'
+
+export interface Finding {
+  /** After `misread`, a run would be illegal even if the store is correct. A `warning` does not prevent a true verdict. */
+  readonly type: 'passed' | 'warning' | 'misread'
+  readonly text: string
+  /** The response itself shows that the definition misreads it. Other misreads may as well be bugs of the store. */
+  readonly isEvident?: boolean
+}
+
+/** Later findings may only follow from the first mistake. */
+export function firstMisread(findings: readonly Finding[]): Finding | undefined {
+  return findings.find(({ isEvident }) => isEvident) ?? findings.find(({ type }) => type === 'misread')
+}
+
+/** Describes each experiment on a register by its request and the state of its key. */
+const registerKinds = {
+  repeat: 'a write of a value that another key holds',
+  overwrite: 'a write to a key that has a value',
+  swap: 'a cas that expected the right value',
+  mismatch: 'a cas that expected a wrong value',
+  missing: 'a cas that expected a value in an absent key',
+  create: 'a cas that rightly expected an absent key',
+  exists: 'a cas that wrongly expected an absent key',
+  delete: 'a delete',
+} as const
+
+export type RegisterKind = keyof typeof registerKinds
+
+const mustNotSwap: readonly string[] = ['mismatch', 'missing', 'exists'] satisfies RegisterKind[]
+
+/** `writes` are one change through each node. Without `hasOwnKeys`, the effect of one may show in the key of another. */
+export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { readonly hasOwnKeys: boolean }): Finding[] {
+  const served = writes.filter((write) => claimsChange(write) && hasEffect(write))
+  const f = writes[0]?.request.f ?? 'change'
+  const wrong = writes
+    .filter((write) => hasOwnKeys || claimsChange(write))
+    .flatMap((write) => wrongEffect(write, `${/^[aeiou]/.test(f) ? 'an' : 'a'} ${f}`, writes) ?? [])
+  if (wrong.length > 0) return wrong
+  if (served.length === 0)
+    return [{ type: 'warning', text: `no ${f} could be read back, so responses were not tested` }]
+  const refusing = writes.filter(({ reply }) => reply.type === 'fail')
+  const refused = refusing.length === 0 ? '' : `; ${namesOf(refusing)} refused it`
+  const unclear = writes.find((write) => write.reply.type === 'info' && !hasEffect(write) && write.response?.last)
+  return [
+    { type: 'passed', text: `${f} through ${namesOf(served)} took effect${refused}` },
+    ...(unclear ? [unclearRefusal(unclear, writes)] : []),
+  ]
+}
+
+/** A register must be absent before its first write. In other workloads, a read may have any result then. */
+export function judgeReads(writes: readonly Observed[], { isRegister }: { readonly isRegister: boolean }): Finding[] {
+  const unwrittenReads = writes.flatMap(({ before }) => before)
+  const present = unwrittenReads.find((read) => isRegister && (resultIn(read) ?? null) !== null)
+  if (present) {
+    const advice = unwrittenAdvice(unwrittenReads, servedCalls(writes))
+    const what = `${present.node} returned ${JSON.stringify(resultIn(present))} for a key that was never written`
+    return [misread(what, [['its response', present]], advice, resultIn(present) === '' || isRefusal(present))]
+  }
+  const visible = writes.filter(hasEffect)
+  const stale: Call[] = []
+  for (const write of visible) {
+    const shown = write.after.find((read) => isNew(read, write))
+    const unwritten = write.before.find(({ node }) => node === shown?.node)
+    for (const read of write.after.filter((each) => !isNew(each, write))) {
+      // A stale node responds as the other one did before the write. A refusal looks different.
+      if (differs(read, unwritten)) {
+        const served = visible
+          .flatMap(({ after, before }) => [...before, ...after])
+          .filter(({ node }) => node === shown?.node)
+        return [refusedRead(read, { served, unwritten })]
+      }
+      stale.push(read)
+    }
+  }
+  if (stale.length > 0) {
+    const what = `${namesOf(stale)} did not show a change that another node showed`
+    const advice = 'Unless this is a refusal, the store serves stale reads, and a run will report them'
+    return [{ type: 'warning', text: paragraph(what, [['the last response', stale.at(-1)]], advice) }]
+  }
+  const readers = namesOf(visible.flatMap(({ after }) => after))
+  return readers === ''
+    ? []
+    : [{ type: 'passed', text: `${readers} read it back${isRegister ? ', and found an unused key absent' : ''}` }]
+}
+
+/** `writes` are those of `judgeWrites`. */
+export function judgeRegister(observed: readonly Observed<RegisterKind>[], writes: readonly Observed[]): Finding[] {
+  const swap = observed.find((each) => each.kind === 'swap' && claimsChange(each) && hasEffect(each))
+  const mismatch = observed.find(({ kind, node }) => kind === 'mismatch' && node === swap?.node)
+  const all = [...writes, ...observed]
+  const wrong = Object.keys(registerKinds)
+    .flatMap((kind) => observed.filter((each) => each.kind === kind))
+    .flatMap((each) => {
+      if (each.request.f === 'cas') return wrongSwap(each, mismatch, all) ?? []
+      return wrongEffect(each, registerKinds[each.kind], all) ?? []
+    })
+  if (wrong.length > 0) return wrong
+  const unread = observed.find((each) => each.reply.type === 'info' && hasEffect(each) && looksAcknowledged(each))
+  return [...(mismatch ? [judgeMismatch(mismatch, all)] : []), ...(unread ? [unreadSuccess(unread)] : [])]
+}
+
+function judgeMismatch(mismatch: Observed, all: readonly Observed[]): Finding {
+  if (mismatch.reply.type === 'ok') return { type: 'passed', text: `${registerKinds.mismatch} returned false` }
+  const lines = swapAdvice(mismatch, all)
+  const advice = lines && `If no other error has this response, the checker can learn from it. ${lines}`
+  const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
+  return { type: 'warning', text: paragraph(what, [], advice) }
+}
+
+function looksAcknowledged(call: Call): boolean {
+  return isSuccess(call.response?.last?.status) && !isRefusal(call)
+}
+
+/** `ok` is too narrow, as when it lacks the status 201 of a created key. */
+function unreadSuccess(observed: Observed<RegisterKind>): Finding {
+  const what = `${registerKinds[observed.kind]} took effect, but counts as indeterminate, which weakens a run`
+  const advice = `If this response always means a success, let operations.${observed.request.f}.ok match it too`
+  return { type: 'warning', text: paragraph(what, [['its response', observed]], advice) }
+}
+
+/** Nodes that forward requests refuse none while they are healthy. The calls are reads, and repetitions of one change. */
+export function judgeIsolated({ healthy, isolated }: CutCalls): Finding | undefined {
+  const isRead = ({ reply, request }: Call): boolean => request.f === 'read' && reply.type === 'ok'
+  const isAbsent = (call: Call): boolean => isRead(call) && (resultIn(call) ?? null) === null
+  const isChange = (call: Call): boolean => call.request.f !== 'read' && claimsChange(call)
+  const [served, unwritten] = [healthy.filter(isChange), healthy.filter(isAbsent)]
+  const successes = responsesOf(served)
+  const changes = isolated.filter(isChange)
+  const refusals = changes.filter(isRefusal)
+  // One success does not show which of its fields vary.
+  for (const call of successes.length > 1 ? [...refusals, ...changes] : []) {
+    const success = successCondition(successes, responsesOf([call, ...refusals]), { isTelling: true })
+    if (success === undefined && (!isRefusal(call) || served.some(isRefusal))) continue
+    const what = `${call.node} seems to refuse changes while it is isolated, but the definition takes its response for a success`
+    const quotes = [
+      ['its response', call],
+      [`one of ${served[0]?.node} without a fault`, served[0]],
+    ] as const
+    return misread(
+      what,
+      quotes,
+      success && yamlAdvice(`operations.${call.request.f}`, `ok: ${success}`),
+      isRefusal(call),
+    )
+  }
+  const refused = isolated
+    .filter(isAbsent)
+    .find((read) => unwritten.length > 0 && unwritten.every((each) => differs(read, each)))
+  return refused && refusedRead(refused, { served: healthy.filter(isRead), unwritten: unwritten[0] })
+}
+
+/** `served` are the reads of serving nodes, and `unwritten` is one of them that found no value. */
+function refusedRead(
+  read: Call,
+  { served, unwritten }: { readonly served: readonly Call[]; readonly unwritten: Call | undefined },
+): Finding {
+  const [own, others] = [responsesOf([read]), responsesOf(served)]
+  const hasValue = served.some((each) => (resultIn(each) ?? null) !== null)
+  const [success, refusal] = [hasValue && successCondition(others, own), refusalCondition(own, others)]
+  const line = success ? `ok: ${success}` : refusal && `surelyFailed: ${refusal}`
+  const what = `${read.node} seems to refuse reads, but the definition takes its response for an absent key`
+  const quotes = [
+    ['its response', read],
+    [`an absent key at ${unwritten?.node}`, unwritten],
+  ] as const
+  return misread(
+    what,
+    quotes,
+    line && yamlAdvice(`operations.${read.request.f}`, line),
+    line !== undefined && isRefusal(read),
+  )
+}
+
+/** Compares a reply with the effect of its change. The advice fits `all` changes. */
+function wrongEffect(observed: Observed, title: string, all: readonly Observed[]): Finding | undefined {
+  const { after, node, reply, request } = observed
+  if (after.length === 0) return undefined
+  if (reply.type === 'fail' && hasEffect(observed)) {
+    const advice = 'This response must not count as a certain failure. Remove it from surelyFailed'
+    return misread(
+      `${title} through ${node} took effect, although it surely failed by the definition`,
+      [['its response', observed]],
+      advice,
+    )
+  }
+  if (!claimsChange(observed) || hasEffect(observed)) return undefined
+  const claimed = all.filter((each) => each.request.f === request.f && claimsChange(each) && each.after.length > 0)
+  const [effective, lost] = [claimed.filter(hasEffect), claimed.filter((each) => !hasEffect(each))]
+  const served = effective.find((each) => !isRefusal(each)) ?? effective[0]
+  const success = acknowledgedCondition(responsesOf(effective), responsesOf(lost))
+  const advice =
+    success !== undefined
+      ? yamlAdvice(`operations.${request.f}`, `ok: ${success}`)
+      : observed.response?.last === undefined
+        ? 'An operation must throw an error if the node refuses it'
+        : 'If the response is a refusal, describe a success, as in ok: { success: true }. ' +
+          "If the store drops requests whose id it has seen, send a new one each time, as in id: '{requestId}'"
+  const responses = [
+    ['its response', observed],
+    [`one that took effect at ${served?.node}`, served],
+  ] as const
+  return misread(
+    `${node} acknowledged ${title}, but it had no effect`,
+    responses,
+    advice,
+    success !== undefined && isRefusal(observed),
+  )
+}
+
+/** `mismatch` went to a node at which another cas took effect. */
+function wrongSwap(
+  observed: Observed<RegisterKind>,
+  mismatch: Observed | undefined,
+  all: readonly Observed[],
+): Finding | undefined {
+  const { kind, node, reply } = observed
+  const title = registerKinds[kind]
+  const own = ['its response', observed] as const
+  const isAboutAbsent = kind === 'create' || kind === 'exists'
+  const noAbsent = `The store may be unable to expect an absent key, for which {from} is null. ${yamlAdvice('operations.cas', 'fromAbsent: false')}`
+  if (mustNotSwap.includes(kind) && hasEffect(observed)) {
+    const advice = isAboutAbsent
+      ? noAbsent
+      : 'Check that the request has the expected value under the name that the store reads'
+    return misread(`${title} replaced the value at ${node}`, [own], advice)
+  }
+  const isMalformed = observed.response?.isMalformed === true
+  if (mustNotSwap.includes(kind) && (claimsChange(observed) || isMalformed) && observed.after.length > 0) {
+    const result = isMalformed ? `neither true nor false at ${node}` : `true at ${node}, but had no effect`
+    const lines = swapAdvice(observed, all)
+    const onlySuccess = 'In YAML, give operations.cas `ok`, without `value`'
+    return misread(
+      `${title} returned ${result}`,
+      [own],
+      lines ?? (isMalformed ? onlySuccess : undefined),
+      isMalformed || lines !== undefined,
+    )
+  }
+  if (reply.type !== 'ok' || claimsChange(observed)) return wrongEffect(observed, title, all)
+  if (mustNotSwap.includes(kind)) return undefined
+  const refusal = mismatch && refusalCondition(responsesOf([observed]), responsesOf([mismatch, ...servedCalls(all)]))
+  const advice = hasEffect(observed)
+    ? 'It replaced the value all the same. Check `value` and `mismatch` of operations.cas'
+    : isAboutAbsent
+      ? noAbsent
+      : refusal === undefined
+        ? 'If a refusal looks like a mismatch, describe only a success: in YAML, give operations.cas `ok`, without `value` and `mismatch`'
+        : `If this is a refusal, add ${refusal} to surelyFailed. ${onlyIfCertain}`
+  return misread(
+    `${title} returned false at ${node}`,
+    [own, [`a true mismatch at ${mismatch?.node}`, mismatch]],
+    advice,
+    !hasEffect(observed) && refusal !== undefined && isRefusal(observed),
+  )
+}
+
+function swapAdvice(mismatch: Observed, all: readonly Observed[]): string | undefined {
+  const tried = all.filter(({ after, request }) => request.f === 'cas' && after.length > 0)
+  const [swaps, others] = [responsesOf(tried.filter(hasEffect)), tried.filter((each) => !hasEffect(each))]
+  const refused = responsesOf(others.filter(({ kind, reply }) => kind === 'swap' && reply.type !== 'fail'))
+  const success = acknowledgedCondition(swaps, responsesOf([mismatch, ...others]))
+  const refusal = refusalCondition(responsesOf([mismatch]), [...swaps, ...refused])
+  if (success === undefined || refusal === undefined) return undefined
+  const { status = 0 } = mismatch.response?.last ?? {}
+  const needsStatus = status !== swaps[0]?.status && !refusal.includes('$status')
+  const condition = needsStatus ? `{ $status: ${status},${refusal.slice(1)}` : refusal
+  return yamlAdvice('operations.cas', `ok: ${success}`, `mismatch: ${condition}`)
+}
+
+/** Indeterminate operations cause no false alarm, but they hide anomalies and slow the checker down. */
+function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
+  const { status = 0 } = write.response?.last ?? {}
+  const refusal = refusalCondition(responsesOf([write]), responsesOf(servedCalls(all)))
+  const advice =
+    typeof status === 'number' && status >= 300 && status < 400
+      ? yamlAdvice('the definition', 'follow: true')
+      : refusal && `If this is a refusal, add ${refusal} to surelyFailed. ${onlyIfCertain}`
+  const what = `${write.request.f} through ${write.node} had no effect, but counts as indeterminate, which weakens a run`
+  return { type: 'warning', text: paragraph(what, [['its response', write]], advice) }
+}
+
+type Quote = readonly [label: string, call: Call | undefined]
+
+function misread(what: string, quotes: readonly Quote[], advice: string | undefined, isEvident = false): Finding {
+  const doubt = 'The store may also be at fault. If the definition is right, this is a bug in the store'
+  return { type: 'misread', text: `${paragraph(what, quotes, advice)}\n  ${doubt}`, isEvident }
+}
+
+function paragraph(what: string, quotes: readonly Quote[], advice: string | undefined): string {
+  const responses = quotes.flatMap(([label, call]) => {
+    const text = call?.response?.texts?.at(-1)
+    return text === undefined ? [] : [`${label}: ${readable(text).trim()}`]
+  })
+  return [what, ...responses, ...(advice ? [advice] : [])].join('\n  ')
+}
+
+/**
+ * The changes that took effect, and the reads at the nodes that showed them. `surelyFailed` applies to all operations, so
+ * it must not match any of these.
+ */
+function servedCalls(all: readonly Observed[]): Call[] {
+  const effective = all.filter(hasEffect)
+  const reads = effective.flatMap((change) => {
+    const shown = change.after.filter((read) => isNew(read, change))
+    return [...shown, ...change.before.filter((read) => shown.some(({ node }) => node === read.node))]
+  })
+  return [...effective, ...reads]
+}
+
+function differs(read: Call, unwritten: Call | undefined): boolean {
+  const [own, absent] = [read.response?.last, unwritten?.response?.last]
+  return own !== undefined && absent !== undefined && differsFromAbsent(own, absent)
+}

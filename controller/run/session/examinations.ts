@@ -1,0 +1,236 @@
+/**
+ * Decides when a session examines its system. The plan asks for most examinations. Two more follow from what the run shows,
+ * if the system promises progress:
+ *
+ * - While a connected majority stalls, its faults last until it serves.
+ * - If that would prove nothing, or no fault has lasted long enough for a failover, the run ends by taking the same nodes
+ *   away from the calm cluster.
+ */
+import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import type { Cancel } from '../../../cluster/base/clock.ts'
+import type { MemberState } from '../../../cluster/interfaces/members.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { promisedProgress } from '../../../cluster/interfaces/system-kind.ts'
+import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
+import { stallMs } from '../../../nemesis/examinations/bound.ts'
+import { Examiner } from '../../../nemesis/examinations/examiner.ts'
+import type { Patience } from '../../../nemesis/examinations/patience.ts'
+import { type Service, serviceFor } from '../../../nemesis/examinations/service.ts'
+import {
+  type Absence,
+  type Examination,
+  type Examined,
+  type Excuse,
+  hasFailed,
+  type Majority,
+} from '../../../nemesis/plan/examination.ts'
+import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
+import type { Aftermath, Schedule } from '../../../nemesis/schedule.ts'
+import { isTransaction, matchedOperations } from '../../../results/store/operations.ts'
+import { reignsOf } from '../../../results/timeline/reigns.ts'
+import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
+import { failoverOf } from '../judge/liveness/failover.ts'
+import { isSharded, periodsOfRun, type RunPeriods } from '../judge/liveness/periods.ts'
+import { knowsVoters } from '../judge/liveness/settled-voters.ts'
+import { stallsIn } from '../judge/liveness/stalls.ts'
+import type { Clients } from './clients.ts'
+import type { FinalReadsOptions } from './final-reads.ts'
+
+export interface ExaminationsOptions extends FinalReadsOptions {
+  /** Time 0 of the history, on `clock`. */
+  readonly startUs: number
+  readonly schedule: Schedule
+  readonly clients: Clients
+  readonly patience: Patience
+  /** The events of the system so far, on the history's clock. */
+  readonly events: readonly SystemEvent[]
+  readonly baseline: Baseline | undefined
+  readonly audit?: MessageAudit | undefined
+  /** Only the plan's examinations take place, as in versions up to 0.3.0. Default: false. */
+  readonly ignoresStalls?: boolean | undefined
+  endMain(reason: string): void
+}
+
+/** The shortest interval of the checks for a stall. */
+const watchMs = 1000
+
+export class Examinations {
+  readonly #options: ExaminationsOptions
+  readonly #examiner: Examiner
+  readonly #service: Service
+  readonly #examinesStalls: boolean
+  #nextWatchUs: number
+  #cancelWatch: Cancel = () => undefined
+  /** When the clients last had reason to expect no further wait. */
+  #servedUs = 0
+  /** The first stall that only the calm cluster can decide. */
+  #undecided: Majority | undefined
+
+  constructor(options: ExaminationsOptions) {
+    const { baseline, clients, ignoresStalls, kind, parts, patience } = options
+    const { workload } = parts
+    const hasMajorities = baseline?.hasOneLeader !== false && !isSharded(reignsOf(options.events))
+    // A Raft store may have failed the baseline only because its commit index travels with the next entry.
+    const mayLagByOne = kind.protocol === 'raft' && hasMajorities
+    this.#options = options
+    this.#service = serviceFor({ ...options, workload, operations: kind.operations, timeoutMs: patience.timeoutMs })
+    this.#examiner = new Examiner({
+      ...options,
+      rotation: options.plan.rotation,
+      examinationDelayMs: options.plan.examinationDelayMs,
+      cues: clients.cues,
+      service: this.#service,
+      hasMajorities: hasMajorities && kind.promises?.progress !== false,
+      catchesUp: baseline?.behind.length && mayLagByOne ? undefined : !baseline?.behind.length,
+      excuseFor: (absence) => this.#excuseFor(absence),
+    })
+    this.#examinesStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !patience.hasGivenUp
+    this.#nextWatchUs = this.#examinesStalls ? 0 : Infinity
+  }
+
+  get examined(): readonly Examined[] {
+    return this.#examiner.examined
+  }
+
+  get isBusy(): boolean {
+    return this.#examiner.isBusy
+  }
+
+  /** Performs an examination of the plan. */
+  examine(examination: Examination, aftermath: Aftermath): void {
+    const { baseline, plan } = this.#options
+    // A probe that failed before any fault says nothing about the system.
+    if (this.#examiner.isBusy || baseline?.unserved !== undefined) return
+    const isCalm = examination === plan.examination
+    this.#examiner.examine(examination, { ...aftermath, isCalm }, () => {
+      this.#servedUs = this.#nowUs
+    })
+  }
+
+  /** Must be called with each event of the history. */
+  observe(event: HistoryEvent): void {
+    const isChange = !this.#options.parts.workload.operations[event.f]?.readOnly
+    if (isChange && event.type === 'ok') this.#servedUs = event.timeUs
+    if (isChange && this.#examiner.isBusy && !onlyReads(event)) this.#service.observe?.(event)
+    if (event.timeUs >= this.#nextWatchUs) this.#watch(event.timeUs)
+  }
+
+  /** Ends the examination in progress, and watches no further stall. */
+  endMain(): void {
+    this.#nextWatchUs = Infinity
+    this.#cancelWatch()
+    this.#examiner.abandon()
+  }
+
+  stop(): void {
+    this.endMain()
+    this.#examiner.stop()
+  }
+
+  /** The examination that decides what the main phase has left open, if there is any. */
+  closing(): Examination | undefined {
+    const absences = this.#absences
+    if (!this.#examinesStalls || this.#service.needsClients || absences.some(hasFailed)) return undefined
+    const open = absences.find(({ excuse }) => excuse?.needsCalm) ?? this.#undecided ?? this.#withoutFailover()
+    if (open === undefined) return undefined
+    const { absent, faults, leader } = open
+    // A crash point may never be reached on a calm cluster.
+    const [fault = 'kill'] = faults.flatMap((each) => (each.fault === 'crash-point' ? [] : each.fault))
+    const common = { fault, draw: 0, most: absent.length }
+    const hasHitLeader = leader === undefined || absent.includes(leader)
+    return [
+      { task: 'followers-away', ...common, nodes: absent },
+      ...(hasHitLeader ? [{ task: 'leader-away', ...common } as const] : []),
+    ]
+  }
+
+  /** Performs the result of `closing`. */
+  close(examination: Examination, done: () => void): void {
+    this.#examiner.examine(examination, { faulted: [], isCalm: true }, done)
+  }
+
+  /** The faults of the built-in store fit its timeouts, so only a black box may need longer ones. */
+  #withoutFailover(): Omit<Majority, 'nodes'> | undefined {
+    const { baseline, events, plan, schedule } = this.#options
+    if (baseline === undefined || this.#absences.some(({ isCalm }) => isCalm)) return undefined
+    const run = { events, changes: this.#changes(), evidence: schedule.evidence(), nodes: plan.system.nodes }
+    const { isSeen, outages } = failoverOf({ ...run, absences: this.#absences })
+    return isSeen ? undefined : outages[0]
+  }
+
+  /**
+   * The history is searched only while no write succeeds, and less often the longer that lasts. A timer would change every
+   * simulated run, so the events of the history trigger this.
+   */
+  #watch(nowUs: number): void {
+    const waitedMs = (nowUs - this.#servedUs) / 1000
+    if (waitedMs <= stallMs(0)) return
+    this.#nextWatchUs = nowUs + 1000 * Math.max(watchMs, Math.round(waitedMs / 16))
+    if (this.#openStall() === undefined) return
+    // Not synchronously, because a client has called this. A fault may begin or end meanwhile.
+    this.#cancelWatch = this.#options.clock.after(0, () => {
+      const stall = this.#openStall()
+      if (stall) this.#examiner.prolong(stall.majority, stall.fromUs)
+    })
+  }
+
+  /** The present stall, if waiting can decide it. Remembers one that only the calm cluster can decide. */
+  #openStall(): { readonly majority: Majority; readonly fromUs: number } | undefined {
+    if (this.#examiner.isBusy) return undefined
+    const periods = this.#periods()
+    const stall = stallsIn(periods).find(({ toUs }) => toUs === periods.endUs)
+    if (stall === undefined || isSharded(periods.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
+    if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return undefined
+    const { fromUs, toUs: _toUs, ...majority } = stall
+    const excuse = this.#excuseFor({ ...stall, refusals: [] })
+    if (excuse?.needsCalm) this.#undecided ??= majority
+    return excuse === undefined ? { majority, fromUs } : undefined
+  }
+
+  #excuseFor(absence: Absence): Excuse | undefined {
+    const { audit, events, kind, system } = this.#options
+    const { candidates = [], voters = [] } = audit?.electorate() ?? {}
+    const reported = events.flatMap((each) =>
+      each.type === 'trace' && each.event.type === 'role' && ['candidate', 'leader'].includes(each.event.role)
+        ? each.node
+        : [],
+    )
+    const changes = events.filter((each) => each.type === 'member')
+    const hasChangedMembers = changes.length > 0
+    const has = (state: MemberState): boolean => changes.some((each) => each.state === state)
+    return excuseFor(absence, {
+      kind,
+      // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
+      voters: hasChangedMembers ? [] : voters,
+      candidates: [...candidates, ...reported],
+      mayHideLearners: system.controls.members?.promote !== undefined && has('joining') && !has('learner'),
+      mayMissChange: hasChangedMembers && !knowsVoters(absence, this.#periods()),
+      ...(this.#service.needsClients && { clientWrites: this.#changes() }),
+    })
+  }
+
+  #periods(): RunPeriods {
+    const { events, plan, schedule } = this.#options
+    const run = { plan, events, evidence: schedule.evidence(), examinations: this.examined }
+    return periodsOfRun({ ...run, changes: this.#changes(), endUs: this.#nowUs })
+  }
+
+  #changes(): Matched[] {
+    const { clients, parts } = this.#options
+    const all = matchedOperations(clients.history.events)
+    return all.filter(({ invocation }) => !parts.workload.operations[invocation.f]?.readOnly)
+  }
+
+  get #absences(): Absence[] {
+    return this.examined.flatMap(({ absences }) => absences)
+  }
+
+  get #nowUs(): number {
+    return this.#options.clock.monotonicUs() - this.#options.startUs
+  }
+}
+
+/** A replica may serve a transaction that writes nothing. */
+function onlyReads(event: HistoryEvent): boolean {
+  return isTransaction(event) && Array.isArray(event.value) && event.value.every((part) => part?.[0] === 'r')
+}

@@ -1,0 +1,203 @@
+/** Runs a session against a model of a replicated store, which has elections and quorums but no messages. */
+
+import type { NodeId, NodeStatus } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
+import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
+import { builtInFaults } from '../../../nemesis/registry.ts'
+import { type Answer, type Call, ScriptedSystem } from '../../../workloads/fixtures/scripted-system.ts'
+import { workloadNamed } from '../../../workloads/index.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { judge } from '../judge/judge.ts'
+import type { Promising } from '../judge/liveness/excuses.ts'
+import type { SessionResult } from '../judge/session-result.ts'
+import { Session, type SessionOptions } from './session.ts'
+
+export interface Model {
+  /** The connected nodes that a commit, an election or a read needs. Default: a majority. */
+  readonly toCommit?: number
+  readonly toElect?: number
+  readonly toRead?: number
+  /** Without one of its followers, the leader needs this long for a request. */
+  readonly slowMs?: number
+  /** After how long without a leader the node stands for election. Default: 0.8 s. */
+  electionMs?(node: NodeId): number
+  /** Whether the node receives entries now. Default: if it reaches the leader. */
+  follows?(node: NodeId, state: { hasRestarted: boolean; sinceRestartMs: number; isWriting: boolean }): boolean
+  /** The leader is lost after this time without requests. Default: never. */
+  readonly idleMs?: number
+  /** Replaces the response of a node that runs. */
+  instead?(call: Call, state: { hasRestarted: boolean }): Answer | undefined
+  readonly forwards?: boolean
+  /** The definition has neither `leads` nor `applied`. */
+  readonly isBare?: boolean
+}
+
+export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'isSimulated'> {
+  readonly model?: Model
+  readonly plan?: Partial<Plan>
+  readonly workloadOptions?: Readonly<Record<string, number>>
+  readonly nodes?: number
+  /** Default: `protocol: raft`. */
+  readonly kind?: Promising
+  readonly interruptAtUs?: number
+}
+
+export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {}, nodes = 3, ...given }: ModelRun) {
+  const name = given.plan?.workload?.name ?? 'register'
+  const { workloadOptions = name === 'register' ? { rate: 5, cas: 0, deletes: 0 } : { rate: 5 } } = given
+  const drawn = planOf({
+    seed: 'v3-plain-1',
+    faults: [],
+    nodes,
+    clients: 4,
+    durationMs: 8000,
+    workload: name,
+    workloadOptions,
+  })
+  const plan = { ...drawn, ...given.plan, workload: drawn.workload }
+  const workload = workloadNamed(name)
+  const clock = new Scheduler()
+  const { system } = new ModelCluster(model, nodeNames(plan.system), clock)
+  let result: SessionResult | undefined
+  const session = new Session({
+    ...given,
+    plan,
+    system,
+    clock,
+    parts: { workload, faults: builtInFaults },
+    kind: { ...kind, isBlackBox: true, operations: ['read', 'write', 'txn'] },
+    onHistory: () => undefined,
+    onSystem: () => undefined,
+    onPhase: () => undefined,
+    done: (ended) => {
+      result = ended
+    },
+  })
+  session.start()
+  if (interruptAtUs) clock.after(interruptAtUs, () => session.interrupt())
+  while (result === undefined && clock.monotonicUs() < 3600e6 && clock.step());
+  if (result === undefined) throw new Error('the session did not end')
+  const absences = result.examinations?.flatMap((each) => each.absences) ?? []
+  return {
+    ...result,
+    absences,
+    system,
+    plan,
+    seconds: clock.monotonicUs() / 1e6,
+    outcome: judge(plan, workload, result, { kind }),
+  }
+}
+
+class ModelCluster {
+  readonly system: ScriptedSystem
+  readonly #model: Model
+  readonly #clock: Scheduler
+  readonly #away = new Set<NodeId>()
+  readonly #cuts = new Set<string>()
+  /** When each node last restarted. */
+  readonly #restarted = new Map<NodeId, number>()
+  readonly #applied = new Map<NodeId, number>()
+  readonly #data = new Map<string, unknown>()
+  #leader: NodeId | undefined = 'n1'
+  #term = 1
+  #writes = 0
+  #ledUs = 0
+  #askedUs = 0
+
+  constructor(model: Model, nodes: readonly NodeId[], scheduler: Scheduler) {
+    this.#model = model
+    this.#clock = scheduler
+    const status = (node: NodeId): NodeStatus => {
+      const applied = this.#applied.get(node) ?? 0
+      return { node, role: 'follower', term: this.#term, leader: this.#leader, commit: applied, applied, counters: {} }
+    }
+    this.system = new ScriptedSystem({
+      nodes,
+      scheduler,
+      answer: (call) => this.#answer(call),
+      ...(!model.isBare && { status }),
+    })
+    const erase = (node: NodeId, done: () => void): void => {
+      this.#applied.delete(node)
+      this.system.emit({ type: 'node-wiped', node })
+      done()
+    }
+    Object.assign(this.system.controls, { wipe: { erase } })
+    this.system.subscribe((event) => this.#observe(event))
+    scheduler.after(0, () => this.#announce('n1'))
+    this.#tick()
+  }
+
+  #observe(event: SystemEvent): void {
+    if (event.type === 'node-dead' || event.type === 'node-paused') this.#away.add(event.node)
+    if (event.type === 'node-ready' || event.type === 'node-resumed') this.#away.delete(event.node)
+    if (event.type === 'node-ready') this.#restarted.set(event.node, this.#clock.monotonicUs())
+    if (event.type === 'link-cut') this.#cuts.add(`${event.link.from} ${event.link.to}`)
+    if (event.type === 'link-healed') this.#cuts.delete(`${event.link.from} ${event.link.to}`)
+  }
+
+  #tick(): void {
+    this.#clock.after(100_000, () => this.#tick())
+    const { electionMs = () => 800, idleMs = Infinity, toElect = this.#majority } = this.#model
+    const nowUs = this.#clock.monotonicUs()
+    if (this.#peersOf(this.#leader).length < this.#majority) this.#leader = undefined
+    if (this.#leader !== undefined && nowUs - this.#askedUs < idleMs * 1000) this.#ledUs = nowUs
+    this.#replicate({ isWriting: false })
+    const isDue = (node: NodeId): boolean => nowUs - this.#ledUs >= electionMs(node) * 1000
+    const winner = this.system.nodes.find((node) => isDue(node) && this.#peersOf(node).length >= toElect)
+    if (winner === undefined) return
+    this.#leader = winner
+    this.#ledUs = nowUs
+    this.#term++
+    this.#announce(winner)
+  }
+
+  #announce(leader: NodeId): void {
+    if (!this.#model.isBare) this.system.elect(leader, this.#term)
+  }
+
+  #answer(call: Call): Answer {
+    const { forwards, instead, slowMs = 0, toCommit = this.#majority, toRead = toCommit } = this.#model
+    const { node, request } = call
+    if (this.#away.has(node)) return { type: 'fail', error: 'connection refused' }
+    const other = instead?.(call, { hasRestarted: this.#restarted.has(node) })
+    if (other !== undefined) return other
+    const peers = this.#peersOf(this.#leader)
+    if (!(forwards ? peers.includes(node) : node === this.#leader)) return { type: 'fail', error: 'not the leader' }
+    this.#askedUs = this.#clock.monotonicUs()
+    if (peers.length < (request.f === 'read' ? toRead : toCommit)) return 'silent'
+    if (peers.length < this.system.nodes.length && call.timeoutMs < slowMs) return 'silent'
+    if (request.f === 'read') return { type: 'ok', output: { value: (this.#data.get(request.key) ?? null) as number } }
+    this.#writes++
+    this.#replicate({ isWriting: true })
+    if (request.f === 'txn')
+      return { type: 'ok', output: { value: (request.value as never[]).map((part) => this.#execute(part)) } }
+    this.#data.set(request.key, request.value)
+    return { type: 'ok', output: {} }
+  }
+
+  #execute([f, key, item]: [string, string, number]): [string, string, number | number[]] {
+    const list = (this.#data.get(key) ?? []) as number[]
+    if (f !== 'r') this.#data.set(key, [...list, item])
+    return [f, key, f === 'r' ? list : item]
+  }
+
+  #replicate({ isWriting }: { isWriting: boolean }): void {
+    for (const node of this.#peersOf(this.#leader)) {
+      const sinceRestartMs = (this.#clock.monotonicUs() - (this.#restarted.get(node) ?? 0)) / 1000
+      const state = { hasRestarted: this.#restarted.has(node), sinceRestartMs, isWriting }
+      const follows = this.#model.follows?.(node, state) ?? true
+      if (follows || node === this.#leader) this.#applied.set(node, this.#writes)
+    }
+  }
+
+  #peersOf(node: NodeId | undefined): NodeId[] {
+    if (node === undefined || this.#away.has(node)) return []
+    return this.system.nodes.filter((other) => !this.#away.has(other) && !this.#cuts.has(`${node} ${other}`))
+  }
+
+  get #majority(): number {
+    return (this.system.nodes.length >> 1) + 1
+  }
+}

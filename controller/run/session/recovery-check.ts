@@ -1,0 +1,108 @@
+/** Checks that a system recovers from the faults of a run: it serves again, its nodes catch up, and no node hangs. */
+import type { Cancel, Clock } from '../../../cluster/base/clock.ts'
+import type { System } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Patience } from '../../../nemesis/examinations/patience.ts'
+import type { Plan, Recovery } from '../../../nemesis/plan/plan.ts'
+import { checkFullRecovery } from '../../../nemesis/recovery/absent-nodes.ts'
+import type { Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { checkHungNodes, suspectsOf } from '../../../nemesis/recovery/hung-nodes.ts'
+import type { Schedule } from '../../../nemesis/schedule.ts'
+import type { Clients } from './clients.ts'
+import { withLaterService } from './result.ts'
+
+export interface RecoveryCheckOptions extends ReturnType<typeof probesOf> {
+  readonly plan: Plan
+  readonly system: System
+  readonly clock: Clock
+  /** Time 0 of the history, on `clock`. */
+  readonly startUs: number
+  readonly clients: Clients
+  readonly schedule: Schedule
+  readonly patience: Patience
+  readonly baseline: Baseline | undefined
+  readonly events: readonly SystemEvent[]
+}
+
+/** Interval of the checks whether commands still end the faults. */
+export const pollMs = 100
+
+export class RecoveryCheck {
+  readonly #options: RecoveryCheckOptions
+  /** When the last check began, on the history's clock. */
+  #healedUs = 0
+
+  constructor(options: RecoveryCheckOptions) {
+    this.#options = options
+  }
+
+  /** Without probes, only the ops of the workload can show that the system serves requests again. */
+  get hasProbes(): boolean {
+    return this.#options.probes(1).length > 0
+  }
+
+  /** Waits until all faults have ended, and then until the system has recovered or its time is up. */
+  begin(done: (recovery: Recovery) => void): Cancel {
+    const { baseline, clients, clock, patience, probes, schedule, startUs, system, timeoutMs } = this.#options
+    let cancel: Cancel
+    const end = (recovery: Recovery): void => {
+      const hasFailed = !hasRecovered(recovery) || recovery.absent !== undefined
+      const boundMs = recovery.boundMs + (hasFailed ? patience.waitedMs : 0)
+      patience.sawRecovery({ hasFailed })
+      done({ ...recovery, boundMs })
+    }
+    const check = (): void => {
+      this.#healedUs = clock.monotonicUs() - startUs
+      cancel =
+        system.hasOpenFaults?.() || schedule.hasOpenFaults()
+          ? clock.after(pollMs * 1000, check)
+          : checkFullRecovery({
+              system,
+              clock,
+              boundMs: patience.recoveryMs(),
+              probes,
+              awaitOp: this.hasProbes ? undefined : clients.awaitOp.bind(clients),
+              timeoutMs,
+              baseline,
+              unsettled: () => schedule.unsettled(),
+              done: end,
+            })
+    }
+    check()
+    return () => cancel()
+  }
+
+  /** Returns `undefined`, and never calls `done`, if the final reads leave no node in doubt. */
+  findHungNodes(done: (hung: Recovery['hung']) => void): Cancel | undefined {
+    const { clients, clock, events, patience, plan, probes, schedule, system, timeoutMs } = this.#options
+    const history = clients.history.events
+    const healedUs = this.#healedUs
+    // If no node serves clients, the failed recovery says it all.
+    if (!this.hasProbes || !history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return undefined
+    const faultsUs = schedule.evidence().flatMap(({ beganUs }) => beganUs ?? [])
+    const options = {
+      system,
+      clock,
+      probes,
+      timeoutMs,
+      history,
+      healedUs,
+      healthyUntilUs: Math.min(plan.durationMs * 1000, ...faultsUs),
+      restarted: events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])),
+      boundMs: patience.recoveryMs(),
+      shortBoundMs: patience.briefMs(0),
+    }
+    const suspects = suspectsOf(options)
+    return suspects.length === 0 ? undefined : checkHungNodes(suspects, { ...options, done })
+  }
+
+  /** Adds what the rest of the history shows about a recovery. */
+  completed(recovery: Recovery): Recovery {
+    const { clients, system } = this.#options
+    return withLaterService(recovery, { history: clients.history.events, healedUs: this.#healedUs, system })
+  }
+}
+
+export function hasRecovered(recovery: Recovery | undefined): boolean {
+  return recovery?.servedMs !== undefined && recovery.behind.length === 0 && recovery.hung?.mayBeNormal !== false
+}

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest'
+import { withSeed } from '../../investigate/try-plans.ts'
+import { checkedPlan } from '../../planning/inputs/read-plan.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { withBranch } from './branches.ts'
+import { runSimulated, type SimulatedRun } from './simulate.ts'
+
+const plan = planOf({ seed: 'v2-plain-1', faults: [], durationMs: 600, clients: 2, nodes: 3, isSimulated: true })
+const branched = withBranch(plan, { atMs: 200, seed: 'a' })
+const until = (ms: number, { history }: SimulatedRun) => history.filter(({ timeUs }) => timeUs < ms * 1000)
+
+test.each([
+  ['a run', plan, 200],
+  ['a run that has a branch already', branched, 400],
+])('a branch of %s keeps its start, and varies the rest', async (_title, parent, atMs) => {
+  const child = checkedPlan(withBranch(parent, { atMs, seed: 'b' }), { mode: 'sim' })
+  const [before, after] = [await runSimulated(parent), await runSimulated(child)]
+  expect(until(atMs, after)).not.toEqual([])
+  expect(until(atMs, after)).toEqual(until(atMs, before))
+  expect(until(600, after)).not.toEqual(until(600, before))
+})
+
+test('the fingerprint depends on what precedes the branch, and on nothing after it', async () => {
+  const { branchFingerprint } = await runSimulated(branched)
+  expect(await runSimulated(withBranch(branched, { atMs: 200, seed: 'b' }))).toMatchObject({ branchFingerprint })
+  expect(await runSimulated({ ...branched, clients: 3 })).not.toMatchObject({ branchFingerprint })
+})
+
+test('a new seed drops the branches', () => {
+  expect(withSeed(branched, 'new')).toEqual(withSeed(plan, 'new'))
+})

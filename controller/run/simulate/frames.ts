@@ -1,0 +1,75 @@
+/** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
+import { deserialize, serialize } from 'node:v8'
+import type { UsageFacts } from '../../../cluster/base/usage.ts'
+import type { Cutoff, Inspection } from '../../../cluster/interfaces/runtime.ts'
+import type { SourceLine } from '../../../cluster/interfaces/stacks.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { Finding } from '../responses/verdicts.ts'
+import type { SimulatedRun } from './simulate-here.ts'
+
+export interface Job {
+  readonly plan: Plan
+  readonly failFast: boolean
+  readonly ignoresStalls: boolean | undefined
+  readonly isDiscarded: boolean | undefined
+  readonly keepsMessages: boolean | undefined
+  readonly takesStacks: boolean | undefined
+  readonly coversFunctions: boolean
+  /** Whether the response has `observed`. */
+  readonly isObserved: boolean
+  readonly inspect: Inspection | undefined
+  readonly cutoff: Cutoff | undefined
+  /** The endless loops that earlier runs have found. */
+  readonly knownLoops: readonly SourceLine[]
+}
+
+/** The descriptors of the simulating process for these messages, and for the thread of its watchdog. */
+export const [channelFd, watchdogFd] = [3, 4]
+
+/** A run, or a test of what the responses of a plan's system mean. */
+export type Request = Job | { readonly responsesOf: Plan }
+
+export type Observed =
+  | { readonly trace: readonly [timeUs: number, node: string, what: string] }
+  | { readonly event: SystemEvent }
+
+export type Response =
+  /** After the last run, the process exits to free its memory. */
+  | {
+      readonly run: SimulatedRun
+      readonly observed: readonly Observed[]
+      readonly isLast: boolean
+      readonly loop?: SourceLine | undefined
+    }
+  | { readonly findings: readonly Finding[] }
+  | { readonly refusal: string }
+  | { readonly usage: UsageFacts }
+
+/** Whether the process exits after this response. */
+export function isLast(response: Response): boolean {
+  return 'run' in response ? response.isLast : !('findings' in response)
+}
+
+const headerBytes = 4
+
+export function frameOf(message: Request | Response): Uint8Array {
+  const body = serialize(message)
+  const header = Buffer.alloc(headerBytes)
+  header.writeUInt32BE(body.length)
+  return Buffer.concat([header, body])
+}
+
+/** Returns a function that takes the chunks of a stream. The other side sends one message at a time. */
+export function frameReader<Message>(): (chunk: Uint8Array) => Message | undefined {
+  let chunks: Uint8Array[] = []
+  let bytes = 0
+  return (chunk) => {
+    chunks.push(chunk)
+    bytes += chunk.length
+    if (bytes < headerBytes || bytes < headerBytes + Buffer.concat(chunks, headerBytes).readUInt32BE()) return undefined
+    const frame = Buffer.concat(chunks)
+    ;[chunks, bytes] = [[], 0]
+    return deserialize(frame.subarray(headerBytes))
+  }
+}

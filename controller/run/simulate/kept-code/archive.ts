@@ -1,0 +1,128 @@
+/**
+ * The source files of a simulated store as one value, and the directory in which they run again. Data files, such as `.env`,
+ * are left out. The old code takes them from today's project.
+ */
+import * as fs from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import * as v from 'valibot'
+import type { Plan } from '../../../../nemesis/plan/plan.ts'
+
+/** The limit for the text of all files. Dependencies are left out first. */
+const mostBytes = 5_000_000
+
+/** All paths start in the directory of the definition. */
+const schema = v.object({
+  code: v.literal(1),
+  /** `null`: version 0.4.0 has left the file out, because it seemed to contain a secret. */
+  files: v.record(v.string(), v.nullable(v.string())),
+  /** The symbolic links through which files were found, as in a workspace, and their targets. */
+  links: v.record(v.string(), v.string()),
+})
+export type Archive = v.InferOutput<typeof schema>
+
+export const isCode = (path: string): boolean => /\.[cm]?[jt]sx?$/.test(path)
+
+/** The definition and the modules among the `opened` files. Returns `undefined` if the project's own ones exceed the limit, or are gone. */
+export function archiveOfLoaded({ name }: Plan['system'], opened: readonly string[]): Archive | undefined {
+  // The simulated clients load this package too.
+  const ofTester = dirname(createRequire(import.meta.url).resolve('undici/package.json'))
+  const modules = opened.filter((path) => isCode(path) && !path.startsWith(`${ofTester}/`) && fs.existsSync(path))
+  if (modules.length === 0 || !fs.existsSync(name)) return undefined
+  const base = baseOf(name)
+  const all = [...new Set([name, ...modules].map((path) => fs.realpathSync(path)))]
+  const own = all.filter((path) => !relative(base, path).split('/').includes('node_modules'))
+  const kept = [all, own].find((paths) => paths.reduce((sum, path) => sum + fs.statSync(path).size, 0) <= mostBytes)
+  return kept && archiveOf(new Map(kept.map((path) => [path, fs.readFileSync(path, 'utf8')])), base)
+}
+
+/** `texts` has absolute paths. */
+export function archiveOf(texts: ReadonlyMap<string, string>, base: string): Archive {
+  const links = linksTo([...texts.keys()]).map((paths) => paths.map((path) => relative(base, path)))
+  return {
+    code: 1,
+    files: Object.fromEntries([...texts].map(([path, text]) => [relative(base, path), text])),
+    links: Object.fromEntries(links),
+  }
+}
+
+/** Whether the definition will find its files in another directory, because it names none by its absolute path. */
+export function isMovable({ files }: Archive, { name, options }: Plan['system']): boolean {
+  const settings = fs.readFileSync(name, 'utf8') + JSON.stringify(options)
+  const own = Object.keys(files).filter((path) => !path.split('/').includes('node_modules'))
+  return own.every((path) => !settings.includes(resolve(baseOf(name), path)))
+}
+
+/** The directory of a definition. */
+export function baseOf(definition: string): string {
+  return fs.realpathSync(dirname(resolve(definition)))
+}
+
+export function packed(archive: Archive): Uint8Array {
+  return gzipSync(JSON.stringify(archive))
+}
+
+/** Throws if the bytes are no archive. */
+export function unpacked(bytes: Uint8Array): Archive {
+  return v.parse(schema, JSON.parse(gunzipSync(bytes).toString()))
+}
+
+/** The packages in the `node_modules` above these files that are links to a directory with one of them. */
+function linksTo(files: readonly string[]): (readonly [link: string, target: string])[] {
+  const directories = new Set(files.flatMap(ancestorsOf))
+  const packagesIn = (dir: string): string[] =>
+    entriesOf(dir).flatMap((path) => (basename(path).startsWith('@') ? entriesOf(path) : path))
+  return [...directories]
+    .flatMap((dir) => packagesIn(join(dir, 'node_modules')))
+    .filter((path) => fs.lstatSync(path).isSymbolicLink() && fs.existsSync(path))
+    .map((path) => [path, fs.realpathSync(path)] as const)
+    .filter(([, target]) => directories.has(target))
+}
+
+/**
+ * Builds a mirror of the file system, and returns the place of `base` in it. The directories on the way to a kept file
+ * are real, and their other entries are links to today's. So relative paths and `node_modules` work as they did. The mirror is
+ * removed when the process exits.
+ */
+export function mirrorOf({ files, links }: Archive, base: string): string {
+  const mirror = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'faultline-old-code-')))
+  if (mirrors.push(mirror) === 1) process.once('exit', removeMirrors)
+  // `resolve` never leaves the root, and no link exists yet, so an archive cannot write outside of the mirror.
+  const placeOf = (path: string): string => join(mirror, resolve(base, path))
+  const paths = [...Object.keys(files), ...Object.keys(links)].map((path) => resolve(base, path))
+  const directories = new Set(paths.flatMap(ancestorsOf))
+  for (const dir of directories) fs.mkdirSync(placeOf(dir), { recursive: true })
+  for (const [path, text] of Object.entries(files)) if (text !== null) fs.writeFileSync(placeOf(path), text)
+  for (const [link, target] of Object.entries(links)) fs.symlinkSync(placeOf(target), placeOf(link))
+  const withCode = new Set(paths.map(dirname))
+  for (const path of [...directories].flatMap(entriesOf)) {
+    if (path === mirror || fs.lstatSync(placeOf(path), { throwIfNoEntry: false })) continue
+    // A module behind a link would import its neighbours from today's project.
+    const isModule = isCode(path) && withCode.has(dirname(path)) && fs.existsSync(path) && fs.statSync(path).isFile()
+    if (isModule) fs.copyFileSync(path, placeOf(path))
+    else fs.symlinkSync(path, placeOf(path))
+  }
+  return placeOf('.')
+}
+
+const mirrors: string[] = []
+
+function removeMirrors(): void {
+  for (const mirror of mirrors) fs.rmSync(mirror, { recursive: true, force: true })
+}
+
+function ancestorsOf(path: string): string[] {
+  const parent = dirname(path)
+  return parent === path ? [] : [parent, ...ancestorsOf(parent)]
+}
+
+/** A directory that is missing, or may not be listed, has no entries. */
+function entriesOf(dir: string): string[] {
+  try {
+    return fs.readdirSync(dir).map((name) => join(dir, name))
+  } catch {
+    return []
+  }
+}

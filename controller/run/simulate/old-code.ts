@@ -1,0 +1,94 @@
+/**
+ * Finds the code with which a simulation has failed, so that its bug can be shrunk and measured after it was fixed. That code
+ * is used only if it still repeats its run.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { warn } from '../../../cluster/base/warnings.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { reasonOf } from '../../../results/store/disk.ts'
+import { readRun } from '../../../results/store/load.ts'
+import { olderCodeFile, type RunWithoutHistory, shortCommit } from '../../../results/store/run.ts'
+import { differences, differenceText } from './differences.ts'
+import { type Archive, baseOf, mirrorOf, unpacked } from './kept-code/archive.ts'
+import { isKept, keptAs } from './kept-code/cache.ts'
+import { archiveOfCommit, hasCommit } from './kept-code/commit.ts'
+import { isIsolated, runSimulated, type SimulatedRun } from './simulate.ts'
+
+/** The code of a stored run, in a temporary directory. */
+export interface OldCode {
+  readonly run: RunWithoutHistory
+  readonly archive: Archive
+  /** That run, as the old code has repeated it. */
+  readonly again: SimulatedRun
+  /** The same plan with the old code. */
+  planOf(plan: Plan): Plan
+  /** The reverse, for a plan that is stored. */
+  withOwnName(plan: Plan): Plan
+}
+
+export interface OldCodeOptions {
+  /** The user allows code from the folder of a run, where version 0.4.0 has put it. Default: false. */
+  readonly trustsRuns?: boolean | undefined
+  /** Called before any old code runs. `source` completes "the old code …". */
+  readonly onOldCode?: ((source: string) => void) | undefined
+}
+
+interface Source {
+  readonly text: string
+  read(): Archive | undefined
+}
+
+export function hasOldCode(run: RunWithoutHistory, options: OldCodeOptions): boolean {
+  return sourceOf(run, options) !== undefined
+}
+
+/** Whether the only old code of a run is in its own folder, which needs consent. */
+export function hasUntrustedCode(run: RunWithoutHistory): boolean {
+  return !hasOldCode(run, {}) && hasOldCode(run, { trustsRuns: true })
+}
+
+/**
+ * Returns `undefined` if the run has no code, or that code does not repeat it. Old code with today's data files may have
+ * other bugs, and their rate would make an unfixed bug look fixed.
+ */
+export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions = {}): Promise<OldCode | undefined> {
+  const source = sourceOf(run, options)
+  if (source === undefined) return undefined
+  const { name } = run.plan.system
+  const { cutoff, hasFailedFast: failFast = false } = run.environment
+  try {
+    const archive = source.read()
+    if (archive === undefined) return undefined
+    options.onOldCode?.(source.text)
+    const copy = join(mirrorOf(archive, baseOf(name)), basename(name))
+    const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
+    const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast, cutoff })
+    const different = differences(readRun(run.dir), again)
+    if (different.length === 0)
+      return { run, archive, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
+    warn(
+      `the old code ${source.text} is not used, because it needs a file that has changed. ${differenceText(different)}`,
+    )
+  } catch (error) {
+    warn(
+      `the old code ${source.text} cannot be used: ${error instanceof UsageError ? error.usage.given : reasonOf(error)}`,
+    )
+  }
+  return undefined
+}
+
+/** This machine has written its cache, and the user has checked out the commit. Only the last source comes with the run. */
+function sourceOf({ dir, environment, plan }: RunWithoutHistory, options: OldCodeOptions): Source | undefined {
+  const { codeHash, mode, revision } = environment
+  const { name } = plan.system
+  if (mode !== 'sim' || !existsSync(name) || !isIsolated(name)) return undefined
+  if (isKept(codeHash)) return { text: 'from the cache of this machine', read: () => keptAs(codeHash) }
+  const base = baseOf(name)
+  if (hasCommit(base, revision))
+    return { text: `of commit ${shortCommit(revision)}`, read: () => archiveOfCommit(base, revision) }
+  const file = join(dir, olderCodeFile)
+  if (options.trustsRuns && existsSync(file)) return { text: `in ${file}`, read: () => unpacked(readFileSync(file)) }
+  return undefined
+}

@@ -1,0 +1,239 @@
+/** Simulates a plan in this thread, and decides its outcome. Uses the same session as runs on real processes, but virtual time. */
+
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { masked } from '../../../cluster/base/secrets.ts'
+import type { CoveredFile } from '../../../cluster/interfaces/functions.ts'
+import type { Cutoff, Observers, Simulation } from '../../../cluster/interfaces/runtime.ts'
+import type { SourceLine, Stacks } from '../../../cluster/interfaces/stacks.ts'
+import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { type Plan, setupOf } from '../../../nemesis/plan/plan.ts'
+import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
+import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
+import { onUncaught } from '../../terminal/uncaught.ts'
+import { judge } from '../judge/judge.ts'
+import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
+import { withResponders } from '../judge/responses.ts'
+import { checkRules } from '../judge/rules/rules.ts'
+import type { SessionResult } from '../judge/session-result.ts'
+import { Session } from '../session/session.ts'
+import { watcherOf } from '../session/watcher.ts'
+import { auditOf, RunWire, wireTo } from '../wire.ts'
+import { Branches } from './branches.ts'
+import { sharedFileNotes } from './shared-file.ts'
+
+/** A simulated run in memory. `storeSimulated` writes its directory. */
+export interface SimulatedRun extends SessionResult {
+  readonly outcome: Outcome
+  /** Duration in simulated seconds, and number of simulated events. */
+  readonly seconds: number
+  readonly steps: number
+  /** The simulated time that is time 0 of the history; 0 if the main phase never began. */
+  readonly startUs: number
+  /** A hash of time, node and kind of every event. Empty unless `hashes` was set. */
+  readonly digest: string
+  /** A hash of the run before the last branch of its plan. Absent if the plan has none. */
+  readonly branchFingerprint?: string
+  /** The messages to store, on the history's clock. Absent if they were not recorded. */
+  readonly messages?: readonly NodeMessage[]
+  /** What each node has printed, if the nodes are the user's programs. */
+  readonly logs?: Readonly<Record<string, string>>
+  /** The real files that those programs have opened. */
+  readonly openedFiles?: readonly string[]
+  /** Present if `coversFunctions` was set, and the nodes are the user's programs. */
+  readonly functions?: readonly CoveredFile[]
+  /** The processor time of a simulation that had its own process. */
+  readonly cpuSeconds?: number
+  /** Present if the run has ended at a moment that its plan does not determine. */
+  readonly cutoff?: Cutoff
+  /** The signal has cut the run short, or has left no time to repeat its failure in a new process. */
+  readonly isUnrepeated?: boolean
+}
+
+export interface SimulateOptions extends Observers {
+  /** Receives the events of the system at once. */
+  readonly onSystem?: (event: SystemEvent) => void
+  /** Compute `digest`, which makes the run a little slower. */
+  readonly hashes?: boolean
+  /**
+   * Record the messages, above all those around these times of the simulation's clock. The user's programs are recorded
+   * without it. Built-in nodes are so fast that it is cheaper to repeat the few runs that are stored.
+   */
+  readonly keepsMessagesAt?: readonly number[]
+  /** Record the messages, and keep them also if the run is valid. Default: false. */
+  readonly keepsMessages?: boolean | undefined
+  /** Freeze the nodes and end the run as soon as the history is illegal. */
+  readonly failFast?: boolean
+  /** Examine no stall, as versions up to 0.3.0 did. Their stored runs then repeat exactly. Default: false. */
+  readonly ignoresStalls?: boolean | undefined
+  /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
+  readonly isDiscarded?: boolean | undefined
+  /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
+  readonly repeats?: 'always' | 'never' | ((outcome: Outcome) => boolean) | undefined
+  /** Ends a run of the user's programs, which may take minutes. Other simulations always finish. */
+  readonly signal?: AbortSignal | undefined
+  /** After the signal, return what the run has seen so far. Default: reject with `Interrupted`. */
+  readonly keepsInterrupted?: boolean | undefined
+  /** Gets the simulated seconds of a run of the user's programs, about twice a second. */
+  readonly onProgress?: ((seconds: number) => void) | undefined
+  /** That of an earlier run of the same plan, which this one repeats exactly. */
+  readonly cutoff?: Cutoff | undefined
+}
+
+interface HereOptions extends SimulateOptions {
+  /** Gets the run instead of the caller if it has ended within an endless loop, or has a cutoff. It must end this process. */
+  readonly onAbandoned?: (run: SimulatedRun, loop: SourceLine | undefined) => void
+}
+
+export async function simulateHere(plan: Plan, options: HereOptions = {}): Promise<SimulatedRun> {
+  const {
+    onTrace,
+    onSystem,
+    hashes = false,
+    failFast = false,
+    ignoresStalls,
+    repeats,
+    signal,
+    keepsInterrupted,
+    onProgress,
+    cutoff: knownCutoff,
+    onAbandoned,
+    isDiscarded,
+    keepsMessagesAt,
+    keepsMessages,
+    ...observers
+  } = options
+  const parts = partsOf(plan)
+  const { system: kind, workload } = parts
+  const hash = hashes ? createHash('sha256') : undefined
+  const { seed = plan.seed, branches: planned, ...world } = plan.world ?? {}
+  let historyMs = (): number => -1
+  const branches = planned && new Branches(planned, () => historyMs())
+  const traced = (timeUs: number, node: string, what: string): void => {
+    const event = `${timeUs} ${node} ${what}\n`
+    hash?.update(event)
+    branches?.observe(event)
+    onTrace?.(timeUs, node, what)
+  }
+  const runtime = runtimeOf(plan.system.name, kind, 'sim')
+  const audit = auditOf(plan, kind)
+  const isRecorded = !isDiscarded && (keepsMessages || keepsMessagesAt !== undefined || runtime.isolation !== undefined)
+  const traffic = isRecorded ? new RunWire(kind, audit) : undefined
+  for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
+  const simulation: Simulation = await runtime.create({
+    ...setupOf(plan, workload),
+    seed,
+    world,
+    wire: traffic?.wire ?? (audit && wireTo(audit, kind)),
+    ...observers,
+    durationMs: plan.durationMs,
+    random: branches?.random(seed),
+    onTrace: (hash ?? branches ?? onTrace) && traced,
+    ending: {
+      cutoff: knownCutoff,
+      onInterrupt: () => session.abort(),
+      onAbandoned: ({ steps, loop }) => onAbandoned?.(conclude(steps), loop),
+    },
+  })
+  const { system, clock, stacks } = simulation
+  traffic?.follow(system, stacks)
+  let result: SessionResult | undefined
+  const session: Session = new Session({
+    plan,
+    parts,
+    kind,
+    system,
+    clock,
+    audit,
+    isSimulated: true,
+    ignoresStalls,
+    random: branches?.random(plan.seed),
+    comparesReplicas: kind.isBlackBox,
+    onHistory: () => undefined,
+    onSystem: (event) => onSystem?.(event),
+    onPhase: () => undefined,
+    failFast: failFast ? watcherOf(workload, plan) : undefined,
+    done: (ended) => {
+      result = ended
+    },
+  })
+  historyMs = () => (session.startUs === undefined ? -1 : (clock.monotonicUs() - session.startUs) / 1000)
+  let uncaught: string | undefined
+  const ignoreUncaught = onUncaught((what) => {
+    uncaught ??= what
+  })
+  const conclude = (steps: number): SimulatedRun => {
+    assert(result !== undefined, 'the simulation returned before the run had ended')
+    const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, uncaught] }
+    const { startUs } = session
+    const logs = simulation.logs?.(startUs ?? 0)
+    const logged = logErrorsOf(simulatedLines(logs), ended.evidence)
+    const outcome = judge(plan, workload, withResponders(ended), {
+      kind,
+      logErrors: logged.occurrences,
+      inside: {
+        traffic: traffic?.recorder.traffic(startUs ?? 0),
+        logLines: () => simulatedLines(logs),
+        stacks: stacks && onHistoryClock(stacks, startUs ?? 0),
+      },
+      audited: system.audited?.(startUs) ?? {},
+      rules: checkRules(ended.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
+    })
+    const ignoredError = simulation.ignoredError?.()
+    const cutoff = simulation.cutoff?.()
+    const loops = simulation.notes?.() ?? []
+    const shared = sharedFileNotes(simulation.sharedFile?.(), outcome)
+    const simulationHints = [
+      ...shared.map((text) => ({ name: 'shared-file', text }) as const),
+      ...loops.map((text) => ({ name: 'retry-loop', text }) as const),
+    ]
+    const notes = [
+      ...(traffic?.notesOf(outcome).map(masked) ?? []),
+      ...(ignoredError ? [ignoredError] : []),
+      ...loops,
+      ...shared,
+    ]
+    const keepsLogs = !isDiscarded || isFailure(outcome.outcome)
+    return {
+      ...ended,
+      outcome: {
+        ...outcome,
+        ...logged.summary,
+        ...(ignoredError && { ignoredError }),
+        ...(outcome.outcome === 'valid' && simulationHints.length > 0 && { simulationHints }),
+        notes: [...outcome.notes, ...notes],
+      },
+      seconds: clock.monotonicUs() / 1e6,
+      steps,
+      startUs: startUs ?? 0,
+      digest: hash?.copy().digest('hex').slice(0, 16) ?? '',
+      ...(cutoff && { cutoff }),
+      ...(simulation.functions && { functions: simulation.functions() }),
+      ...(branches && { branchFingerprint: branches.fingerprint() }),
+      ...(traffic && { messages: traffic.messagesOf(outcome, ended, startUs ?? 0, { keepsMessages }) }),
+      ...(keepsLogs && logs && { logs, openedFiles: simulation.openedFiles?.() ?? [] }),
+    }
+  }
+  try {
+    session.start()
+    const steps = await simulation.runUntil(() => result !== undefined)
+    const run = conclude(steps)
+    // Its process is not used again, and closing thousands of sockets would keep an interrupted user waiting.
+    if (run.cutoff) onAbandoned?.(run, undefined)
+    const before = uncaught
+    await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
+    return uncaught === before ? run : conclude(steps)
+  } finally {
+    ignoreUncaught()
+    await simulation.close?.()
+  }
+}
+
+function onHistoryClock(stacks: Stacks, startUs: number): Omit<Stacks, 'ofMessage'> {
+  return {
+    ofResponse: (node, timeUs) => stacks.ofResponse(node, startUs + timeUs),
+    ofDeath: (node, timeUs) => stacks.ofDeath(node, startUs + timeUs),
+  }
+}

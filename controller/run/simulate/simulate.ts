@@ -1,0 +1,26 @@
+/** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { asSimulationUsage, asUsage, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
+import { simulateIsolated } from './isolated.ts'
+import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
+
+export { closeIdleProcesses, Interrupted } from './isolated.ts'
+export type { SimulatedRun, SimulateOptions }
+
+/** Whether the system is simulated in child processes, because its nodes are the user's programs. */
+export function isIsolated(system: string): boolean {
+  return systemNamed(system).runtimes.sim?.isolation !== undefined
+}
+
+/** Runs a plan to its end. Equal plans give equal runs, to the last event. */
+export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
+  const { name } = plan.system
+  const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
+  if (isolation === undefined) return simulateHere(plan, options)
+  try {
+    asUsage(name, () => isolation.check(plan.system))
+    return await simulateIsolated({ plan, flags: isolation.flags }, options)
+  } catch (error) {
+    throw asSimulationUsage(name, error)
+  }
+}

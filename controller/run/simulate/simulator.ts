@@ -1,0 +1,144 @@
+/** The child processes that simulate, as the tester sees them. They stay for later plans. */
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import module from 'node:module'
+import type { Socket } from 'node:net'
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import type { SourceLine } from '../../../cluster/interfaces/stacks.ts'
+import { channelFd, frameOf, frameReader, isLast, type Job, type Request, type Response, watchdogFd } from './frames.ts'
+import type { SimulateOptions } from './simulate-here.ts'
+
+export type Simulated = Extract<Response, { run: unknown }>
+export type Watching = Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'onProgress'>
+
+/** The signal of a simulation was aborted before its end. */
+export class Interrupted extends Error {}
+
+/** Only flags that leave `v8.cachedDataVersionTag` unchanged, so that the compiled code of Node.js and of the tester is reused. */
+const heapFlags = ['--max-semi-space-size=16']
+/** An interrupted run gets this time to check its history. */
+const stopMs = 5000
+
+/** The endless loops that runs have found. Later runs need not wait for the whole limit again. */
+const knownLoops = new Map<string, SourceLine>()
+
+/** The processes that wait for a plan. There are never more than have been busy at once. */
+let idle: Simulator[] = []
+
+/** Returns a process that waits, or else a new one. V8 misses the calls of code that it compiled before its coverage began. */
+export function takeSimulator(flags: readonly string[], { coversFunctions = false } = {}): Simulator {
+  const key = keyOf(flags)
+  for (const each of idle) if (each.key !== key || (coversFunctions && !each.hasCoverage)) each.close()
+  idle = idle.filter(({ isOpen }) => isOpen)
+  return idle.pop() ?? new Simulator(flags)
+}
+
+function keyOf(flags: readonly string[]): string {
+  return JSON.stringify([flags, process.cwd(), process.env])
+}
+
+/** Frees the memory of the processes that wait, except for so many. */
+export function closeIdleProcesses(kept = 0): void {
+  idle = idle.filter(({ isOpen }) => isOpen)
+  for (const each of idle.splice(kept)) each.close()
+}
+
+/** A process that runs `child.ts`. It also exits when this process ends. */
+export class Simulator {
+  /** What it was started with. */
+  readonly key: string
+  isOpen = true
+  /** Whether its first request has asked for the coverage of functions. */
+  hasCoverage: boolean | undefined
+  readonly #child: ChildProcess
+  readonly #channel: Socket
+  readonly #watchdog: Socket
+  #onProgress: Watching['onProgress']
+  #errors = ''
+  #showsErrors = false
+  #respond: (response: Response) => void = () => undefined
+
+  constructor(flags: readonly string[]) {
+    this.key = keyOf(flags)
+    const entry = fileURLToPath(new URL('./child.ts', import.meta.url))
+    const cache = module.getCompileCacheDir?.()
+    this.#child = spawn(process.execPath, [...flags, '--no-warnings', ...heapFlags, entry], {
+      stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'pipe'],
+      env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env },
+    })
+    const { 2: errors, [channelFd]: channel, [watchdogFd]: watchdog } = this.#child.stdio as unknown as Socket[]
+    if (!errors || !channel || !watchdog) throw new Error('the simulating process has no pipes')
+    this.#channel = channel
+    this.#watchdog = watchdog
+    watchdog.on('data', (lines) => this.#onProgress?.(Number(String(lines).trim().split('\n').at(-1))))
+    const read = frameReader<Response>()
+    channel.on('data', (chunk: Buffer) => {
+      const response = read(chunk)
+      if (response) this.#respond(response)
+    })
+    for (const socket of [channel, watchdog]) socket.on('error', () => undefined) // The exit of the process is reported.
+    errors.on('data', (chunk) => {
+      if (this.#showsErrors) process.stderr.write(chunk)
+      this.#errors = (this.#errors + chunk).slice(-3000)
+    })
+    this.#child.on('error', (error) => this.#respond({ refusal: `the simulating process did not start: ${error}` }))
+    this.#child.on('close', (code, signal) => {
+      this.isOpen = false
+      const refusal = `the simulating process ended with ${signal ?? `exit ${code}`}\n${this.#errors}`.trimEnd()
+      this.#respond({ refusal })
+    })
+    for (const handle of [errors, channel, watchdog, this.#child]) handle.unref()
+  }
+
+  async simulate(job: Omit<Job, 'knownLoops'>, watching: Watching): Promise<Simulated> {
+    this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
+    const response = await this.send({ ...job, knownLoops: [...knownLoops.values()] }, watching)
+    assert('run' in response)
+    if (response.loop) knownLoops.set(`${response.loop.file} ${response.loop.line}`, response.loop)
+    return response
+  }
+
+  /** Lets this process wait for another plan. */
+  release(): void {
+    idle.push(this)
+  }
+
+  async send(request: Request, { signal, keepsInterrupted, onProgress }: Watching): Promise<Response> {
+    const { seed } = 'plan' in request ? request.plan : request.responsesOf
+    this.hasCoverage ??= 'plan' in request && request.coversFunctions === true
+    let timer: NodeJS.Timeout | undefined
+    const interrupt = (): void => {
+      if (!keepsInterrupted) return this.close()
+      this.#watchdog.write('stop')
+      timer = setTimeout(() => this.close(), stopMs)
+    }
+    this.#onProgress = onProgress
+    signal?.addEventListener('abort', interrupt)
+    for (const handle of [this.#channel, this.#child]) handle.ref()
+    const response = await new Promise<Response>((resolve) => {
+      this.#respond = resolve
+      if (signal?.aborted) this.close()
+      else this.#channel.write(frameOf(request))
+    })
+    for (const handle of [this.#channel, this.#child]) handle.unref()
+    signal?.removeEventListener('abort', interrupt)
+    clearTimeout(timer)
+    this.#onProgress = undefined
+    if (isLast(response) || timer !== undefined) this.close()
+    if ('run' in response || 'findings' in response) return response
+    if (signal?.aborted) throw new Interrupted()
+    if ('usage' in response) throw new UsageError(response.usage)
+    throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`)
+  }
+
+  close(): void {
+    this.isOpen = false
+    this.#child.kill('SIGKILL')
+    this.#channel.destroy()
+    this.#watchdog.destroy()
+    this.#respond({ refusal: 'it was stopped' })
+  }
+}

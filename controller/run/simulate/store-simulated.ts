@@ -1,0 +1,100 @@
+/** Writes the directory of a simulated run. */
+
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { masked } from '../../../cluster/base/secrets.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { endOfRun } from '../../../results/report/page.ts'
+import { failureTimes } from '../../../results/store/messages.ts'
+import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
+import type { Environment } from '../../../results/store/run.ts'
+import { writeAtomically } from '../../../results/store/store.ts'
+import { writeReport } from '../../../results/summaries/of-run.ts'
+import { partsOf } from '../../planning/inputs/parts.ts'
+import { createDirectory, createHistory, type DirectoryOptions } from '../directory.ts'
+import { describeEnvironment } from '../environment.ts'
+import { revisionOf } from '../revision.ts'
+import { archiveOfLoaded, isMovable } from './kept-code/archive.ts'
+import { keep } from './kept-code/cache.ts'
+import type { OldCode } from './old-code.ts'
+import { runSimulated, type SimulatedRun } from './simulate.ts'
+
+interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
+  /** The run had this code instead of today's. */
+  readonly oldCode?: OldCode | undefined
+}
+
+export async function storeSimulated(
+  plan: Plan,
+  run: SimulatedRun,
+  options: StoreOptions,
+): Promise<{ dir: string; text: string }> {
+  const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
+  const { system, workload } = partsOf(plan)
+  const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
+  const definition = oldCode ? oldCode.run.environment.definition : system.fieldHashes
+  const environment = {
+    ...describeEnvironment('sim', repeat),
+    ...(revision && { revision }),
+    ...(definition && { definition }),
+    repeatsPlanFile,
+    ...(run.frozen && { hasFailedFast: true }),
+    ...(run.cutoff && { cutoff: run.cutoff }),
+    ...(run.logs && { fingerprint: run.digest }),
+    ...(run.cpuSeconds && { speed: Number((run.seconds / run.cpuSeconds).toPrecision(2)) }),
+    ...keptCode(plan, run, oldCode),
+  }
+  const stored = createDirectory(plan, environment, options)
+  if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
+  const history = createHistory(stored, plan, workload)
+  for (const event of run.history) history.add(event)
+  history.close()
+  const events = stored.eventsWriter()
+  for (const event of run.events) events.add(event)
+  events.close()
+  stored.writeEvidence(run.evidence)
+  stored.writeOutcome(run.outcome)
+  const { messages = [], outcome } = run.messages ? run : await recordedAgain(plan, run)
+  if (outcome !== run.outcome) stored.writeOutcome(outcome)
+  if (messages.length > 0) stored.writeMessages(messages)
+  if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
+  return { dir: stored.dir, text: writeReport(stored.dir) }
+}
+
+/** Puts the code of a failed run into the cache. */
+function keptCode(
+  { system }: Plan,
+  { openedFiles, outcome }: SimulatedRun,
+  oldCode: OldCode | undefined,
+): Pick<Environment, 'codeHash' | 'keepsCode'> {
+  const isKept = openedFiles !== undefined && isDefinitionFile(system.name) && isFailure(outcome.outcome)
+  const archive = oldCode?.archive ?? (isKept ? archiveOfLoaded(system, openedFiles) : undefined)
+  const codeHash = archive && keep(archive)
+  if (archive === undefined || codeHash === undefined) return {}
+  return { codeHash, ...((oldCode !== undefined || isMovable(archive, system)) && { keepsCode: true }) }
+}
+
+export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {
+  mkdirSync(dir, { recursive: true })
+  for (const [name, text] of Object.entries(logs)) writeAtomically(dir, `${name}.log`, masked(text))
+}
+
+/** Writes the plan as a file for `regressions/`. Nodes with a known bug must fail again, and correct nodes must be fixed. */
+function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }: Outcome): void {
+  const failure = { outcome, ...(invariant && { invariant: invariant.name }) }
+  const expect = plan.system.bug === undefined ? { outcome: 'valid' } : failure
+  const regression = { note: `${outcome} with seed ${plan.seed}: ${cause}`, plan, expect }
+  writeAtomically(dir, 'regression.json', `${JSON.stringify(regression, undefined, 2)}\n`)
+}
+
+/** Repeats a run that has not recorded its messages. They may add to its cause. */
+async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
+  const { outcome, events, startUs, frozen } = run
+  // An interrupted run has no time left for that.
+  if (outcome.outcome === 'valid' || run.isUnrepeated) return run
+  const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
+  const again = await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })
+  const { reproducer } = outcome
+  return { ...again, outcome: { ...again.outcome, ...(reproducer && { reproducer }) } }
+}

@@ -1,0 +1,42 @@
+/** Finds out whether the nodes of a definition can be simulated. */
+
+import { readable } from '../../../cluster/machine/processes/program-output.ts'
+import { remedyForRefusal } from '../../../cluster/runtimes/nodejs/remedies.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { NotSimulated } from '../../planning/inputs/parts.ts'
+import { runSimulated } from './simulate.ts'
+
+const trialMs = 3000
+
+/** Both are absent if the nodes have served requests. */
+export interface Trial {
+  /** What stands in the way of the simulation, as a clause. */
+  readonly why?: string
+  /** How a node has run wild. That is a result of the simulation, and no obstacle. */
+  readonly runaway?: string
+}
+
+/** Simulates a few seconds of a plan without faults, in two processes. */
+export async function trialOf({ scenarios, sweep, ...plan }: Plan): Promise<Trial> {
+  try {
+    const { history, outcome } = await runSimulated({ ...plan, faults: [], durationMs: trialMs }, { repeats: 'always' })
+    const runaway = outcome.problems?.find((problem) => problem.outcome === 'runaway')
+    if (runaway) return { runaway: readable(runaway.cause, 3000) }
+    // A store that needs a server outside its definition starts, but serves nothing.
+    const works = outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok')
+    return works ? {} : { why: `in simulation, ${readable(outcome.cause, 3000)}` }
+  } catch (error) {
+    if (error instanceof NotSimulated) return { why: error.why }
+    throw error
+  }
+}
+
+export async function whyNotSimulated(plan: Plan): Promise<string | undefined> {
+  return (await trialOf(plan)).why
+}
+
+/** Adds the way to remove an obstacle, if one is known. */
+export function withRemedy(why: string): string {
+  const remedy = remedyForRefusal(why)
+  return remedy === undefined ? why : `${why}. To simulate, ${remedy}`
+}
