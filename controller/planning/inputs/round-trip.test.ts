@@ -27,8 +27,8 @@ const machines: FailedTrials[] = [{}, noStrace, noNamespaces, { ...noStrace, ...
 const example = './docs/example/raft.yaml'
 const usersSystems = [
   example,
-  './controller/fixtures/stores/forgetful.yaml',
-  './controller/planner/v1/fixtures/own-faults.yaml',
+  './controller/tests/fixtures/stores/forgetful.yaml',
+  './controller/planning/planner/v1/fixtures/own-faults.yaml',
 ]
 const seeds = [
   'v2-plain-1',

@@ -10,7 +10,7 @@ import { killAll, processesOf } from '../fixtures/launch.ts'
 
 /** Simulates a full disk: `ulimit` limits the size of files in KiB, for the controller and its nodes. */
 const cwd = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-full-')))
-const launcher = join(import.meta.dirname, '../..', 'launch.js')
+const launcher = join(import.meta.dirname, '../../launch.js')
 afterAll(() => {
   killAll(cwd)
   rmSync(cwd, { recursive: true })

@@ -11,7 +11,7 @@ import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
 import { shellCommands } from '../../../scripts/shell-commands.ts'
 import { version } from '../../run/environment.ts'
 
-const root = join(import.meta.dirname, '../..', '../..')
+const root = join(import.meta.dirname, '../../..')
 const scratch = mkdtempSync(join(tmpdir(), 'faultline-getting-started-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
 
