@@ -18,8 +18,6 @@ const holderOf = (self: Process | undefined): object => (self?.options.program ?
 const added: Added[] = []
 const exitCodes = new WeakMap<object, typeof process.exitCode>()
 let shown = tester
-/** Most programs never set one, which saves time at each switch. */
-let hasExitCodes = false
 
 /** Catches each way to add a property to `globalThis` or `process`. */
 export function separateProperties(): void {
@@ -44,12 +42,8 @@ export function separateProperties(): void {
 export function showPropertiesOf(self: Process | undefined): void {
   const holder = holderOf(self)
   if (holder === shown) return
-  const { exitCode } = process
-  hasExitCodes ||= exitCode !== undefined
-  if (hasExitCodes) {
-    exitCodes.set(shown, exitCode)
-    process.exitCode = exitCodes.get(holder)
-  }
+  exitCodes.set(shown, process.exitCode)
+  process.exitCode = exitCodes.get(holder)
   for (const { owner, key, accessor, byHolder } of added) {
     if (!Object.hasOwn(owner, key)) {
       byHolder.delete(shown) // That program may have deleted it.

@@ -172,10 +172,9 @@ class TcpHandle implements Resource {
 
   #emitRead(lengthOrError: number, bytes?: Buffer): void {
     streams.streamBaseState[streams.kReadBytesOrError] = lengthOrError
-    // As in Node.js, each read of a program has its own memory. Programs rely on that when they use `chunk.buffer`.
-    const chunk = bytes && this.owner.options.program ? new Uint8Array(bytes) : bytes
-    streams.streamBaseState[streams.kArrayBufferOffset] = chunk?.byteOffset ?? 0
-    this.#userBuffer = this.onread(chunk?.buffer) ?? this.#userBuffer
+    streams.streamBaseState[streams.kArrayBufferOffset] = 0
+    // As in Node.js, each read has its own memory. Programs rely on that when they use `chunk.buffer`.
+    this.#userBuffer = this.onread(bytes && new Uint8Array(bytes).buffer) ?? this.#userBuffer
   }
 
   writeBuffer(_request: Request, bytes: Uint8Array): number {
