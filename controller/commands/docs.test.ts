@@ -68,6 +68,15 @@ test.each(Object.entries(commands))('the help of %s has few flags, or common one
 })
 
 test.each([
+  ['nightly', '--time', /default: random, usually 20 or 30/],
+  ['nightly', '--op-timeout', /default: random, usually 150, 300 or 1000/],
+  ['campaign', '--op-timeout', /default: 1000, .*; with --for, random/],
+])('the help of %s says that %s is drawn', async (name, flag, expected) => {
+  const { options } = await commands[name]!.load()
+  expect(options.find(({ long }) => long === flag)?.description).toMatch(expected)
+})
+
+test.each([
   ['../README.md', 'raft.yaml'],
   ['your-system.md', 'store.yaml'],
 ])('docs/%s shows example/%s as it is', (shownIn, name) => {

@@ -35,19 +35,29 @@ export interface SetupOptions {
   readonly root: string
 }
 
-/**
- * Adds the settings of a run, except workload, faults and seed. If an option is not given, a bug may set its own value,
- * and a swarm draws most of them.
- */
-export function addSetup(command: Command, { isSwarm = false } = {}): Command {
-  const usually = (text: string): string => `(default: ${isSwarm ? 'random; with --plain, ' : ''}${text})`
+/** When a command draws the settings that are not given. */
+type Drawing = 'never' | 'always' | 'with --for' | 'without --plain'
+
+/** Adds the settings of a run, except workload, faults and seed. If an option is not given, a bug may set its own value. */
+export function addSetup(command: Command, drawing: Drawing = 'never'): Command {
+  /** `drawn` describes the values that a campaign draws instead of the `plain` default. */
+  const usually = (plain: string, drawn?: string): string => {
+    if (drawing === 'without --plain') return `(default: random; with --plain, ${plain})`
+    if (drawing === 'never' || drawn === undefined) return `(default: ${plain})`
+    if (drawing === 'always') return `(default: random, ${drawn}, unless set by the system)`
+    return `(default: ${plain}; with --for, random, ${drawn})`
+  }
   return command
     .option('--system <name>', `system under test: a built-in name or a definition file (default: ${defaults.system})`)
-    .option('--nodes <n>', `number of nodes ${usually('set by the system or bug; 5 for raft-kv')}`, whole(0))
+    .option(
+      '--nodes <n>',
+      `number of nodes ${usually('set by the system or bug; 5 for raft-kv', 'usually 3 or 5')}`,
+      whole(0),
+    )
     .option('--clients <n>', `number of concurrent clients ${usually(`${defaults.clients}`)}`, whole(1))
     .option(
       '--time <s>',
-      `duration of the workload, in seconds ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`)}`,
+      `duration of the workload, in seconds ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`, 'usually 20 or 30')}`,
       above0(longestMs / 1000),
     )
     .option(
@@ -64,7 +74,7 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
     .addOption(assignments('--with', 'set a workload option; repeatable, see `npx faultline list`'))
     .option(
       '--op-timeout <ms>',
-      `timeout of each operation, after which it is indeterminate ${usually(`${defaults.opTimeoutMs}, unless set by the system`)}`,
+      `timeout of each operation, after which it is indeterminate ${usually(`${defaults.opTimeoutMs}, unless set by the system`, 'usually 150, 300 or 1000')}`,
       above0(longestMs),
     )
     .option(
@@ -149,11 +159,11 @@ export interface CampaignOptions extends SetupOptions {
 }
 
 /** Adds the options of many runs, real or simulated, and those of each run. */
-export function addCampaign(command: Command, setup?: { isSwarm: boolean }): Command {
+export function addCampaign(command: Command, drawing: Drawing): Command {
   command
     .option(
       '--first-seed <seed>',
-      `first of the consecutive seeds${setup ? '' : '; a new one if --for is given without --seeds'}`,
+      `first of the consecutive seeds${drawing === 'with --for' ? '; a new one if --for is given without --seeds' : ''}`,
       countedSeed,
       firstSeed,
     )
@@ -163,7 +173,7 @@ export function addCampaign(command: Command, setup?: { isSwarm: boolean }): Com
       duration,
     )
     .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
-  return addSetup(addDatabase(command), setup)
+  return addSetup(addDatabase(command), drawing)
 }
 
 export function addDatabase(command: Command): Command {

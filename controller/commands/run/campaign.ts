@@ -63,7 +63,7 @@ export function campaignCommand(): Command {
     .option('--bug <name>', 'enable a known bug (default: none)')
     .addOption(jobsOption())
     .option('--resume <dir>', 'resume a campaign with its stored settings (default: a new campaign)')
-  return addCampaign(addChanges(command, 'with --for, in a third of the runs')).action(
+  return addCampaign(addChanges(command, 'with --for, in a third of the runs'), 'with --for').action(
     async (options: CampaignCommandOptions) => {
       const isNew = isOpenEnded(options) && command.getOptionValueSource('firstSeed') === 'default'
       process.exitCode = await campaign(isNew ? { ...options, firstSeed: seedOfNow() } : options)

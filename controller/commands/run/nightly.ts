@@ -62,10 +62,12 @@ export function nightlyCommand(): Command {
     .addOption(workloadsOption())
     .addOption(limitOption('stored runs and nightly campaigns'))
     .addOption(jobsOption(', and of threads that simulate'))
-  return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
-    const obstacle = obstacleToProcesses()
-    process.exitCode = await (obstacle ? simulatedNightly(options, obstacle) : nightly(options))
-  })
+  return addSetup(addDatabase(addChanges(command, 'in some of the runs')), 'always').action(
+    async (options: NightlyOptions) => {
+      const obstacle = obstacleToProcesses()
+      process.exitCode = await (obstacle ? simulatedNightly(options, obstacle) : nightly(options))
+    },
+  )
 }
 
 async function nightly(options: NightlyOptions): Promise<number> {

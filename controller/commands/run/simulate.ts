@@ -111,7 +111,7 @@ export function simulateCommand(): Command {
       'enable a known bug, with the options that expose it; each seed picks one from a comma-separated list (default: none)',
     )
   addChanges(command, 'in some of the runs, unless --bug or --plain is given')
-  return addCampaign(command, { isSwarm: true }).action(async (options: SimulateOptions) => {
+  return addCampaign(command, 'without --plain').action(async (options: SimulateOptions) => {
     const isOne = options.seed !== undefined || options.plan !== undefined
     if (!isOne && options.trace) throw needsOne('--trace, --from or --until', '--trace')
     if (!isOne && options.failFast) throw needsOne('--fail-fast')
