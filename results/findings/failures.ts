@@ -16,7 +16,7 @@ import { failureNamed, formerSignatureOf, signatureOf, systemWord } from './sign
 export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   /** Names the cause: `raft-kv/illegal/election-safety`. It does not depend on seed, version or workload. */
   readonly signature: string
-  /** The signature in releases up to 0.2.0, which named the anomaly. Absent if that is the same. */
+  /** Names the symptom instead of the cause: `raft-kv/illegal/stale-read`. Absent if that is the same. */
   readonly formerSignature?: string
   /** Another signature that fits all its problems. */
   readonly alias?: string

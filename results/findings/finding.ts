@@ -18,8 +18,8 @@ export interface Finding {
   /** The signature and the outcome of its worst runs. */
   readonly signature: string
   readonly outcome: OutcomeName
-  /** Absent if a release up to 0.2.0 has stored the finding. It then keeps the failures with the anomaly in its name. */
-  readonly isByCause?: boolean
+  /** The signature names a symptom, such as `stale-read`, and stands for all causes of it. Default: it names one cause. */
+  readonly isBySymptom?: boolean
   /** Present if its bug is fixed, and a later bug has taken its name: that name, which its failures still have. */
   readonly originalSignature?: string
   /** The campaigns that looked for it, oldest first. */
@@ -34,6 +34,9 @@ export interface Finding {
   /** Present if its reproducer was simulated, and a campaign has looked for it on real processes. Removed like `issue`. */
   readonly confirmation?: Confirmation
 }
+
+/** Decides which failures are a finding's own. See `isOwn`. */
+export type FindingName = Pick<Finding, 'signature' | 'isBySymptom'>
 
 export interface Confirmation {
   /** The last campaign that has looked for it. */

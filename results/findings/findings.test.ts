@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
@@ -158,6 +158,18 @@ test('stored findings are read again, and a damaged file is reported', () => {
   } finally {
     rmSync(root, { recursive: true })
   }
+})
+
+test('a finding without the mark of a cause is read as one of a symptom, and each is written as it was', () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-findings-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const file = join(root, 'findings.json')
+  const [first, second] = findingsOf(night('one', [stale], ['raft-kv/stuck']), [])
+  const findings = [first, { ...second, isByCause: true }]
+  writeFileSync(file, JSON.stringify({ 'faultline-findings': 1, findings }))
+  expect(readFindings(root)).toEqual([{ ...first, isBySymptom: true }, second])
+  record(root, { type: 'deleted', signature: 'other/stuck' })
+  expect(JSON.parse(readFileSync(file, 'utf8')).findings).toEqual(findings)
 })
 
 test.each<[Trait[][], string]>([

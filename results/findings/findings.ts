@@ -67,9 +67,9 @@ export function isSeen({ sightings }: Finding): boolean {
   return Boolean(sightings.at(-1)?.hits)
 }
 
-/** Whether only this campaign has seen the finding, and no issue refers to it. */
-export function isProvisional({ isByCause, issue, sightings }: Finding, campaign: string): boolean {
-  return isByCause === true && issue === undefined && sightings.every((each) => each.campaign === campaign)
+/** Whether only this campaign has seen the cause of the finding, and no issue refers to it. */
+export function isProvisional({ isBySymptom, issue, sightings }: Finding, campaign: string): boolean {
+  return !isBySymptom && issue === undefined && sightings.every((each) => each.campaign === campaign)
 }
 
 function seenFinding(group: Group, stored: Finding | undefined, campaign: CampaignRuns): Finding | undefined {
@@ -108,7 +108,7 @@ function continued(
   { campaign, hits }: Pick<Sighting, 'campaign' | 'hits'>,
 ): Finding | undefined {
   if (now === undefined) return stored
-  if (stored === undefined) return { ...now, isByCause: true, sightings: [] }
+  if (stored === undefined) return { ...now, sightings: [] }
   const others = withoutCampaign(stored, campaign)
   const counted = stored.sightings.find((each) => each.campaign === campaign)?.hits ?? 0
   // A campaign that only counts its failures from before the fix again does not bring the finding back.
@@ -120,13 +120,13 @@ function continued(
 
 /** Returns `undefined` if all runs of the group have only joined causes. */
 function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined): Named | undefined {
-  const own = members.filter(({ failures }) => isOwn(failures[0], stored ?? { signature: cause, isByCause: true }))
+  const own = members.filter(({ failures }) => isOwn(failures[0], stored ?? { signature: cause }))
   if (own.length === 0) return undefined
   const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
   const { signature, formerSignature = signature, outcome } = failures[0]
-  const older = isAmong(signature, [cause]) ? cause : formerSignature
+  const kept = isAmong(signature, [cause]) ? cause : formerSignature
   return {
-    signature: causeOf(signature) === cause ? signature : older,
+    signature: causeOf(signature) === cause ? signature : kept,
     outcome,
     example: exampleIn(run, failures[0]),
   }

@@ -8,6 +8,7 @@ import type { CampaignRun, Finding } from './finding.ts'
 import { findingCalled, findingsOf, withSighting } from './findings.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
+import { translatedFinding } from './older-releases.ts'
 import { isOpen, kindsText, otherTexts, rowOf, symptomsText } from './rows.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
@@ -264,7 +265,7 @@ describe('a known issue', () => {
   })
 
   test('of an older release keeps its name and its anomaly, but explains no other failure', () => {
-    const { isByCause: _isByCause, ...stored } = campaign('a', [[stale]])[0]!
+    const stored = translatedFinding(campaign('a', [[stale]])[0]!)
     const old = { ...stored, signature: 'x/illegal/stale-read', issue: { name: '1', workloads: ['register'] } }
     const runs = [[stale], [anomaly('stale read', 1, 'power-cut')], [stale, panic]]
     const findings = campaign('b', runs, [old])

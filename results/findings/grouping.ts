@@ -6,7 +6,7 @@
 
 import { causeOf, findingNamed, isAmong } from './causes.ts'
 import type { RunFailure } from './failures.ts'
-import type { CampaignRun, Finding } from './finding.ts'
+import type { CampaignRun, Finding, FindingName } from './finding.ts'
 import { mayAllBe } from './origins.ts'
 import { deepestFirst, type Failure, isVague, relate } from './relation.ts'
 import { failureNamed } from './signatures.ts'
@@ -50,7 +50,7 @@ const enoughRuns = 10
 export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]): Group[] {
   const all = runs.flatMap((run) =>
     failuresIn(run).map((failure) => {
-      const { signature } = known.find((finding) => hasOlderName(failure, finding)) ?? failure
+      const { signature } = known.find((finding) => takesOver(failure, finding)) ?? failure
       return { run, failure, cause: causeOf(signature) }
     }),
   )
@@ -159,27 +159,21 @@ export function failuresIn({ failures, outcome, signature }: CampaignRun): reado
 export function findingOf(failure: RunFailure, findings: readonly Finding[]): Finding | undefined {
   const cause = causeOf(failure.signature)
   return (
-    findings.find((finding) => hasOlderName(failure, finding)) ??
+    findings.find((finding) => takesOver(failure, finding)) ??
     findings.find((finding) => isOwn(failure, finding)) ??
     findings.find(({ sightings }) => sightings.at(-1)?.joined?.[cause] !== undefined) ??
     findings.find((finding) => isAmong(cause, joinedCauses(finding)))
   )
 }
 
-/** Whether the finding keeps this failure under the name that an older release gave it. */
-function hasOlderName(failure: RunFailure, finding: Finding): boolean {
-  return isOwn(failure, finding) && (!finding.isByCause || causeOf(finding.signature) !== causeOf(failure.signature))
+/** Whether the finding has a more general name for this failure. It then comes before a finding of the exact cause. */
+function takesOver(failure: RunFailure, finding: Finding): boolean {
+  return isOwn(failure, finding) && (finding.isBySymptom || causeOf(finding.signature) !== causeOf(failure.signature))
 }
 
-/**
- * Whether a failure has the cause after which a finding is named. A finding of an older release keeps its anomaly, or all
- * its kinds of stall.
- */
-export function isOwn(
-  { formerSignature, signature }: RunFailure,
-  finding: Pick<Finding, 'signature' | 'isByCause'>,
-): boolean {
-  const names = finding.isByCause || formerSignature === undefined ? [signature] : [signature, formerSignature]
+/** Whether a failure has the cause or symptom after which a finding is named. A general stall stands for all its kinds. */
+export function isOwn({ formerSignature, signature }: RunFailure, finding: FindingName): boolean {
+  const names = finding.isBySymptom && formerSignature !== undefined ? [signature, formerSignature] : [signature]
   return names.some((name) => isAmong(name, [finding.signature]))
 }
 
@@ -190,13 +184,13 @@ export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
 
 /**
  * Of the failures that a run adds to a finding, those that its known issue must list. A missing write, a wrong read or a
- * failed recovery beside the finding's own cause is only a symptom. So was each anomaly in older releases.
+ * failed recovery beside the finding's own cause is only a symptom. A finding by symptom tolerates any anomaly beside it.
  */
 export function joinedIn(failures: readonly RunFailure[], finding: Finding): RunFailure[] {
   const joined = failures.filter((failure) => !isOwn(failure, finding))
   return joined.length === failures.length
     ? joined
-    : joined.filter(({ layer }) => finding.isByCause && layer === 'anomaly')
+    : joined.filter(({ layer }) => !finding.isBySymptom && layer === 'anomaly')
 }
 
 /** The causes that campaigns have joined to a finding since it was last gone. */

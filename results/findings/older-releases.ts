@@ -29,10 +29,21 @@ function withSeedNumber(run: CampaignRun): CampaignRun {
   return run.repeat === undefined ? run : { seedNumber: Number(/\d+$/.exec(run.id)?.[0] ?? 0), ...run }
 }
 
-export function translatedFinding(finding: Finding): Finding {
+/** In `findings.json`, a finding of one cause has a mark. Releases up to 0.2.0 named all findings after their symptoms. */
+export interface StoredFinding extends Omit<Finding, 'isBySymptom'> {
+  readonly isByCause?: boolean
+}
+
+/** Undoes `translatedFinding` as far as the file needs it. */
+export function storedFinding({ isBySymptom, ...finding }: Finding): StoredFinding {
+  return isBySymptom ? finding : { ...finding, isByCause: true }
+}
+
+export function translatedFinding({ isByCause, ...finding }: StoredFinding): Finding {
   const { example, outcome, sightings, signature } = finding
   return {
     ...finding,
+    ...(!isByCause && { isBySymptom: true }),
     example: { ...example, ...headlineIn({ ...example, outcome, signature }) },
     sightings: sightings.map(translatedSighting),
   }

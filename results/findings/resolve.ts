@@ -8,7 +8,7 @@ import { type Problem, problemsOf } from '../store/problems.ts'
 import { files, type LoadedRun } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
 import { focusedOn } from './failures.ts'
-import type { Finding } from './finding.ts'
+import type { Finding, FindingName } from './finding.ts'
 import { findingCalled } from './findings.ts'
 import { isOwn } from './grouping.ts'
 import { readFindings } from './store.ts'
@@ -45,7 +45,7 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
 }
 
 /** The run with the failure of this finding as its headline. A run can have several failures. */
-export function headedBy(finding: Pick<Finding, 'signature' | 'isByCause'>, run: LoadedRun): LoadedRun {
+export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   const { outcome, plan } = run
   const focused = outcome && focusedOn(plan.system.name, outcome, (failure) => isOwn(failure, finding))
   if (focused === undefined || focused === outcome) return run

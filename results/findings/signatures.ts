@@ -55,8 +55,8 @@ const sameCause: Readonly<Record<string, string>> = {
 } satisfies Partial<Record<KnownKind, KnownKind>>
 
 /**
- * The signature that releases up to 0.2.0 gave to a run: system, outcome, and the first broken invariant, or else the kind
- * of anomaly. Their findings and known issues have these names. They knew only the invariants of an audit.
+ * The signature of a run's symptom: system, outcome, and the first invariant that an audit found broken, or else the kind
+ * of anomaly. Stored findings and known issues have these names, so the rule must not change.
  */
 export function formerSignatureOf(system: string, { outcome, invariant, invariants = [], anomaly }: Facts): string {
   const audited = [invariant, ...invariants].find((each) => outcome === 'invariant' || !each?.isFromEvents)

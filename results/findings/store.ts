@@ -9,7 +9,7 @@ import { writeAtomically } from '../store/store.ts'
 import type { Finding } from './finding.ts'
 import { apply, type FindingEvent } from './life-cycle.ts'
 import { oneForEachCause } from './older-duplicates.ts'
-import { translatedFinding } from './older-releases.ts'
+import { type StoredFinding, storedFinding, translatedFinding } from './older-releases.ts'
 
 const findingsFile = 'findings.json'
 const version = 1
@@ -51,7 +51,7 @@ export function record(root: string, ...events: readonly FindingEvent[]): readon
   const unlock = lockDirectory(root, lockMs)
   try {
     const findings = events.reduce(apply, readFindings(root)).toSorted((a, b) => (a.signature < b.signature ? -1 : 1))
-    const text = JSON.stringify({ 'faultline-findings': version, findings }, undefined, 2)
+    const text = JSON.stringify({ 'faultline-findings': version, findings: findings.map(storedFinding) }, undefined, 2)
     writeAtomically(root, findingsFile, `${text}\n`)
     return findings
   } finally {
@@ -60,6 +60,6 @@ export function record(root: string, ...events: readonly FindingEvent[]): readon
 }
 
 /** Checks the version only, as no one else writes this file. */
-function isStored(value: unknown): value is { readonly findings: readonly Finding[] } {
+function isStored(value: unknown): value is { readonly findings: readonly StoredFinding[] } {
   return isFields(value) && value['faultline-findings'] === version && Array.isArray(value.findings)
 }

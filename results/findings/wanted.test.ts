@@ -37,12 +37,12 @@ test('a read that is only behind is no symptom of a missing write', () => {
 })
 
 test('the failure of another stored finding is no hit', () => {
-  const other: Finding = { ...stale, isByCause: true, sightings: [], example: { mode: 'sim', cause: '' } }
+  const other: Finding = { ...stale, sightings: [], example: { mode: 'sim', cause: '' } }
   expect(shows(stale, soughtOf(missing, [other]).finding)).toBe(false)
 })
 
 test('another stored finding is no symptom of a failure that needs no fault', () => {
-  const other: Finding = { ...stale, isByCause: true, sightings: [], example: { mode: 'sim', cause: '' } }
+  const other: Finding = { ...stale, sightings: [], example: { mode: 'sim', cause: '' } }
   const early = { ...missing, isBeforeFaults: true, explains: [stale.signature] }
   expect([[], [other]].map((stored) => shows(stale, soughtOf(early, stored).finding))).toEqual([true, false])
 })

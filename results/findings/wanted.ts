@@ -2,13 +2,13 @@
 
 import { causeOf, causesOf, isAmong, isWorse } from './causes.ts'
 import { kindsOf, type RunFailure } from './failures.ts'
-import type { Finding } from './finding.ts'
+import type { Finding, FindingName } from './finding.ts'
 import { findingOf, isOwn, joinedCauses } from './grouping.ts'
 import { isVague, type Layer, type Relation, relate } from './relation.ts'
 import { failureNamed } from './signatures.ts'
 
 /** A finding, which no campaign needs to have stored. */
-export interface Wanted extends Pick<Finding, 'signature' | 'sightings' | 'isByCause'> {
+export interface Wanted extends FindingName, Pick<Finding, 'sightings'> {
   /** The signatures that the symptoms of one run have without the evidence of their cause. */
   readonly symptomSignatures?: readonly string[]
   /** The layer of a failure that needs faults. Its bug may leave evidence in a deeper or shallower layer next time. */
@@ -31,8 +31,12 @@ export interface Sought {
 
 export function soughtOf(failure: RunFailure, findings: readonly Finding[] = []): Sought {
   const { signature, formerSignature, explains, isBeforeFaults, layer } = failure
-  // If only the anomaly is known, as in runs of older releases, each run with that anomaly shows it.
-  const finding = findingOf(failure, findings) ?? { signature, sightings: [], isByCause: formerSignature !== undefined }
+  // If only the anomaly is known, each run with that anomaly shows it.
+  const finding = findingOf(failure, findings) ?? {
+    signature,
+    sightings: [],
+    isBySymptom: formerSignature === undefined,
+  }
   const symptomSignatures = [...explains, formerSignature ?? signature]
   const otherCauses = findings
     .filter((other) => other !== finding)
@@ -43,7 +47,7 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
 
 /** A finding of which only the name is known. */
 export function wantedNamed(signature: string): Wanted {
-  return { signature, sightings: [], isByCause: true }
+  return { signature, sightings: [] }
 }
 
 /**

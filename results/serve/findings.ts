@@ -77,7 +77,7 @@ function shownNow(finding: Finding, root: string, summaryOf: SummaryOf): ShownFi
     const startedAt = each.startedAt ?? (dated.includes(each) ? summaryOf(each.campaign)?.startedAt : undefined)
     return startedAt === undefined ? each : { ...each, startedAt }
   })
-  return { row: rowOf(finding, root), isByCause: finding.isByCause === true, sightings, runs: [] }
+  return { row: rowOf(finding, root), name: finding, sightings, runs: [] }
 }
 
 /** Reads each summary once, because that of a nightly campaign is large. */

@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { causeOf, findingNamed, isAmong } from '../findings/causes.ts'
-import type { CampaignRun, Finding, Sighting } from '../findings/finding.ts'
+import type { CampaignRun, Finding, FindingName, Sighting } from '../findings/finding.ts'
 import { headedBy } from '../findings/resolve.ts'
 import type { FindingRow } from '../findings/rows.ts'
 import { type Headline, headlineOf } from '../report/headline/headline.ts'
@@ -16,7 +16,7 @@ import type { CampaignSummary } from '../summaries/of-campaign.ts'
 
 export interface ShownFinding {
   readonly row: FindingRow
-  readonly isByCause: boolean
+  readonly name: FindingName
   /** Oldest first. The last one is that of `row`. */
   readonly sightings: readonly Sighting[]
   /** Its runs in the last campaign that saw it. */
@@ -26,9 +26,14 @@ export interface ShownFinding {
 /** The findings as a campaign saw them: those that are new or back first, and otherwise by importance. */
 export function shownFindings(summary: CampaignSummary, stored: readonly Finding[]): ShownFinding[] {
   return (summary.findings ?? []).toSorted(newFirst).map((row) => {
-    const { sightings: all = [], isByCause = false } = findingNamed(stored, row.signature) ?? {}
+    // Without the stored finding, the name may stand for a cause or a symptom.
+    const { sightings: all, isBySymptom = false } = findingNamed(stored, row.signature) ?? {
+      sightings: [],
+      isBySymptom: true,
+    }
+    const name = { signature: row.signature, isBySymptom }
     const at = all.findIndex(({ campaign }) => campaign === row.campaign)
-    return { row, isByCause, sightings: [...all.slice(0, Math.max(at, 0)), row], runs: runsOf(row.signature, summary) }
+    return { row, name, sightings: [...all.slice(0, Math.max(at, 0)), row], runs: runsOf(row.signature, summary) }
   })
 }
 
@@ -81,13 +86,13 @@ export interface Excerpt extends Headline {
 const maxFileBytes = 32e6
 
 /** Returns `undefined` if the reproducer is removed, damaged or very long. The page then has only its stored sentences. */
-export function readExcerpt({ row, isByCause }: ShownFinding, root: string): Excerpt | undefined {
+export function readExcerpt({ row, name }: ShownFinding, root: string): Excerpt | undefined {
   if (!hasDirectory(root, runName(row))) return undefined
   const dir = join(root, runName(row))
   try {
     const found = Object.values(files).flatMap((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) ?? [])
     if (found.some((file) => !file.isFile() || file.size > maxFileBytes)) return undefined
-    const run = headedBy({ signature: row.signature, isByCause }, readRun(dir))
+    const run = headedBy(name, readRun(dir))
     if (run.outcome === undefined) return undefined
     return {
       ...headlineOf(run.outcome),

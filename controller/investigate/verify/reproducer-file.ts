@@ -63,7 +63,8 @@ export function readReproducer(file: string): Reproducer {
   if (problem !== undefined || !isPlan(plan)) throw wrong(problem ?? 'it has no plan')
   if (keepsSeed && mode === 'sim') throw wrong('keepsSeed, with which all simulated tries would be the same')
   return {
-    finding: { signature: finding, sightings: [] },
+    // The file does not say whether the name stands for a cause or a symptom.
+    finding: { signature: finding, isBySymptom: true, sightings: [] },
     title,
     mode,
     keepsSeed,

@@ -143,7 +143,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
   const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
   return {
-    finding: { ...sought?.finding, ...finding },
+    finding: { ...sought?.finding, isBySymptom: false, ...finding },
     title,
     mode,
     plan,

@@ -30,7 +30,7 @@ const lostWrite = failing({
 const signature = 'raft-kv/invariant/election-safety'
 const missingWrite = 'raft-kv/illegal/missing-write'
 const reproducer: Reproducer = {
-  finding: { signature, sightings: [], layer: 'rule', isByCause: true },
+  finding: { signature, sightings: [], layer: 'rule' },
   ...{ title: 'Two leaders', mode: 'real', plan: planOf({ seed: 'v2-plain-1', faults: ['kill'], durationMs: 3_000 }) },
   ...{ keepsSeed: false, faults: ['kill'], operations: 1_000, rate: { hits: 4, tries: 5 } },
 }
@@ -118,7 +118,7 @@ test.each<[string, string, FakeOutcome[]]>([
 })
 
 test('the named failure also counts as a symptom, and the answer points to the failure before it', async () => {
-  const finding = { signature: missingWrite, sightings: [], layer: 'write', isByCause: true } as const
+  const finding = { signature: missingWrite, sightings: [], layer: 'write' } as const
   expect(await verified([both], { finding })).toMatch(
     /^still failing: .*only after another failure, which may cause it/s,
   )
