@@ -2,9 +2,7 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { UsageError } from '../../cluster/base/usage.ts'
 import { findingNamed, isAmong } from '../../results/findings/causes.ts'
-import type { RunFailure } from '../../results/findings/failures.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { failuresIn, findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
@@ -12,31 +10,24 @@ import { failsOften, runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/report/wording/html.ts'
-import { readWithoutHistory } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
-import { passesNeeded } from '../investigate/shrink/chance.ts'
-import { exampleOf, realExample, simulatedExample } from '../investigate/shrink/example.ts'
-import type { Shrunk } from '../investigate/shrink/shrink.ts'
-import { failedTryOf, keepingOthers, type Trials, tryPlans } from '../investigate/try-plans.ts'
-import { drawnFrom, hasKind } from '../investigate/verify/comparison.ts'
-import type { Made } from '../investigate/verify/experiments.ts'
-import { judged } from '../investigate/verify/judged.ts'
+import { exampleFrom, exampleOf, type Found } from '../investigate/shrink/example.ts'
+import { keepingOthers, type Trials } from '../investigate/try-plans.ts'
 import { hasMoved } from '../investigate/verify/next.ts'
-import { lastSeedOf, planOfTry, randomSeed } from '../investigate/verify/plans.ts'
+import { isOutdated, measuredIn } from '../investigate/verify/other-failures.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
-import type { OtherFailure, Verification } from '../investigate/verify/verify.ts'
+import type { Verification } from '../investigate/verify/verify.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { relocated } from '../planning/inputs/relocate.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import { asWord } from '../run/parallel/planned-run.ts'
-import { runSimulated, type SimulatedRun } from '../run/simulate/simulate.ts'
 
 /** Collects the new findings that the tries of another one show. */
 export class OtherFindings {
   /** For `Trials`. Keeps the first run of each. */
   readonly isKept: (finished: FinishedRun) => boolean
   readonly #root: string
-  readonly #found: Failed[] = []
+  readonly #found: Found[] = []
 
   constructor(root: string, wanted: Wanted, print: (text: string) => void) {
     this.#root = root
@@ -57,17 +48,12 @@ export class OtherFindings {
   }
 }
 
-interface Failed {
-  readonly finished: FinishedRun
-  readonly failure: RunFailure
-}
-
 /**
  * Stores a failure that no campaign has seen as a new finding. A known finding gets the reproducer if it is better.
  * Returns the reproducer that the finding has now.
  */
 export function storeExample(
-  { finished: { plan, run }, failure }: Failed,
+  { finished: { plan, run }, failure }: Found,
   example: Example,
   { root, campaign }: { root: string; campaign: string },
 ): Example {
@@ -174,42 +160,6 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
   return found.flatMap((signature) => findingNamed(stored, signature) ?? [])
 }
 
-/** The most passes after which a reproducer counts as outdated. A rare one may only have been lucky. */
-const mostRechecks = 8
-
-/**
- * Whether a confirmed fix has also made the simulated reproducer of a remaining failure pass. Two bugs can have one name,
- * and the next call would then prove the fix of the wrong one.
- */
-async function isOutdated(finding: Finding, verification: Verification, afterwards: Afterwards): Promise<boolean> {
-  const { answer, changes, mode, now, plan, used } = verification
-  const own = reproducerOfFinding(afterwards.trials.root, finding)
-  if (answer !== 'fixed' || Object.keys(changes).length > 0 || mode === 'real' || own?.mode !== mode) return false
-  const hasJustFailed =
-    idOf({ ...own, finding: used.finding }) === plan.id &&
-    drawnFrom(now, plan.id).some((each) => hasKind(each, finding.signature))
-  // The finding may stem from a definition that has moved since.
-  if (hasJustFailed || own.plan.system.name !== used.plan.system.name) return false
-  const times = Math.min(mostRechecks, own.rate?.hits ? passesNeeded(own.rate) : mostRechecks)
-  const seeds = [lastSeedOf(own.plan), ...Array.from({ length: times - 1 }, randomSeed)]
-  try {
-    const { hits, tries } = await tryPlans(
-      seeds.map((seed) => planOfTry(own, {}, seed)),
-      { ...afterwards.trials, mode, isKept: () => false },
-      {
-        forMs: afterwards.forMs,
-        isHit: (finished) => judged(own, finished).result !== 'passed',
-        isOver: (tried) => tried.hits.length > 0,
-      },
-    )
-    return hits.length === 0 && tries === times
-  } catch (error) {
-    // The plan may need an operation or a fault that the definition no longer has.
-    if (error instanceof UsageError) return false
-    throw error
-  }
-}
-
 /** Removes the real tries of other failures that no finding has taken as its reproducer. */
 export function removeUncited(root: string, { failure, others }: Verification): void {
   const needed = [...runsOf(readFindings(root)), basename(failure?.run.dir ?? '')]
@@ -219,35 +169,4 @@ export function removeUncited(root: string, { failure, others }: Verification): 
 
 function verifyName(): string {
   return `verify ${new Date().toISOString()}`
-}
-
-/** The try itself was chosen because it failed, so it is no part of the rate. */
-function measuredIn({ now, plan, used }: Verification, { failure, made }: OtherFailure): Shrunk | undefined {
-  const drawn = now.filter(({ isExact, reproducer }) => reproducer === plan.id && !isExact)
-  if (!drawn.includes(made) || drawn.length === 1 || plan.isBranch) return undefined
-  const tries = drawn.filter((each) => each !== made)
-  const isHit = (each: Made): boolean => hasKind(each, failure.signature)
-  const failedTries = tries.flatMap((each) => (each.failures.length > 0 ? failedTryOf(each.finished, isHit(each)) : []))
-  return {
-    rate: { hits: tries.filter(isHit).length, tries: tries.length },
-    failedTries,
-    experiments: [],
-    keepsSeed: used.keepsSeed,
-  }
-}
-
-/** The simulated tries that have run again with their messages. One of them may show several findings. */
-const recordings = new WeakMap<FinishedRun, SimulatedRun>()
-
-async function exampleFrom(
-  root: string,
-  { finished, failure }: Failed,
-  measured?: Shrunk,
-): Promise<Example | undefined> {
-  const { plan, run } = finished
-  const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
-  if (run.dir !== undefined) return realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
-  const recorded = recordings.get(finished) ?? (await runSimulated(plan))
-  recordings.set(finished, recorded)
-  return simulatedExample({ plan, repeat: undefined, recorded, measured }, soughtOf(failure), asItIs)
 }

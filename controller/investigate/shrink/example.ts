@@ -11,11 +11,13 @@ import { sizeOf } from '../../../results/findings/rows.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../../results/store/run.ts'
 import { linkLatest, writeOutcome } from '../../../results/store/store.ts'
 import { writeReport } from '../../../results/summaries/of-run.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { OldCode } from '../../run/simulate/old-code.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
@@ -165,4 +167,27 @@ export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { exp
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),
     ...(experiments.length > 0 && { experiments }),
   }
+}
+
+/** A try, and one of its failures. */
+export interface Found {
+  readonly finished: FinishedRun
+  readonly failure: RunFailure
+}
+
+/** The simulated tries that have run again with their messages. One of them may show several findings. */
+const recordings = new WeakMap<FinishedRun, SimulatedRun>()
+
+/** Makes a failed try a reproducer as it is. A simulated one that left no directory runs again, and is stored. */
+export async function exampleFrom(
+  root: string,
+  { finished, failure }: Found,
+  measured?: Shrunk,
+): Promise<Example | undefined> {
+  const { plan, run } = finished
+  const asItIs = { trials: { mode: run.mode ?? 'real', root, signal: new AbortController().signal }, forMs: 0 }
+  if (run.dir !== undefined) return realExample({ ...readWithoutHistory(run.dir), measured }, soughtOf(failure), asItIs)
+  const recorded = recordings.get(finished) ?? (await runSimulated(plan))
+  recordings.set(finished, recorded)
+  return simulatedExample({ plan, repeat: undefined, recorded, measured }, soughtOf(failure), asItIs)
 }
