@@ -47,6 +47,12 @@ export interface RunSoFar {
   readonly events: readonly SystemEvent[]
 }
 
+/** Only for a fault that has not begun, because a report must not call a fault skipped that has touched the system. */
+export function skip(entry: Entry, why: string): void {
+  entry.state = 'skipped'
+  entry.skipped = why
+}
+
 export function evidenceOf(entry: Entry, run: RunSoFar): FaultEvidence {
   const { resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
   const { examination, ...unexamined } = entry.planned

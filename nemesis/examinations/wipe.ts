@@ -4,7 +4,7 @@
  */
 import { servingNodesOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
-import type { DueWipe } from '../schedule.ts'
+import type { DueWipe } from '../due-examinations.ts'
 import { serveWithout } from './absences.ts'
 import type { ActiveExamination } from './active.ts'
 import { appliedAt, equalizeLogs, stillBehind } from './catch-up.ts'

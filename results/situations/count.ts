@@ -2,7 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
+import { isAcknowledgedWrite } from '../../nemesis/triggers.ts'
 import { isTransaction } from '../store/operations.ts'
 import { deafPeriodsOf } from '../timeline/isolations.ts'
 import { isNewer, type Reign } from '../timeline/reigns.ts'

@@ -4,7 +4,7 @@
  */
 import type { Matched } from 'porcupine-ts/formats'
 import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
-import { isAcknowledgedWrite } from '../../../nemesis/schedule.ts'
+import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { moment, plural } from '../../../results/report/wording/figures.ts'
 import type { Reason } from '../../../results/store/problems.ts'
 import { reasonFor, shortTimeoutMs } from './reasons.ts'

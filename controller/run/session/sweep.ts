@@ -2,7 +2,7 @@
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import { membersOf, votersOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { triggerEventOf } from '../../../nemesis/schedule.ts'
+import { triggerEventOf } from '../../../nemesis/triggers.ts'
 import { type FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 
 /** `abandoned`: the sweep is impossible, or was interrupted. `frozen`: `--fail-fast` ended it while a node was down. */

@@ -9,7 +9,7 @@ import {
   measuredFailoverUs,
 } from '../../../../nemesis/plan/examination.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
-import { isAcknowledgedWrite } from '../../../../nemesis/schedule.ts'
+import { isAcknowledgedWrite } from '../../../../nemesis/triggers.ts'
 
 export interface FailoverRun {
   /** The operations that can change data, in the order of their invocations. */
