@@ -11,7 +11,8 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { judge } from '../judge/judge.ts'
 import type { Promising } from '../judge/liveness/excuses.ts'
 import type { SessionResult } from '../judge/session-result.ts'
-import { Session, type SessionOptions } from './session.ts'
+import { Session } from './session.ts'
+import type { SessionOptions } from './state.ts'
 
 export interface Model {
   /** The connected nodes that a commit, an election or a read needs. Default: a majority. */

@@ -1,6 +1,8 @@
 /** Checks that a system recovers from the faults of a run: it serves again, its nodes catch up, and no node hangs. */
+
+import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../../cluster/base/clock.ts'
-import type { System } from '../../../cluster/interfaces/system.ts'
+import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Patience } from '../../../nemesis/examinations/patience.ts'
 import type { Plan, Recovery } from '../../../nemesis/plan/plan.ts'
@@ -9,7 +11,6 @@ import type { Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { checkHungNodes, suspectsOf } from '../../../nemesis/recovery/hung-nodes.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import type { Clients } from './clients.ts'
-import { withLaterService } from './result.ts'
 
 export interface RecoveryCheckOptions extends ReturnType<typeof probesOf> {
   readonly plan: Plan
@@ -105,4 +106,18 @@ export class RecoveryCheck {
 
 export function hasRecovered(recovery: Recovery | undefined): boolean {
   return recovery?.servedMs !== undefined && recovery.behind.length === 0 && recovery.hung?.mayBeNormal !== false
+}
+
+/** Adds to a failed recovery what the clients were served after the heal, because the probe is no part of the history. */
+function withLaterService(
+  recovery: Recovery,
+  { history, healedUs, system }: { history: readonly HistoryEvent[]; healedUs: number; system: System },
+): Recovery {
+  if (recovery.servedMs !== undefined) return recovery
+  const served = history.filter(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)
+  if (served.length === 0) return recovery
+  const nodes = [...new Set(served.flatMap(({ node }) => node ?? []))].sort()
+  const functions = [...new Set(served.map(({ f }) => f))].sort()
+  const others = servingNodesOf(system).filter((node) => !nodes.includes(node))
+  return { ...recovery, stillServed: { nodes, functions, others } }
 }

@@ -1,16 +1,60 @@
-/** The parts of a session's result that must be requested or counted. */
+/** Gathers the result of a session from its parts, and requests or counts what they do not have. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import {
-  type MessageCounts,
-  membersOf,
-  type NodeStatus,
-  type System,
-  servingNodesOf,
-} from '../../../cluster/interfaces/system.ts'
-import type { Recovery } from '../../../nemesis/plan/plan.ts'
+import { crashesIn } from '../../../cluster/interfaces/crashes.ts'
+import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import { type MessageCounts, membersOf, type NodeStatus, type System } from '../../../cluster/interfaces/system.ts'
 import type { Traffic } from '../../../results/store/outcome.ts'
+import type { SessionResult } from '../judge/session-result.ts'
+import type { SessionParts } from './parts.ts'
+import type { SessionOptions } from './state.ts'
+
+/** What the session itself has noted. */
+export interface Noted extends Pick<SessionResult, 'events' | 'nodes' | 'recovery' | 'harness' | 'isInterrupted'> {
+  readonly leaders: LeaderTracker
+  readonly workloadErrors: readonly string[]
+  readonly startError: SessionResult['startError']
+  readonly traffic: SessionResult['traffic']
+  readonly shortened: SessionResult['shortened']
+  readonly frozen: SessionResult['frozen']
+}
 
 const statusTimeoutMs = 2_000
+
+/** `parts` is absent if the main phase never began. */
+export function resultOf(
+  { isSimulated, kind, system }: SessionOptions,
+  parts: SessionParts | undefined,
+  noted: Noted,
+): SessionResult {
+  const { events, frozen, leaders, shortened, startError, traffic, workloadErrors } = noted
+  const { history, repeats } = parts?.clients ?? {}
+  const { examined = [] } = parts?.examinations ?? {}
+  const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
+  return {
+    // Open ops may still end.
+    history: isSimulated ? [...(history?.events ?? [])] : (history?.events ?? []),
+    ...(history && { responses: history.responses }),
+    events,
+    evidence: parts?.schedule.evidence() ?? [],
+    ...(parts?.baseline && { baseline: parts.baseline }),
+    recovery: noted.recovery,
+    ...(examined.length > 0 && { examinations: examined }),
+    nodes: noted.nodes,
+    unread: parts?.finalReads.unread ?? [],
+    // The error of a failed start already describes its crashes.
+    crashes: startError ? [] : crashesIn(events, { mayExitIfRemoved: kind.isBlackBox }),
+    harness: noted.harness,
+    ...(workloadErrors.length > 0 && { workloadErrors }),
+    ...(startError && { startError }),
+    ...(repeats?.repetitions && { repetitions: repeats.repetitions }),
+    ...(traffic && { traffic }),
+    ...(system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
+    isInterrupted: noted.isInterrupted,
+    ...(shortened && { shortened }),
+    ...(onlyLeader === undefined ? {} : { onlyLeader }),
+    ...(frozen && { frozen }),
+  }
+}
 
 /** Requests the status of all members. `done` receives those that have responded, sorted by node. */
 export function requestStatuses(system: System, done: (statuses: readonly NodeStatus[]) => void): void {
@@ -25,20 +69,6 @@ export function requestStatuses(system: System, done: (statuses: readonly NodeSt
       if (open === 0) done(statuses.sort((a, b) => (a.node < b.node ? -1 : 1)))
     })
   }
-}
-
-/** Adds to a failed recovery what the clients were served after the heal, because the probe is no part of the history. */
-export function withLaterService(
-  recovery: Recovery,
-  { history, healedUs, system }: { history: readonly HistoryEvent[]; healedUs: number; system: System },
-): Recovery {
-  if (recovery.servedMs !== undefined) return recovery
-  const served = history.filter(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)
-  if (served.length === 0) return recovery
-  const nodes = [...new Set(served.flatMap(({ node }) => node ?? []))].sort()
-  const functions = [...new Set(served.map(({ f }) => f))].sort()
-  const others = servingNodesOf(system).filter((node) => !nodes.includes(node))
-  return { ...recovery, stillServed: { nodes, functions, others } }
 }
 
 /** Counts the messages that the system has carried since `before`, for the ops of this history. */

@@ -18,7 +18,8 @@ import { planOf } from '../../planning/planner/planner.ts'
 import { judge } from '../judge/judge.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { finalMs } from './final-reads.ts'
-import { type Phase, Session } from './session.ts'
+import { Session } from './session.ts'
+import type { Phase } from './state.ts'
 
 const singleCopy = programs['single-copy']
 

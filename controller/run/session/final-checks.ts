@@ -1,0 +1,123 @@
+import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import type { Recovery } from '../../../nemesis/plan/plan.ts'
+import type { SessionParts } from './parts.ts'
+import { hasRecovered } from './recovery-check.ts'
+import type { Phase, SessionOptions, SessionState } from './state.ts'
+import { sweep } from './sweep.ts'
+
+export interface FinalChecksOptions extends SessionOptions, SessionParts {
+  readonly state: SessionState
+  readonly leaders: LeaderTracker
+  readonly isFrozen: () => boolean
+  readonly enter: (phase: Phase) => void
+  /** Ends the run because of a failure of the tester. */
+  readonly fail: (what: string) => void
+  /** Ends the run after it has requested the status of the nodes. */
+  readonly skipRest: () => void
+  /** Ends the run at once. */
+  readonly finish: () => void
+}
+
+/** Time without ops between recovery and final ops, so that late effects of the faults come to an end. */
+const quietMs = 1_000
+const untestedRecovery =
+  'recovery could not be checked, because the clients sent no operation after the faults. Give the workload a `probe`'
+
+export class FinalChecks {
+  readonly #options: FinalChecksOptions
+  #recovery: Recovery | undefined
+
+  constructor(options: FinalChecksOptions) {
+    this.#options = options
+  }
+
+  /** Absent until the first recovery has ended or timed out. */
+  get recovery(): Recovery | undefined {
+    return this.#recovery && this.#options.recoveryCheck.completed(this.#recovery)
+  }
+
+  /** Waits until the system has recovered or its time is up, and then for a moment without ops. */
+  recover(next: () => void): void {
+    const { clients, clock, fail, skipRest, state } = this.#options
+    if (state.isInterrupted) return skipRest()
+    this.#awaitRecovery((recovery) => {
+      if (state.isInterrupted) return
+      if (clients.isIdle) return fail(untestedRecovery)
+      this.#recovery = recovery
+      clients.finish(() => {
+        if (!state.isInterrupted) state.cancelWait = clock.after(quietMs * 1000, next)
+      })
+    })
+  }
+
+  readAllKeys(next: () => void): void {
+    const { baseline, enter, finalReads, patience, plan, skipRest, state } = this.#options
+    const boundMs = patience.recoveryMs()
+    // The run has failed, and reads that no node serves would only time out.
+    if (plan.hasOpenPace && state.hasViolation && this.#recovery?.servedMs === undefined) return skipRest()
+    enter('final')
+    finalReads.run({ baseline, boundMs }, next)
+  }
+
+  /** Only a black box needs this, as the status of built-in nodes shows a hang. */
+  findHungNodes(next: () => void): void {
+    const { clock, kind, recoveryCheck, skipRest, state } = this.#options
+    const recovery = this.#recovery
+    if (!kind.isBlackBox || state.isInterrupted || !recovery || recovery.absent) return next()
+    const cancel = recoveryCheck.findHungNodes((hung) => {
+      state.cancelWait = () => undefined
+      if (hung) this.#recovery = { ...recovery, hung }
+      next()
+    })
+    if (cancel === undefined) return next()
+    // No client runs now whose end would finish an interrupted session.
+    state.cancelWait = () => {
+      cancel()
+      clock.after(0, skipRest)
+    }
+  }
+
+  /** Kills one leader after another, if the plan has a sweep. A run that has failed ends before it. */
+  sweep(next: () => void): void {
+    const { enter, finalReads: reads, finish, plan, skipRest, state } = this.#options
+    const isStuck = !hasRecovered(this.#recovery) || this.#recovery?.absent !== undefined || reads.unread.length > 0
+    if (state.hasViolation || isStuck) return skipRest()
+    if (!plan.sweep) return next()
+    sweep({
+      ...this.#options,
+      reads,
+      isInterrupted: () => state.isInterrupted,
+      onBegin: () => enter('sweep'),
+      done: (end) => {
+        if (end === 'complete') this.#recoverOnceMore(next)
+        else if (end === 'frozen') finish()
+        else next()
+      },
+    })
+  }
+
+  /** Examines the calm cluster, if the main phase has left a doubt whether a majority serves. */
+  examine(next: () => void): void {
+    const { enter, examinations, state } = this.#options
+    const examination = state.isInterrupted ? undefined : examinations.closing()
+    if (examination === undefined) return next()
+    enter('examine')
+    examinations.close(examination, next)
+  }
+
+  /** After the sweep all nodes run again, so the system must recover in the same way as after the heal. */
+  #recoverOnceMore(next: () => void): void {
+    const { skipRest, state } = this.#options
+    this.#awaitRecovery((recovery) => {
+      if (hasRecovered(recovery)) return next()
+      if (!state.isInterrupted) this.#recovery = recovery
+      skipRest()
+    })
+  }
+
+  #awaitRecovery(done: (recovery: Recovery) => void): void {
+    const { enter, recoveryCheck, state } = this.#options
+    if (state.phase !== 'recover') enter('recover')
+    state.cancelWait = recoveryCheck.begin(done)
+  }
+}

@@ -1,0 +1,104 @@
+/** Creates the clients, the schedule and the checks of a session when its nodes have started, and connects them. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Random } from '../../../cluster/base/random.ts'
+import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { probeValue } from '../../../cluster/interfaces/workload-spec.ts'
+import { Patience } from '../../../nemesis/examinations/patience.ts'
+import { openingOf } from '../../../nemesis/plan/plan.ts'
+import { type Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { remainingBackoffMs } from '../../../nemesis/recovery/recovery.ts'
+import { Schedule } from '../../../nemesis/schedule.ts'
+import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
+import { History } from '../../../workloads/clients/history.ts'
+import { Clients } from './clients.ts'
+import { Examinations } from './examinations.ts'
+import { FinalReads } from './final-reads.ts'
+import { RecoveryCheck } from './recovery-check.ts'
+
+import type { SessionOptions, SessionState } from './state.ts'
+
+export interface SessionParts {
+  readonly clients: Clients
+  readonly schedule: Schedule
+  readonly patience: Patience
+  readonly examinations: Examinations
+  readonly recoveryCheck: RecoveryCheck
+  readonly finalReads: FinalReads
+  readonly baseline: Baseline | undefined
+}
+
+/** What the start of the system has shown. */
+export interface Startup {
+  /** The time that the system needed to start. */
+  readonly startMs: number
+  /** Only a black box has one. */
+  readonly baseline?: Baseline
+}
+
+export interface PartsOptions extends SessionOptions, Startup {
+  readonly random: Random
+  readonly state: Readonly<SessionState>
+  readonly leaders: LeaderTracker
+  /** The events of the system so far, on the history's clock. */
+  readonly events: readonly SystemEvent[]
+  readonly onMistake: (what: string) => void
+  readonly endMain: (reason: string) => void
+}
+
+/** The schedule sets its timers at once. Simulated histories depend on the order in which the parts are created. */
+export function createParts(options: PartsOptions): SessionParts {
+  const { baseline, clock, events, isSimulated = false, kind, leaders, parts, plan, random, state, system } = options
+  const { workload } = parts
+  const { startUs } = state
+  const sink = (event: HistoryEvent): void => {
+    options.onHistory(event)
+    clients.observe(event)
+    examinations.observe(event)
+    if (isAcknowledgedWrite(event) && !workload.operations[event.f]?.readOnly) schedule.acknowledged(event.node)
+  }
+  const history = new History({ clock, startUs, clients: plan.clients, isSimulated, sink })
+  const exactlyOnce = kind.promises?.exactlyOnce
+  const clients = new Clients({ plan, system, clock, leaders, history, random, workload, exactlyOnce, isSimulated })
+  const finalReads = new FinalReads(options, clients, () => state.isInterrupted)
+  const schedule: Schedule = new Schedule({
+    faults: plan.faults,
+    known: parts.faults,
+    cues: clients.cues,
+    scenarios: plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs },
+    opening: openingOf(plan),
+    hasOpenPace: plan.hasOpenPace,
+    rotation: plan.rotation,
+    examine: (examination, aftermath) => examinations.examine(examination, aftermath),
+    system,
+    clock,
+    startUs,
+    onMistake: options.onMistake,
+  })
+  const probes = probesFor(options, baseline)
+  const patience = new Patience({
+    plan,
+    isSimulated,
+    startMs: options.startMs,
+    majorityWaitMs: options.majorityWaitMs,
+    timeoutMs: probes.timeoutMs,
+    catchesUpIdle: kind.promises?.catchesUpIdle,
+    backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - startUs),
+  })
+  const run = { ...options, clients, schedule, patience, startUs, baseline }
+  const recoveryCheck = new RecoveryCheck({ ...run, ...probes })
+  const examinations = new Examinations(run)
+  return { clients, schedule, patience, examinations, recoveryCheck, finalReads, baseline }
+}
+
+/** The requests that show whether the system serves. */
+export function probesFor(
+  { isSimulated, kind, parts, plan }: SessionOptions,
+  baseline?: Baseline,
+): ReturnType<typeof probesOf> {
+  // Simulated nodes get small values, on which their stored runs depend.
+  const probes = probesOf(plan, parts.workload, kind.operations, isSimulated ? undefined : probeValue)
+  // A probe that failed before any fault says nothing about the recovery.
+  if (baseline?.unserved !== undefined) return { ...probes, probes: () => [] }
+  return kind.isBlackBox ? probes : { ...probes, timeoutMs: 1000 }
+}

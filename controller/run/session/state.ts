@@ -1,0 +1,41 @@
+/** What the parts of a session share: its options, and how far it has come. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Cancel } from '../../../cluster/base/clock.ts'
+import type { Random } from '../../../cluster/base/random.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
+import type { SessionResult } from '../judge/session-result.ts'
+import type { FinalReadsOptions } from './final-reads.ts'
+import type { Watcher } from './watcher.ts'
+
+export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'examine' | 'over'
+
+export interface SessionOptions extends FinalReadsOptions {
+  /** Receives every event at once, so that the history is on disk even if the tester crashes. */
+  readonly onHistory: (event: HistoryEvent) => void
+  readonly onSystem: (event: SystemEvent) => void
+  readonly onPhase: (phase: Phase) => void
+  /** Checks the history during the run. As soon as it is illegal, freeze all nodes and end the run. */
+  readonly failFast?: Watcher | undefined
+  /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
+  readonly audit?: MessageAudit | undefined
+  readonly isSimulated?: boolean
+  /** See `PatienceOptions`. */
+  readonly majorityWaitMs?: number | undefined
+  /** See `ExaminationsOptions`. */
+  readonly ignoresStalls?: boolean | undefined
+  /** Draws the operations. Default: the stream of the plan's seed. */
+  readonly random?: Random | undefined
+  readonly done: (result: SessionResult) => void
+}
+
+export interface SessionState {
+  phase: Phase
+  /** Time 0 of the history: the begin of the main phase. Until then, it is the start of the session. */
+  startUs: number
+  isInterrupted: boolean
+  /** The plan ends at a violation, and one has been seen. */
+  hasViolation: boolean
+  /** Cancels the timer or check for which the present phase waits. */
+  cancelWait: Cancel
+}

@@ -1,0 +1,79 @@
+import type { Death } from '../../../cluster/interfaces/crashes.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Patience } from '../../../nemesis/examinations/patience.ts'
+import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
+import type { Alarm } from '../judge/session-result.ts'
+import { FailFast } from './fail-fast.ts'
+import type { SessionOptions, SessionState } from './state.ts'
+import { watcherIfAny } from './watcher.ts'
+
+export interface ViolationsOptions extends SessionOptions {
+  readonly state: SessionState
+  /** The events of the system so far, on the history's clock. */
+  readonly events: readonly SystemEvent[]
+  /** Absent before the main phase. */
+  readonly patience: () => Patience | undefined
+  readonly endMain: (reason: string) => void
+  readonly freeze: (alarm: Alarm) => void
+}
+
+/** A run with an open pace goes on for so many failovers after a broken rule, so that the clients can see the harm. */
+const harmFailovers = 2
+
+export class Violations {
+  readonly #options: ViolationsOptions
+  #ruleBrokenAtStart: string | undefined
+
+  constructor(options: ViolationsOptions) {
+    this.#options = options
+    options.audit?.subscribe(({ isProven, rule, timeUs }) => isProven && this.#onBrokenRule(rule, timeUs))
+  }
+
+  /** Begins to check the history during the run. Returns `undefined` if an illegal one does not end it. */
+  watchHistory(): FailFast | undefined {
+    const { clock, failFast, freeze, parts, plan, state, system } = this.#options
+    const watcher = failFast ?? (plan.endsAtViolation ? watcherIfAny(parts.workload, plan) : undefined)
+    const onAlarm = failFast ? freeze : () => this.#endMain('the history had become illegal')
+    return watcher && new FailFast({ watcher, system, clock, startUs: state.startUs, onAlarm })
+  }
+
+  /** Must be called with each event of the system, after it was added to `events`. */
+  observe(event: SystemEvent): void {
+    const { events, patience, plan, state } = this.#options
+    if (event.type === 'node-dead' && isCertainCrash(event, events)) {
+      if (plan.hurriesAfterCrash) patience()?.sawCrash()
+      if (plan.endsAtViolation) this.#endMain(`${event.node} had crashed`)
+    }
+    if (plan.endsAtBrokenRule && state.phase === 'main' && mayBreakRule(event)) this.endIfRuleIsBroken()
+  }
+
+  endIfRuleIsBroken(): void {
+    const { events, kind } = this.#options
+    const rule = this.#ruleBrokenAtStart ?? checkRules(events, kind.protocol).broken[0]?.name
+    if (rule !== undefined) this.#endMain(`the rule ${rule} had been broken`)
+  }
+
+  #onBrokenRule(rule: string, timeUs: number): void {
+    const { clock, failFast, freeze, plan, state } = this.#options
+    if (state.phase === 'start') this.#ruleBrokenAtStart ??= rule
+    if (state.phase === 'start' || state.phase === 'over') return
+    const reason = `the rule ${rule} had been broken`
+    const patience = this.#options.patience()
+    patience?.sawBrokenRule()
+    // Not synchronously, because a node is sending the message.
+    if (failFast) clock.after(0, () => freeze({ rule, time: timeUs - state.startUs }))
+    else if (plan.endsAtBrokenRule && state.phase === 'main') this.#endMain(reason)
+    else if (plan.hasOpenPace && plan.endsAtBrokenRule !== false && patience && state.phase === 'main')
+      clock.after(harmFailovers * patience.failoverMs * 1000, () => this.#endMain(reason))
+  }
+
+  #endMain(reason: string): void {
+    this.#options.state.hasViolation = true
+    this.#options.endMain(reason)
+  }
+}
+
+/** The exit of a node whose membership has changed may turn out to be no crash. */
+function isCertainCrash({ node, wanted }: Death, events: readonly SystemEvent[]): boolean {
+  return !wanted && !events.some((event) => event.type === 'member' && event.node === node)
+}
