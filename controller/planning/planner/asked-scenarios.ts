@@ -9,7 +9,7 @@ import type { Scenario } from './scenarios/script.ts'
 
 export function withAskedScenarios(ranges: Ranges, all: Readonly<Record<string, Scenario>>): Ranges {
   const open = withAllScenarios(ranges, all)
-  const hasBursts = (open.onlyScenarios ?? open.among ?? []).some((name) => !generalScenarios.includes(name))
+  const hasBursts = (open.onlyScenarios ?? open.deck).some((name) => !generalScenarios.includes(name))
   // The clients of a burst would keep expiring each other's sessions.
   return hasBursts && open.sessionTtls.includes(0) ? { ...open, sessionTtls: [0] } : open
 }
@@ -32,7 +32,7 @@ function withAllScenarios(ranges: Ranges, all: Readonly<Record<string, Scenario>
     ...excluding,
     ...(isOpen && { changes: [false, true] }),
     scenarios: [true],
-    among: Object.keys(all),
+    deck: Object.keys(all),
     faults(workload) {
       const wanted = ranges.faults(workload)
       return { ...wanted, names: withFaults(wanted.names, addable(needs, excluding, workload)) }

@@ -1,23 +1,11 @@
 /**
  * The emphases of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
- * a deep bug needs, so each run concentrates on one row of this table.
+ * a deep bug needs, so each run concentrates on one row of these tables. `emphasize.ts` applies the row to the ranges.
  */
 
-import type { Random } from '../../../cluster/base/random.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { diskErrors, diskSteps } from './disk-emphases.ts'
+import { hold } from '../../../nemesis/faults/hold-fault.ts'
 import { changesMembers } from './draw-plan.ts'
-import {
-  aftermath,
-  elections,
-  lateMessages,
-  progress,
-  staleLeaders,
-  votes,
-  withShortBreaks,
-} from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
-import { followerScenarios } from './scenarios/follower-scenarios.ts'
 
 export interface Emphasis {
   /** Its number of runs in each round of consecutive seeds. */
@@ -28,79 +16,146 @@ export interface Emphasis {
   readonly adds?: readonly string[]
   /** Its scenarios change the cluster. Default: false. */
   readonly changesCluster?: boolean
+  /** The writes for which each scenario waits before it begins. Default: that of a plan. */
+  readonly healthyWrites?: number
+  /** The plan lists each scenario once, in the order of `scenarios` or in reverse. Default: they are shuffled. */
+  readonly isOrdered?: boolean
+  /** Maps a scenario of the row to a general one whose work it does in fewer steps. Simulations then skip the general one. */
+  readonly replaces?: Readonly<Record<string, string>>
   /** A further condition for drawing the row. */
   applies?(ranges: Ranges): boolean
   /** Returns the ranges to replace. It must keep to what the user and the definition have set. */
   narrow?(ranges: Ranges): Partial<Ranges>
-  /** Changes the drawn plan. */
-  amend?(plan: Plan, draw: { readonly random: Random; readonly ranges: Ranges }): Plan
 }
 
 type Row = Omit<Emphasis, 'weight'>
 
+/** Scenarios that send the writes that they need wait for only a few before they begin. */
+const fewWrites = 3
+
 /** The general scenarios, and faults at fixed times. */
 const mixed: Row = { narrow: (ranges) => (drawsMembership(ranges) ? { changes: [false] } : {}) }
 
-/** The same with changes of the cluster. */
+/** The general scenarios with changes of the cluster. */
 const members: Row = { applies: drawsMembership, narrow: () => ({ changes: [true] }) }
 
-/** Released, so a change of a row or of their order changes the plans of printed seeds. */
+/** The rows that hold messages need a Raft store. */
+const withHolds: Row = { adds: ['hold'], healthyWrites: fewWrites, applies: mayHold }
+
+const aftermath: Row = {
+  ...withHolds,
+  scenarios: ['after-snapshot', 'after-overload', 'after-truncation', 'after-recovery'],
+}
+
+const lateMessages: Row = { ...withHolds, replaces: { 'late-ack': 'straggler' } }
+
+const votes: Row = {
+  ...withHolds,
+  scenarios: ['between-votes'],
+  adds: ['hold', 'disk-step:kill'],
+  applies: (ranges) => mayHold(ranges) && !ranges.isExcluded('crash-point'),
+}
+
+const progress: Row = {
+  // A stall soon after another fault proves nothing, so the run begins with one of the two long scenarios.
+  scenarios: ['holdout', 'returnee', 'exile'],
+  isOrdered: true,
+  healthyWrites: fewWrites,
+  applies: ({ subject }) => subject.kind.protocol === 'raft',
+  // A smaller cluster has no room for a second failover, or for a leader that keeps a follower.
+  narrow: ({ nodes }) => (nodes.includes(5) ? { nodes: [5] } : {}),
+}
+
+/** The rows on disks are for the nodes of a definition. The built-in nodes get crash points and disk errors in all runs. */
+const diskSteps: Row = {
+  adds: ['disk-step:kill'],
+  // A reason against crash points also speaks against these deaths.
+  applies: ({ isExcluded }) => !isExcluded('crash-point'),
+  narrow: rangesOfDiskSteps,
+}
+
+const diskErrors: Row = {
+  scenarios: ['hiccup'],
+  adds: ['disk:full', 'disk:error'],
+  // Real databases may need a repair after a disk error, and not only a restart.
+  applies: ({ subject }) => subject.mode === 'sim' && subject.kind.isBlackBox,
+}
+
+const generated: Row = { adds: ['hold', 'disk-step:kill'], healthyWrites: fewWrites }
+
+const withChanges: Row = {
+  adds: ['membership', 'move-leader', 'restart', 'wipe', 'hold'],
+  changesCluster: true,
+  applies: ({ changes, given, subject }) =>
+    changes.includes(true) || (given.faults ?? subject.kind.vary?.faults) !== undefined,
+}
+
+/** All three tables are released, so a change of a row or of their order changes the plans of printed seeds. */
 export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
   mixed: { weight: 4, ...mixed },
   members: { weight: 4, ...members },
   aftermath: { weight: 2, ...aftermath },
-  lateMessages: { weight: 2, ...lateMessages },
-  staleLeaders: { weight: 1, ...staleLeaders },
-  elections: { weight: 1, ...elections },
+  lateMessages: { weight: 2, ...lateMessages, scenarios: ['late-append', 'late-snapshot', 'late-ack', 'figure-8'] },
+  staleLeaders: { weight: 1, ...lateMessages, scenarios: ['late-ack', 'rewind', 'usurper', 'late-vote'] },
+  elections: { weight: 1, ...withHolds, scenarios: ['second-term', 'after-vote'] },
   votes: { weight: 1, ...votes },
   progress: { weight: 1, ...progress },
-  diskSteps: { weight: 2, ...diskSteps },
+  diskSteps: { weight: 2, ...diskSteps, scenarios: ['stumble', 'setback'] },
   diskErrors: { weight: 1, ...diskErrors },
-  followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
+  followers: { weight: 1, scenarios: ['dropout', 'unheard'] },
 }
 
-/** Released like those of `v3`. `ARCHITECTURE.md` describes each row. A system without the faults of a row leaves its runs to the others. */
+/** `ARCHITECTURE.md` describes each row. A system without the faults of a row leaves its runs to the others. */
 export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   mixed: { weight: 4, ...mixed },
-  rounds: { weight: 7, ...ofRounds('rounds') },
-  longReigns: { weight: 3, ...ofRounds('long-reign') },
+  rounds: { weight: 7, ...generated, scenarios: ['rounds'] },
+  longReigns: { weight: 3, ...generated, scenarios: ['long-reign'] },
   aftermath: { weight: 2, ...aftermath },
   lateMessages: {
     weight: 3,
     ...lateMessages,
-    scenarios: [...new Set([...lateMessages.scenarios, ...staleLeaders.scenarios])],
+    scenarios: ['late-append', 'late-snapshot', 'late-ack', 'figure-8', 'rewind', 'usurper', 'late-vote'],
   },
-  elections: { weight: 1, ...elections, scenarios: [...elections.scenarios, 'split-vote'] },
+  elections: { weight: 1, ...withHolds, scenarios: ['second-term', 'after-vote', 'split-vote'] },
   votes: { weight: 1, ...votes },
   progress: { weight: 1, ...progress },
   diskSteps: { weight: 3, ...diskSteps, scenarios: ['stumble', 'backtrack'] },
   diskErrors: { weight: 1, ...diskErrors },
   members: { weight: 4, ...members },
-  joins: { weight: 6, ...ofChanges(['pending-change', 'newcomer']) },
-  transfers: { weight: 2, ...ofChanges(['transfer']) },
-  shutdowns: { weight: 2, ...ofChanges(['shutdown']) },
-  lostDisks: { weight: 2, ...ofChanges(['lost-disk']) },
+  joins: { weight: 6, ...withChanges, scenarios: ['pending-change', 'newcomer'] },
+  transfers: { weight: 2, ...withChanges, scenarios: ['transfer'] },
+  shutdowns: { weight: 2, ...withChanges, scenarios: ['shutdown'] },
+  lostDisks: { weight: 2, ...withChanges, scenarios: ['lost-disk'] },
 }
 
 export const emphasesOfV5: Readonly<Record<string, Emphasis>> = {
   ...emphasesOfV4,
-  smallClusters: { weight: 3, ...ofChanges(['dwindle']) },
-}
-
-function ofRounds(scenario: string): Row {
-  return { scenarios: [scenario], adds: ['hold', 'disk-step:kill'], amend: withShortBreaks }
-}
-
-function ofChanges(scenarios: readonly string[]): Row {
-  return {
-    scenarios,
-    adds: ['membership', 'move-leader', 'restart', 'wipe', 'hold'],
-    changesCluster: true,
-    applies: ({ changes, given, subject }) =>
-      changes.includes(true) || (given.faults ?? subject.kind.vary?.faults) !== undefined,
-  }
+  smallClusters: { weight: 3, ...withChanges, scenarios: ['dwindle'] },
 }
 
 function drawsMembership(ranges: Ranges): boolean {
   return new Set(ranges.changes).size > 1 && changesMembers(ranges, { faults: [], hasChanges: true })
+}
+
+/** A user's own fault may be named `hold`. A system that excludes slow links does not tolerate late messages either. */
+function mayHold({ isExcluded, subject }: Ranges): boolean {
+  return subject.known.hold === hold && !isExcluded('weather')
+}
+
+function rangesOfDiskSteps({ faults, given, subject, workloadOptions }: Ranges): Partial<Ranges> {
+  return {
+    // A tester that is busy with requests kills real processes too late for their steps.
+    workloadOptions(workload) {
+      const values = workloadOptions(workload)
+      const isOpen = 'rate' in values && subject.kind.vary?.workloadOptions?.rate === undefined
+      return isOpen ? { ...values, rate: [3] } : values
+    },
+    faults(workload) {
+      const wanted = faults(workload)
+      const isOpen = given.faults === undefined && wanted.names.includes('power')
+      const undoesNames = isOpen && subject.mode === 'sim' && subject.kind.promises?.syncsDirectories === true
+      const names = undoesNames ? [...wanted.names, 'disk-step:names'] : wanted.names
+      return { ...wanted, names, kept: [...(wanted.kept ?? []), 'power'] }
+    },
+  }
 }

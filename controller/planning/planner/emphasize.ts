@@ -12,8 +12,8 @@ import { checkedSystem } from '../inputs/validate.ts'
 import { drawPlan } from './draw-plan.ts'
 import type { Emphasis } from './emphases.ts'
 import { addable, withFaults } from './needs.ts'
-import type { Ranges } from './ranges.ts'
-import { generalScenarios, minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
+import type { Pacing, Ranges } from './ranges.ts'
+import { minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
 import { allows } from './scenarios/script.ts'
 
 /** Long enough for a write at an isolated leader to see the partition heal. */
@@ -23,12 +23,9 @@ const shortRunMs = 20_000
 
 export function drawEmphasizedPlan(ranges: Ranges, seed: Seed, emphases: readonly Emphasis[]): Plan {
   const { pick, row } = emphasisOf(ranges, seed, emphases)
-  const open = row.scenarios
-    ? cheaper(withScenarios(ranges, row))
-    : { ...ranges, among: keptScenarios(ranges, emphases) }
-  const drawn = drawPlan({ ...open, ...row.narrow?.(open) }, seed, pick)
-  const plan = { ...drawn, ...drawClients(ranges, drawn, pick) }
-  return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), ranges }) ?? plan
+  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, deck: deckBeside(ranges, emphases) }
+  const drawn = drawPlan({ ...open, ...row.narrow?.(open), ...drawPacing(ranges, row, seed) }, seed, pick)
+  return { ...drawn, ...drawClients(ranges, drawn, pick) }
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
@@ -55,23 +52,20 @@ export function emphasesFor(ranges: Ranges, emphases: readonly Emphasis[]): Emph
   })
 }
 
-/**
- * The scenario of an emphasis that does the work of a general one in fewer steps. Real processes keep both, because the
- * messages of many cannot be read.
- */
-export function replacementOf(name: string, ranges: Ranges, emphases: readonly Emphasis[]): string | undefined {
-  const { replacedBy } = scenarioNamed(name)
-  if (replacedBy === undefined || ranges.subject.mode === 'real') return undefined
-  return emphasesFor(ranges, emphases).some(({ scenarios }) => scenarios?.includes(replacedBy)) ? replacedBy : undefined
-}
-
-function keptScenarios(ranges: Ranges, emphases: readonly Emphasis[]): string[] {
-  return (ranges.among ?? generalScenarios).filter((name) => replacementOf(name, ranges, emphases) === undefined)
+/** The deck without the scenarios that the rows replace. Real processes keep all, because the messages of many cannot be read. */
+export function deckBeside(ranges: Ranges, emphases: readonly Emphasis[]): readonly string[] {
+  if (ranges.subject.mode === 'real') return ranges.deck
+  const replaced = emphasesFor(ranges, emphases).flatMap(({ replaces = {}, scenarios = [] }) =>
+    scenarios.flatMap((name) => replaces[name] ?? []),
+  )
+  return ranges.deck.filter((name) => !replaced.includes(name))
 }
 
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
-  const { given, subject } = ranges
-  if (ranges.onlyScenarios || ranges.among || !ranges.scenarios.includes(true)) return []
+  const { deck, given, subject } = ranges
+  // With `--scenario all`, every run has these scenarios in its deck.
+  const own = (row.scenarios ?? []).filter((name) => !deck.includes(name))
+  if (own.length === 0 || ranges.onlyScenarios || !ranges.scenarios.includes(true)) return []
   // Ops on cue would distort the share of successes.
   if (given.availability !== undefined) return []
   const needsChanges = !ranges.changes.includes(false) || given.faults?.some((fault) => isMembership(fault, subject))
@@ -82,7 +76,7 @@ function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
     allowedFaults(ranges, row, workloadFor(subject.kind, name, subject.inline)),
   )
   const hasFault = (fault: string): boolean => allows(allowed, fault) && !whyNot(fault)
-  return (row.scenarios ?? []).filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
+  return own.filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
 }
 
 export function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
@@ -144,6 +138,16 @@ function cheaper(ranges: Ranges): Ranges {
 
 function takesCues({ subject }: Ranges, name: string): boolean {
   return keyRequestsOf(workloadFor(subject.kind, name, subject.inline), {}) !== undefined
+}
+
+function drawPacing({ given, subject }: Ranges, { healthyWrites, isOrdered, scenarios }: Emphasis, seed: Seed): Pacing {
+  if (!isOrdered) return { healthyWrites }
+  // `--start-with` sets the order instead.
+  if (given.startsWith?.length) return {}
+  // The first scenario of `progress` can fail a run only with this promise.
+  const forwardShare = subject.kind.promises?.progress === 'partial-partitions' ? 0.75 : 0.25
+  const isForward = seededRandom(seedText(seed)).fork('emphasis').chance(forwardShare)
+  return { healthyWrites, order: isForward ? scenarios : scenarios?.toReversed() }
 }
 
 /** A given timeout holds for all clients, and a given number of clients leaves no room for extra readers. */

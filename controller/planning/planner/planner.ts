@@ -9,7 +9,6 @@ import type { PlanOptions } from '../inputs/options.ts'
 import { repeatCommand } from '../inputs/repeat.ts'
 import { parseSeed, withVariation } from '../inputs/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../inputs/subject.ts'
-import { withFinalRestart } from './disk-emphases.ts'
 import { emphasisOf } from './emphasize.ts'
 import { namingVary } from './vary-errors.ts'
 import { drawByVersion, emphasesOf, knownToSeed, rangesFor } from './versions.ts'
@@ -39,7 +38,7 @@ function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
   const subject = restricted(knownToSeed(subjectOf(options), options), options.without ?? [], lacking)
   const drawn = namingVary(subject, (each) => drawByVersion(each, options))
-  const plan = withAudit(withFinalRestart(drawn), subject, options.isAudited)
+  const plan = withAudit(drawn, subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
 }
 

@@ -13,15 +13,25 @@ import { defaults, type PlanOptions } from '../inputs/options.ts'
 import { usualWorkloads, workloadFor, workloadsWithOptions } from '../inputs/parts.ts'
 import type { Subject } from '../inputs/subject.ts'
 import { faultCandidates, isExcluded, keepsToDefaults, type Limits, workloadCandidates } from './candidates.ts'
-import { scenarioNamed } from './scenarios/scenarios.ts'
+import { generalScenarios, scenarioNamed } from './scenarios/scenarios.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>
 
 /** A value that is listed twice is twice as likely. */
-export interface Ranges extends SettingRanges, FaultRanges {
+export interface Ranges extends SettingRanges, FaultRanges, Pacing {
   readonly subject: Subject
   /** The settings that are never drawn, and the options that take precedence over drawn ones. */
   readonly given: PlanOptions
+  /** The names of the scenarios that are dealt unless `onlyScenarios` names some. */
+  readonly deck: readonly string[]
+}
+
+/** Only an emphasis sets these fields. */
+export interface Pacing {
+  /** The plan lists each of these scenarios once, in this order. Default: they stay as they are dealt. */
+  readonly order?: readonly string[] | undefined
+  /** The writes for which each scenario waits before it begins. Default: that of a plan. */
+  readonly healthyWrites?: number | undefined
 }
 
 interface SettingRanges {
@@ -56,10 +66,8 @@ interface FaultRanges {
   isExcluded(fault: string): boolean
   /** Whether the faults are scenarios. Otherwise they have fixed times. */
   readonly scenarios: readonly boolean[]
-  /** The names of the only scenarios that are drawn. Default: all. */
+  /** The names of the only scenarios that are drawn. Default: those of the deck. */
   readonly onlyScenarios?: readonly string[] | undefined
-  /** The names of the scenarios that may be drawn. Default: the general ones. */
-  readonly among?: readonly string[]
   readonly faultLengthMs: number | undefined
   readonly calmMs: number | undefined
   readonly sweeps: readonly boolean[]
@@ -88,6 +96,7 @@ export function rangesOf(subject: Subject, given: PlanOptions, isVaried: boolean
     ...open,
     subject,
     given,
+    deck: generalScenarios,
     ...(nodes !== undefined && { nodes: [nodes], nodesForMembership: [nodes], rareNodes: [] }),
     ...(workload !== undefined && { workloads: [workload], rareWorkloads: [] }),
     ...(durationMs !== undefined && { durationsMs: [durationMs] }),

@@ -11,10 +11,10 @@ import { checkedSystem } from '../inputs/validate.ts'
 import { fieldsToAdd, hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
 import { addedChanges, changesMembers } from './draw-plan.ts'
 import type { Emphasis } from './emphases.ts'
-import { emphasesFor, replacementOf } from './emphasize.ts'
+import { deckBeside, emphasesFor } from './emphasize.ts'
 import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
-import { allScenarios, generalScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
+import { allScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
 import { allows, type Scenario } from './scenarios/script.ts'
 import { emphasesOf, knownToSeed, rangesFor } from './versions.ts'
 
@@ -185,11 +185,11 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
 
 function scenarioItems(drawn: Drawn): CoverageItem[] {
   const { scenarios: named } = drawn.ranges.given
+  const deck = drawn.emphases ? deckBeside(drawn.ranges, drawn.emphases) : drawn.ranges.deck
   return Object.entries(allScenarios).flatMap(([name, scenario]): CoverageItem | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
     if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
-    if (drawn.emphases && replacementOf(name, drawn.ranges, drawn.emphases)) return []
-    const isGeneral = (drawn.ranges.among ?? generalScenarios).includes(name)
+    const isGeneral = deck.includes(name)
     // Other scenarios have replaced it in this version of the seeds, or it came with a later one.
     if (!isGeneral && !drawn.emphases?.some(({ scenarios }) => scenarios?.includes(name))) return []
     const undrawn = isGeneral

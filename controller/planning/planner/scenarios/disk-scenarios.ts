@@ -60,6 +60,8 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
     needs: ['disk:full', 'disk:error', 'kill'],
     minNodes: 1,
     keepsLinks: true,
+    hasNoOverlap: true,
+    needsFinalRestart: true,
     write(s) {
       const node = s.choose(s.random.pick(['leader', 'follower']), 1)
       // Further writes would soon bring a compaction, which repairs the files.

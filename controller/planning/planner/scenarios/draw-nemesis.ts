@@ -11,7 +11,7 @@ import { type DrawFaultsOptions, drawFaults } from '../../../../nemesis/draw.ts'
 import { weather } from '../../../../nemesis/faults/link-faults.ts'
 import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
 import { isExtra, isMembership, nameIn } from '../../../../nemesis/registry.ts'
-import { drawScenarios } from './scenarios.ts'
+import { drawScenarios, scenarioNamed } from './scenarios.ts'
 import { allows } from './script.ts'
 
 export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'lengthScale'> {
@@ -27,8 +27,9 @@ export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'l
   readonly requestFaults?: readonly string[]
   /** The names of the only scenarios that are drawn. Default: all. */
   readonly only?: readonly string[] | undefined
-  /** The names of the scenarios that may be drawn. Default: the general ones. */
-  readonly among?: readonly string[] | undefined
+  readonly deck: readonly string[]
+  readonly order: readonly string[] | undefined
+  readonly healthyWrites: number | undefined
   /** The scenarios and faults with which the scenarios begin. Default: none. */
   readonly first?: readonly string[] | undefined
   /** Faults that every subset keeps. */
@@ -54,12 +55,18 @@ export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'sce
     const slowShare = subset === 'random' ? 0.6 : 0.3
     const requestFaults = faults.includes('weather:slow') ? options.requestFaults : []
     const scenarios = drawScenarios({ ...options, faults, slowShare, requestFaults, random: random.fork('scenarios') })
-    return { faults: [], scenarios }
+    const needsRestart = scenarios.list.some(({ name }) => scenarioNamed(name).needsFinalRestart)
+    return { faults: needsRestart ? [finalRestart(durationMs)] : [], scenarios }
   }
   if (subset === 'random') return { faults: drawSwarm({ ...options, faults: all }) }
   const room = Math.max(2, Math.floor(durationMs / msPerKind))
   const faults = subset === 'all' ? all : [...random.fork('faults').shuffle(options.faults).slice(0, room), ...added]
   return { faults: drawEach({ ...options, faults, random: random.fork('schedule') }) }
+}
+
+function finalRestart(durationMs: number): PlannedFault {
+  const begin = { atMs: Math.max(0, durationMs - 1) }
+  return { id: 'f1', fault: 'kill', target: { pick: 'all', draw: 0 }, begin, forMs: 1 }
 }
 
 /** Slow links and traced disks each cost much of the throughput, so some runs with scenarios leave them out. */

@@ -134,7 +134,6 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   /** Followers that were frozen send late responses and retries. These reach the old leader after it was replaced. */
   straggler: {
     needs: ['partition', 'pause', 'weather:slow'],
-    replacedBy: 'late-ack',
     keepsLinks: true,
     write(s) {
       const slow = s.drawn('weather:slow', 'all')
@@ -302,12 +301,13 @@ function handOver(s: Script, first: Outage | undefined, times: number): void {
 
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
-  const { among = generalScenarios, calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random } = options
+  const { deck = generalScenarios, durationMs, faultLengthMs = 2000, faults, nodes, only, random } = options
+  const { calmMs, healthyWrites, order } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
   const possible = Object.entries(allScenarios).filter(
     ([, scenario]) => !whyUnplayable(scenario, { nodes, hasFault: (fault) => allows(faults, fault) }),
   )
-  const open = possible.filter(([name]) => among.includes(name))
+  const open = possible.filter(([name]) => deck.includes(name))
   const isOfMembers = ([, { needs }]: Card): boolean => needs.includes('membership')
   const changesMembers = faults.some((choice) => isMembership(choice, options))
   const usual = deal(
@@ -315,10 +315,10 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     count,
     random,
   )
-  const deck = changesMembers ? open.filter(isOfMembers) : []
+  const ofMembers = changesMembers ? open.filter(isOfMembers) : []
   // A run without a confirmed change is vacuous, so a scenario with a plain one comes first.
-  const openers = random.fork('opener').shuffle(deck.filter(([, { mayOpen }]) => mayOpen))
-  const changing = [...openers.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
+  const openers = random.fork('opener').shuffle(ofMembers.filter(([, { mayOpen }]) => mayOpen))
+  const changing = [...openers.slice(0, 1), ...deal(ofMembers, count, random.fork('changes'))]
   // With the fault `membership`, three of four scenarios are about it.
   const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)
   const named = possible.filter(([name]) => only?.includes(name))
@@ -331,7 +331,12 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   }))
   const reachable = written.filter(({ steps }) => !waitsInVain(steps, options))
   const list = reachable.length > 0 ? reachable : written
-  return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }
+  return {
+    failoverMs: Math.ceil(faultLengthMs / 2),
+    ...(calmMs !== undefined && { calmMs }),
+    list: order?.flatMap((name) => list.find((each) => each.name === name) ?? []) ?? list,
+    ...(healthyWrites !== undefined && { healthyWrites }),
+  }
 }
 
 type Card = readonly [name: string, scenario: Scenario]
@@ -350,7 +355,7 @@ function waitsInVain(steps: readonly Step[], { without }: DrawScenariosOptions):
 
 /** The steps of a scenario, with the faults that some plays get in addition. */
 function stepsOf(
-  [name, { write, keepsLinks, needs, uses = [] }]: Card,
+  [, { write, hasNoOverlap, keepsLinks, needs, uses = [] }]: Card,
   { isFirst, random }: { readonly isFirst: boolean; readonly random: Random },
   options: DrawScenariosOptions,
 ): readonly Step[] {
@@ -371,9 +376,9 @@ function stepsOf(
   // A second change of members would take the size that a scenario has prepared.
   const extra = needs.includes('membership') ? own.filter((choice) => !isMembership(choice, options)) : own
   // The scenarios for disks place `disk-step` themselves.
-  const isOfDisks = Object.hasOwn(diskScenarios, name) || [...needs, ...uses].includes('disk-step:kill')
+  const mayOverlap = !hasNoOverlap && ![...needs, ...uses].includes('disk-step:kill')
   const share = uses.length > 0 ? ownShareOfDrawn : ownShare
-  if (extra.length > 0 && !isOfDisks && random.chance(share)) script.overlap(random.pick(extra))
+  if (extra.length > 0 && mayOverlap && random.chance(share)) script.overlap(random.pick(extra))
   return script.steps
 }
 

@@ -26,8 +26,11 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly first?: readonly string[] | undefined
   /** Faults that overlap the steps of scenarios, as own faults do. Default: none. */
   readonly overlapping?: readonly string[]
-  /** The names of the scenarios that may be drawn. Default: the general ones. */
-  readonly among?: readonly string[] | undefined
+  /** The names of the scenarios that are dealt unless `only` names some. Default: the general ones. */
+  readonly deck?: readonly string[]
+  /** The list has each of these scenarios once, in this order. Default: they stay as they are dealt. */
+  readonly order?: readonly string[] | undefined
+  readonly healthyWrites?: number | undefined
   /** That of the seed. Each version keeps the steps that were released with it. Default: the newest. */
   readonly version?: number
   /** The share of scenarios during which all links are slow. */
@@ -47,8 +50,10 @@ export interface Scenario {
   readonly keepsLinks?: true
   /** It may be the first scenario of a run with `membership`, because a majority can commit its first change. */
   readonly mayOpen?: true
-  /** A scenario that reaches the same situation by holding messages. */
-  readonly replacedBy?: string
+  /** No own fault and no change of the cluster overlaps its steps. */
+  readonly hasNoOverlap?: true
+  /** Its nodes may refuse all work until its last restart. The main phase can end before that, so all nodes restart then. */
+  readonly needsFinalRestart?: true
   write(script: Script): void
 }
 

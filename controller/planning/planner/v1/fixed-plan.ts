@@ -51,7 +51,7 @@ export function fixedPlan(subject: Subject, options: PlanOptions): Plan {
             ...drawn,
             faults: supported,
             only,
-            among: scenarioNames,
+            deck: scenarioNames,
             version: 1,
             slowShare: 0.3,
           }),

@@ -86,7 +86,7 @@ export function drawNemesis(
     const drawn = {
       ...common,
       faults: faults.length > 0 ? faults : ranges.faults,
-      among: scenarioNames,
+      deck: scenarioNames,
       version: 1,
       slowShare: 0.6,
     }
