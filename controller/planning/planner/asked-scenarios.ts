@@ -1,9 +1,9 @@
 /** What `--scenario` does to the ranges from version 4 of the seeds on. For older seeds, `all` only turns scenarios on. */
 import { changes, nameIn } from '../../../nemesis/registry.ts'
-import { isExcluded, keepsToDefaults } from './candidates.ts'
 import { supportAtLargest } from './emphasize.ts'
-import { addable, withFaults } from './needs.ts'
-import type { Ranges } from './ranges.ts'
+import { isExcluded, keepsToDefaults } from './ranges/candidates.ts'
+import { addable, withFaults } from './ranges/needs.ts'
+import type { Ranges } from './ranges/ranges.ts'
 import { generalScenarios } from './scenarios/scenarios.ts'
 import type { Scenario } from './scenarios/script.ts'
 

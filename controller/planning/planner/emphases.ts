@@ -4,8 +4,8 @@
  */
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
-import { changesMembers } from './draw-plan.ts'
-import type { Ranges } from './ranges.ts'
+import { changesMembers } from './draw/settings.ts'
+import type { Ranges } from './ranges/ranges.ts'
 
 export interface Emphasis {
   /** Its number of runs in each round of consecutive seeds. */

@@ -5,9 +5,9 @@ import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import type { Seed } from '../inputs/seed.ts'
 import { supportOf } from '../inputs/subject.ts'
-import { withExaminations } from './draw-examinations.ts'
-import { wantedFaults } from './needs.ts'
-import type { Ranges } from './ranges.ts'
+import { withExaminations } from './draw/examinations.ts'
+import { wantedFaults } from './ranges/needs.ts'
+import type { Ranges } from './ranges/ranges.ts'
 
 export function examined(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
   const { given, subject } = ranges

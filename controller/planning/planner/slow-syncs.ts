@@ -9,8 +9,8 @@ import type { BeginStep } from '../../../nemesis/plan/scenario.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import type { Seed } from '../inputs/seed.ts'
 import { supportOf } from '../inputs/subject.ts'
-import { wantedFaults } from './needs.ts'
-import type { Ranges } from './ranges.ts'
+import { wantedFaults } from './ranges/needs.ts'
+import type { Ranges } from './ranges/ranges.ts'
 import { allows } from './scenarios/script.ts'
 
 const share = 0.35

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { defineFault } from '../../../cluster/definitions/define-fault.ts'
-import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import { named } from '../inputs/inline.ts'
-import type { PlanOptions } from '../inputs/options.ts'
-import { checkedPlan } from '../inputs/read-plan.ts'
-import { planOf } from './planner.ts'
+import { defineFault } from '../../../../cluster/definitions/define-fault.ts'
+import { thirdPartySystem } from '../../../../cluster/runtimes/third-party/system.ts'
+import { faultsOf } from '../../../../nemesis/plan/plan.ts'
+import { named } from '../../inputs/inline.ts'
+import type { PlanOptions } from '../../inputs/options.ts'
+import { checkedPlan } from '../../inputs/read-plan.ts'
+import { planOf } from '../planner.ts'
 
 const second = { systemOptions: { 'upgrade.preVote': 'false' } }
 

@@ -2,16 +2,16 @@
  * The workloads and faults that campaigns draw if no flag names them: all that the system supports, except for those that
  * its `vary` leaves out. The defaults of a single run are no limit.
  */
-import type { RunSettings, Variations } from '../../../cluster/base/settings.ts'
-import { UsageError } from '../../../cluster/base/usage.ts'
-import { isDefinitionFile } from '../../../cluster/systems/load.ts'
-import { builtInFaults, nameIn } from '../../../nemesis/registry.ts'
-import type { Workload } from '../../../workloads/definition/workload.ts'
-import { additionalWorkloadsFor, workloadsFor } from '../../../workloads/index.ts'
-import { defaults, type PlanOptions } from '../inputs/options.ts'
-import { type SystemPart, usualWorkloads, workloadFor, workloadsWithOptions } from '../inputs/parts.ts'
-import type { Subject } from '../inputs/subject.ts'
-import { allows } from './scenarios/script.ts'
+import type { RunSettings, Variations } from '../../../../cluster/base/settings.ts'
+import { UsageError } from '../../../../cluster/base/usage.ts'
+import { isDefinitionFile } from '../../../../cluster/systems/load.ts'
+import { builtInFaults, nameIn } from '../../../../nemesis/registry.ts'
+import type { Workload } from '../../../../workloads/definition/workload.ts'
+import { additionalWorkloadsFor, workloadsFor } from '../../../../workloads/index.ts'
+import { defaults, type PlanOptions } from '../../inputs/options.ts'
+import { type SystemPart, usualWorkloads, workloadFor, workloadsWithOptions } from '../../inputs/parts.ts'
+import type { Subject } from '../../inputs/subject.ts'
+import { allows } from '../scenarios/script.ts'
 
 /** What the bug or the definition says about the settings of varied runs. */
 export interface Limits {

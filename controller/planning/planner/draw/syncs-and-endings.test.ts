@@ -1,10 +1,10 @@
 /** What version 5 of the seeds adds to a plan, and when it must not. */
 import { beforeAll, expect, test } from 'vitest'
-import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
-import type { PlanOptions } from '../inputs/options.ts'
-import { planOf } from './planner.ts'
+import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
+import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { planProblem } from '../../../../nemesis/plan/plan-schema.ts'
+import type { PlanOptions } from '../../inputs/options.ts'
+import { planOf } from '../planner.ts'
 
 beforeAll(() => assumeMachine({}))
 

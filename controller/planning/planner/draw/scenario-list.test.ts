@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../cluster/base/random.ts'
-import { drawScenarios, scenarios } from './scenarios.ts'
+import { drawScenarios, scenarios } from '../scenarios/scenarios.ts'
 
 const drawn = (faults: readonly string[], size: number) =>
   drawScenarios({ faults, without: [], nodes: size, random: seededRandom(1), durationMs: 200_000, slowShare: 0.5 }).list

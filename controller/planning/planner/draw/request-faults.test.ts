@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import type { PlanOptions } from '../inputs/options.ts'
-import { planOf } from './planner.ts'
+import { faultsOf } from '../../../../nemesis/plan/plan.ts'
+import type { PlanOptions } from '../../inputs/options.ts'
+import { planOf } from '../planner.ts'
 
-const raft = join(import.meta.dirname, '../../../docs/example/raft.yaml')
+const raft = join(import.meta.dirname, '../../../../docs/example/raft.yaml')
 
 /** The faults on requests in the first plans of a simulated campaign. */
 function drawn(options: Omit<PlanOptions, 'seed'>, prefix = 'v2-'): string[] {
@@ -20,7 +20,7 @@ test('campaigns reorder and duplicate the requests of a definition with `protoco
 })
 
 test.each<[string, Omit<PlanOptions, 'seed'>, string?]>([
-  ['without the protocol', { system: join(import.meta.dirname, '../../tests/fixtures/stores/primary.yaml') }],
+  ['without the protocol', { system: join(import.meta.dirname, '../../../tests/fixtures/stores/primary.yaml') }],
   ['with listed faults', { system: raft, faults: ['partition', 'weather:slow'] }],
   ['with the seeds of 0.2.0', { system: raft }, ''],
   ['for raft-kv-blind', { system: 'raft-kv-blind' }],

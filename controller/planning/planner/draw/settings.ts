@@ -1,11 +1,11 @@
 /** The second step of the planner: draws a plan from the ranges and a seed. */
 
-import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
-import { reportsLeaders } from '../../../cluster/interfaces/system-kind.ts'
-import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
-import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
-import { workloadFor } from '../inputs/parts.ts'
-import { type Seed, seedText } from '../inputs/seed.ts'
+import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../../../cluster/base/random.ts'
+import { reportsLeaders } from '../../../../cluster/interfaces/system-kind.ts'
+import { nodeNames, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../../../nemesis/registry.ts'
+import { workloadFor } from '../../inputs/parts.ts'
+import { type Seed, seedText } from '../../inputs/seed.ts'
 import {
   largestCluster,
   leftOutOf,
@@ -13,11 +13,11 @@ import {
   supportOf,
   unsupportedTargets,
   type WhyNot,
-} from '../inputs/subject.ts'
-import { planWithoutFaults } from '../inputs/validate.ts'
-import { choiceFor, fewestNodes, fits, isFault, refuseSmallCluster, wantedFaults } from './needs.ts'
-import type { Ranges, WantedFaults } from './ranges.ts'
-import { drawNemesis, type NemesisOptions } from './scenarios/draw-nemesis.ts'
+} from '../../inputs/subject.ts'
+import { planWithoutFaults } from '../../inputs/validate.ts'
+import { choiceFor, fewestNodes, fits, isFault, refuseSmallCluster, wantedFaults } from '../ranges/needs.ts'
+import type { Ranges, WantedFaults } from '../ranges/ranges.ts'
+import { drawNemesis, type NemesisOptions } from './faults.ts'
 
 /** The choices of one seed. Each has its own label, so fixing one value does not change the others. */
 interface Draw {

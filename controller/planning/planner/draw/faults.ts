@@ -11,8 +11,8 @@ import { type DrawFaultsOptions, drawFaults } from '../../../../nemesis/draw.ts'
 import { weather } from '../../../../nemesis/faults/link-faults.ts'
 import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
 import { isExtra, isMembership, nameIn } from '../../../../nemesis/registry.ts'
-import { drawScenarios, scenarioNamed } from './scenarios.ts'
-import { allows } from './script.ts'
+import { drawScenarios, scenarioNamed } from '../scenarios/scenarios.ts'
+import { allows } from '../scenarios/script.ts'
 
 export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'lengthScale'> {
   /** That of the seed. */

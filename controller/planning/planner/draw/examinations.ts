@@ -1,8 +1,8 @@
 /** Adds examinations to a plan: one on the calm cluster, and one after each scenario or burst of faults. */
-import { type Random, type Weighted, weighted } from '../../../cluster/base/random.ts'
-import type { Examination, FaultTask, Task } from '../../../nemesis/plan/examination.ts'
-import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
-import { allows } from './scenarios/script.ts'
+import { type Random, type Weighted, weighted } from '../../../../cluster/base/random.ts'
+import type { Examination, FaultTask, Task } from '../../../../nemesis/plan/examination.ts'
+import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { allows } from '../scenarios/script.ts'
 
 export interface DrawExaminationsOptions {
   /** The faults that the run may use, as `NAME` or `NAME:TARGET`. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
-import { runSimulated } from '../../run/simulate/simulate.ts'
-import { planOf } from './planner.ts'
+import { realRuns, simulatedRuns } from '../../../campaign/schedule/planned-runs.ts'
+import { runSimulated } from '../../../run/simulate/simulate.ts'
+import { planOf } from '../planner.ts'
 
 const campaigns = (common: { readonly system?: string; readonly sessionTtl?: number }) => [
   simulatedRuns({ ...common, seed: 'v2-1' }, 20),

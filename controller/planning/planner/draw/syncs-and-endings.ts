@@ -2,15 +2,15 @@
  * Cuts some scenarios short, from version 5 of the seeds on. Each scenario heals what it has broken, so the states in its
  * middle never have to survive on their own. At such a cut, all nodes die and only bare majorities return.
  */
-import { type Random, seededRandom } from '../../../cluster/base/random.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { PlannedScenario, Step } from '../../../nemesis/plan/scenario.ts'
-import { changes } from '../../../nemesis/registry.ts'
-import { workloadFor } from '../inputs/parts.ts'
-import { supportOf } from '../inputs/subject.ts'
-import { wantedFaults } from './needs.ts'
-import type { Ranges } from './ranges.ts'
-import { allows } from './scenarios/script.ts'
+import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
+import type { Plan } from '../../../../nemesis/plan/plan.ts'
+import type { PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
+import { changes } from '../../../../nemesis/registry.ts'
+import { workloadFor } from '../../inputs/parts.ts'
+import { supportOf } from '../../inputs/subject.ts'
+import { wantedFaults } from '../ranges/needs.ts'
+import type { Ranges } from '../ranges/ranges.ts'
+import { allows } from '../scenarios/script.ts'
 
 const share = 0.25
 /** The share of the other scenarios with slow syncs that end with the same restarts. Only a restart shows a race between writes. */

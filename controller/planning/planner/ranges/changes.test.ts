@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import { coverageRows } from '../../../results/situations/coverage.ts'
-import { briefRows } from '../../../results/situations/table.ts'
-import { emptyTally } from '../../../results/situations/tally.ts'
-import { plansOfCommand } from './commands.fixture.ts'
-import { repertoireOf } from './repertoire.ts'
-import { allScenarios } from './scenarios/scenarios.ts'
+import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
+import { faultsOf } from '../../../../nemesis/plan/plan.ts'
+import { coverageRows } from '../../../../results/situations/coverage.ts'
+import { briefRows } from '../../../../results/situations/table.ts'
+import { emptyTally } from '../../../../results/situations/tally.ts'
+import { plansOfCommand } from '../commands.fixture.ts'
+import { repertoireOf } from '../repertoire.ts'
+import { allScenarios } from '../scenarios/scenarios.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-changes-'))
 beforeAll(() => assumeMachine({}))
@@ -19,7 +19,7 @@ afterAll(() => rmSync(root, { recursive: true }))
 
 const complete = {
   ports: '{ http: both }',
-  start: `node '${join(import.meta.dirname, '../../tests/fixtures/stores/primary.mjs')}'`,
+  start: `node '${join(import.meta.dirname, '../../../tests/fixtures/stores/primary.mjs')}'`,
   operations: "{ read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}', body: '{value}' } }",
   leads: '{ request: GET /leads }',
   applied: '{ request: GET /applied }',

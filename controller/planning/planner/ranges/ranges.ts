@@ -3,17 +3,17 @@
  * one. The command line comes first, then `vary`, then the settings of the bug or the system, and last the defaults.
  */
 
-import type { RunSettings, Variations } from '../../../cluster/base/settings.ts'
-import { lookUp, setting, UsageError } from '../../../cluster/base/usage.ts'
-import type { Search } from '../../../cluster/interfaces/runtime.ts'
-import { changes, nameIn } from '../../../nemesis/registry.ts'
-import type { Workload } from '../../../workloads/definition/workload.ts'
-import { workloads } from '../../../workloads/index.ts'
-import { defaults, type PlanOptions } from '../inputs/options.ts'
-import { usualWorkloads, workloadFor, workloadsWithOptions } from '../inputs/parts.ts'
-import type { Subject } from '../inputs/subject.ts'
+import type { RunSettings, Variations } from '../../../../cluster/base/settings.ts'
+import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
+import type { Search } from '../../../../cluster/interfaces/runtime.ts'
+import { changes, nameIn } from '../../../../nemesis/registry.ts'
+import type { Workload } from '../../../../workloads/definition/workload.ts'
+import { workloads } from '../../../../workloads/index.ts'
+import { defaults, type PlanOptions } from '../../inputs/options.ts'
+import { usualWorkloads, workloadFor, workloadsWithOptions } from '../../inputs/parts.ts'
+import type { Subject } from '../../inputs/subject.ts'
+import { generalScenarios, scenarioNamed } from '../scenarios/scenarios.ts'
 import { faultCandidates, isExcluded, keepsToDefaults, type Limits, workloadCandidates } from './candidates.ts'
-import { generalScenarios, scenarioNamed } from './scenarios/scenarios.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>
 

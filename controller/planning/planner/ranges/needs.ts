@@ -1,16 +1,16 @@
 /** What `--scenario` and `--start-with` need of a plan: certain faults, and enough nodes. */
-import { setting, UsageError } from '../../../cluster/base/usage.ts'
-import { hold } from '../../../nemesis/faults/hold-fault.ts'
-import { nameIn } from '../../../nemesis/registry.ts'
-import type { Workload } from '../../../workloads/definition/workload.ts'
-import type { PlanOptions } from '../inputs/options.ts'
-import { firstSeed } from '../inputs/seed.ts'
-import { type Subject, supportOf } from '../inputs/subject.ts'
-import { checkedSystem } from '../inputs/validate.ts'
+import { setting, UsageError } from '../../../../cluster/base/usage.ts'
+import { hold } from '../../../../nemesis/faults/hold-fault.ts'
+import { nameIn } from '../../../../nemesis/registry.ts'
+import type { Workload } from '../../../../workloads/definition/workload.ts'
+import type { PlanOptions } from '../../inputs/options.ts'
+import { firstSeed } from '../../inputs/seed.ts'
+import { type Subject, supportOf } from '../../inputs/subject.ts'
+import { checkedSystem } from '../../inputs/validate.ts'
+import { minNodesOf, scenarioNamed } from '../scenarios/scenarios.ts'
+import { allows } from '../scenarios/script.ts'
 import { keepsToDefaults } from './candidates.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
-import { minNodesOf, scenarioNamed } from './scenarios/scenarios.ts'
-import { allows } from './scenarios/script.ts'
 
 /** The faults of the ranges, with those that are `needed`. Throws a `UsageError` if the given faults lack one. */
 export function wantedFaults(
