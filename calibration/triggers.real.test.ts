@@ -63,7 +63,7 @@ test.for(stores)(title, { tags: ['long'] }, async (store) => {
 
 /** Brings about each message once. Only one hold is active at a time, because the oldest one would hide the others. */
 function everyHold(): Step[] {
-  const script = new Script({ faults: [], without: [], nodes, random: seededRandom('1'), durationMs, slowShare: 0 })
+  const script = new Script({ faults: [], without: [], nodes, random: seededRandom('1') })
   const all = script.choose('leader', nodes)
   const catchDuring = (message: HeldMessage, cause: () => void) => {
     const hold = script.hold('first', message, all)

@@ -10,7 +10,7 @@ import { Script } from '../planning/planner/scenarios/script.ts'
 /** One play of a scenario under slow links and an overlapping restart. The faults with the labels `idle` have no effect. */
 function played(name: string, idle: readonly string[]): CountedRun {
   const faults = name === 'single' ? ['pause'] : Object.keys(builtInFaults)
-  const script = new Script({ faults, without: [], nodes: 5, random: seededRandom(1), durationMs: 1, slowShare: 0 })
+  const script = new Script({ faults, without: [], nodes: 5, random: seededRandom(1) })
   script.drawn('weather:slow', 'all')
   scenarioNamed(name).write(script)
   script.overlap('restart')

@@ -4,7 +4,7 @@
  */
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
-import { changesMembers } from './draw/settings.ts'
+import { changesMembers } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 
 export interface Emphasis {

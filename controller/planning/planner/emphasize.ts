@@ -1,31 +1,29 @@
-/** The draws that version 3 of the seeds adds to `drawPlan`. */
+/** Draws the emphasis of a run from a table of `emphases.ts`, and narrows the ranges to it. */
 
 import { type Picker, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
-import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isMembership } from '../../../nemesis/registry.ts'
 import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { type Seed, seedText } from '../inputs/seed.ts'
-import { supportOf, type WhyNot } from '../inputs/subject.ts'
-import { checkedSystem } from '../inputs/validate.ts'
-import { drawPlan } from './draw/settings.ts'
 import type { Emphasis } from './emphases.ts'
-import { addable, withFaults } from './ranges/needs.ts'
+import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import type { Pacing, Ranges } from './ranges/ranges.ts'
 import { minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
 import { allows } from './scenarios/script.ts'
 
-/** Long enough for a write at an isolated leader to see the partition heal. */
-const patienceMs = 6000
 /** A run with a few scenarios has played them all by then, so a new run finds more. */
 const shortRunMs = 20_000
 
-export function drawEmphasizedPlan(ranges: Ranges, seed: Seed, emphases: readonly Emphasis[]): Plan {
+/** The ranges of a run with this seed, and the picker for its settings. */
+export function emphasized(
+  ranges: Ranges,
+  seed: Seed,
+  emphases: readonly Emphasis[],
+): { readonly ranges: Ranges; readonly pick: Picker } {
   const { pick, row } = emphasisOf(ranges, seed, emphases)
   const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, deck: deckBeside(ranges, emphases) }
-  const drawn = drawPlan({ ...open, ...row.narrow?.(open), ...drawPacing(ranges, row, seed) }, seed, pick)
-  return { ...drawn, ...drawClients(ranges, drawn, pick) }
+  return { ranges: { ...open, ...row.narrow?.(open), ...drawPacing(ranges, row, seed) }, pick }
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
@@ -77,10 +75,6 @@ function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   )
   const hasFault = (fault: string): boolean => allows(allowed, fault) && !whyNot(fault)
   return own.filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
-}
-
-export function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
-  return supportOf(subject, checkedSystem(subject, { ...given, nodes: Math.max(...nodes) }).stored)
 }
 
 function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Workload): string[] {
@@ -148,18 +142,4 @@ function drawPacing({ given, subject }: Ranges, { healthyWrites, isOrdered, scen
   const forwardShare = subject.kind.promises?.progress === 'partial-partitions' ? 0.75 : 0.25
   const isForward = seededRandom(seedText(seed)).fork('emphasis').chance(forwardShare)
   return { healthyWrites, order: isForward ? scenarios : scenarios?.toReversed() }
-}
-
-/** A given timeout holds for all clients, and a given number of clients leaves no room for extra readers. */
-function drawClients(
-  { given, subject: { kind } }: Ranges,
-  { availability, opTimeoutMs }: Plan,
-  pick: Picker,
-): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
-  if (availability !== undefined) return {}
-  return {
-    ...(given.opTimeoutMs === undefined && opTimeoutMs < patienceMs && { patienceMs }),
-    ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
-    ...(kind.promises?.exactlyOnce && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
-  }
 }

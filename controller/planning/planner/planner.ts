@@ -1,27 +1,32 @@
 /** Turns options and a seed into a plan. Equal options give equal plans on machines that support the same faults. */
 
-import { seededRandom } from '../../../cluster/base/random.ts'
-import { setting, UsageError } from '../../../cluster/base/usage.ts'
+import { seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
+import type { Variations } from '../../../cluster/base/settings.ts'
+import { phraseParts, setting, UsageError } from '../../../cluster/base/usage.ts'
 import type { Runtime } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { repeatCommand } from '../inputs/repeat.ts'
-import { parseSeed, withVariation } from '../inputs/seed.ts'
+import { parseSeed, seedText, withVariation } from '../inputs/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../inputs/subject.ts'
-import { emphasisOf } from './emphasize.ts'
-import { namingVary } from './vary-errors.ts'
-import { drawByVersion, emphasesOf, knownToSeed, rangesFor } from './versions.ts'
+import { withExaminations } from './draw/examinations.ts'
+import { drawNemesis } from './draw/faults.ts'
+import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
+import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
+import { emphasisOf, emphasized } from './emphasize.ts'
+import { planOfV1 } from './v1/planner.ts'
+import { emphasesOf, knownToSeed, rangesFor, versions } from './versions.ts'
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
-  return drawnPlan(given, new Set())
+  return completePlan(given, new Set())
 }
 
 /** The plan, and the command that draws it again. The command leaves out the faults that this machine lacks. */
 export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; readonly repeat: string } {
   const lacking = new Set(given.without)
-  const plan = drawnPlan(given, lacking)
+  const plan = completePlan(given, lacking)
   return { plan, repeat: repeatCommand({ ...given, without: [...lacking].sort() }) }
 }
 
@@ -34,10 +39,43 @@ export function hasOwnScenarios(given: PlanOptions): boolean {
   return emphasisOf(rangesFor(subject, given, seed), seed, emphases).row.scenarios !== undefined
 }
 
-function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
+/** The whole way from a seed to its plan. */
+function drawPlan(subject: Subject, options: PlanOptions): Plan {
+  const seed = parseSeed(options.seed)
+  if (seed === undefined) return planOfV1(subject, options)
+
+  // 1. The options give ranges of values, and the emphasis of the seed narrows them.
+  const open = rangesFor(subject, options, seed)
+  const emphases = emphasesOf(seed)
+  const { ranges, pick } = emphases
+    ? emphasized(open, seed, emphases)
+    : { ranges: open, pick: stratifiedPicker(seed.number) }
+
+  // 2. The seed draws the settings from the ranges, and then the faults or scenarios.
+  const text = seedText(seed)
+  const random = seededRandom(text)
+  const draw: Draw = { seed: text, version: seed.version, random, pick, hasChanges: pick('changes', ranges.changes) }
+  const settings = drawSettings(ranges, draw)
+  const world = ranges.drawWorld?.(random, settings.system.nodes)
+  let plan: Plan = {
+    ...settings,
+    ...drawNemesis(ranges, draw, settings),
+    ...(world && { world }),
+    ...(emphases && drawClients(ranges, settings, pick)),
+  }
+
+  // 3. Later versions add to the plan. The emphasis does not limit these additions.
+  const { hasEndings, hasExaminations, hasSlowSyncs } = versions[seed.version]
+  if (hasSlowSyncs) plan = withSlowSyncs(plan, open, seed)
+  if (hasExaminations) plan = withExaminations(plan, open, seed)
+  return hasEndings ? withEndings(plan, open) : plan
+}
+
+/** Resolves the system for `drawPlan`, and applies the options that no draw depends on. */
+function completePlan(given: PlanOptions, lacking: Set<string>): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
   const subject = restricted(knownToSeed(subjectOf(options), options), options.without ?? [], lacking)
-  const drawn = namingVary(subject, (each) => drawByVersion(each, options))
+  const drawn = namingVary(subject, (each) => drawPlan(each, options))
   const plan = withAudit(drawn, subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
 }
@@ -72,4 +110,38 @@ function withOneBug(options: PlanOptions): PlanOptions {
   const bugs = options.bug.split(',')
   for (const bug of bugs) subjectOf({ ...options, bug }) // Reports an unknown one with every seed.
   return { ...options, bug: seededRandom(options.seed).fork('bug').pick(bugs) }
+}
+
+/**
+ * Returns `draw(subject)`. Values from `vary` pass the same checks as those from the command line, whose errors name a
+ * flag. This finds the field of `vary` that caused such an error, by drawing the plan again without each field.
+ */
+function namingVary<Result>(subject: Subject, draw: (subject: Subject) => Result): Result {
+  try {
+    return draw(subject)
+  } catch (cause) {
+    const errorWith = (vary: Variations): string | undefined =>
+      errorOf(() => draw({ ...subject, kind: { ...subject.kind, vary } }))
+    if (!(cause instanceof UsageError) || errorWith({}) !== undefined) throw cause
+    const entries = Object.entries(subject.kind.vary ?? {})
+    const without = (field: string): Variations => Object.fromEntries(entries.filter(([name]) => name !== field))
+    const [field] = entries.find(([name]) => errorWith(without(name)) !== cause.message) ?? []
+    if (field === undefined) throw cause
+    const { given, expected } = cause.facts
+    const values = phraseParts(given).map((part) => (typeof part === 'string' ? part : String(part.value)))
+    throw new UsageError(
+      { given: [`the system ${subject.name}: vary.${field} gives `, ...values], expected },
+      { cause },
+    )
+  }
+}
+
+function errorOf(draw: () => unknown): string | undefined {
+  try {
+    draw()
+    return undefined
+  } catch (error) {
+    if (error instanceof UsageError) return error.message
+    throw error
+  }
 }

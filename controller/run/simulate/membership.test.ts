@@ -112,8 +112,8 @@ test.each(['1', '2', '3'])(
 
 test.each([[['move-leader']], [[]]])('the absentee misses a change, restarts, and leads, with %j', async (transfer) => {
   const random = seededRandom(1)
-  const options = { faults: ['membership', 'partition', 'kill', ...transfer], without: [], nodes: 5, slowShare: 0 }
-  const script = new Script({ ...options, known: builtInFaults, random, durationMs })
+  const options = { faults: ['membership', 'partition', 'kill', ...transfer], without: [], nodes: 5 }
+  const script = new Script({ ...options, known: builtInFaults, random })
   changeScenarios.absentee?.write(script)
   const scenarios = { failoverMs: 500, calmMs: 9000, list: [{ id: 's1', name: 'absentee', steps: script.steps }] }
   const { events, evidence, outcome } = await simulate([], { scenarios, durationMs: 9000 })

@@ -1,10 +1,16 @@
 /** Adds examinations to a plan: one on the calm cluster, and one after each scenario or burst of faults. */
-import { type Random, type Weighted, weighted } from '../../../../cluster/base/random.ts'
+import { type Random, seededRandom, type Weighted, weighted } from '../../../../cluster/base/random.ts'
+import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
 import type { Examination, FaultTask, Task } from '../../../../nemesis/plan/examination.ts'
-import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { workloadFor } from '../../inputs/parts.ts'
+import type { Seed } from '../../inputs/seed.ts'
+import { supportOf } from '../../inputs/subject.ts'
+import { wantedFaults } from '../ranges/needs.ts'
+import type { Ranges } from '../ranges/ranges.ts'
 import { allows } from '../scenarios/script.ts'
 
-export interface DrawExaminationsOptions {
+interface TaskOptions {
   /** The faults that the run may use, as `NAME` or `NAME:TARGET`. */
   readonly faults: readonly string[]
   readonly random: Random
@@ -41,7 +47,42 @@ const afterFaults: readonly Weighted<readonly (Kind | 'idle')[]>[] = [
 
 const catchUp: Task = { task: 'catch-up' }
 
-export function withExaminations(plan: Plan, { faults, random }: DrawExaminationsOptions): Plan {
+/** Decides whether the run is examined, and which faults its examinations may use. */
+export function withExaminations(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
+  const { given, subject } = ranges
+  const { bug, inline, kind, preset } = subject
+  const isPromised = promisedProgress(kind) !== false
+  // With default settings, only a promise is worth the time. A known bug names all that exposes it.
+  const isWanted = isVaried || (isPromised && bug === undefined)
+  // Silent clients would distort the share of successes.
+  if (!isWanted || plan.availability !== undefined || faultsOf(plan).length === 0) return plan
+  const whyNot = supportOf(subject, plan.system)
+  const faults = wantedFaults(ranges, workloadFor(kind, plan.workload.name, inline)).names.filter(
+    (each) => !whyNot(each),
+  )
+  const hasOpenRecovery = isPromised && kind.isBlackBox && (given.recoveryMs ?? preset.recoveryMs) === undefined
+  const times = [given.durationMs, preset.timeLimitS, kind.vary?.timeLimitS, ranges.faultLengthMs, ranges.calmMs]
+  // On real processes, a run that takes many times longer than announced would be a surprise.
+  const hasOpenPace = subject.mode === 'sim' && kind.isBlackBox && times.every((each) => each === undefined)
+  const random = seededRandom(plan.seed).fork('examinations')
+  return {
+    ...withTasks(isVaried && isPromised && given.calmMs === undefined ? withoutCalm(plan) : plan, {
+      faults,
+      random,
+    }),
+    ...(hasOpenRecovery && { hasOpenRecovery }),
+    ...(hasOpenPace && { hasOpenPace }),
+  }
+}
+
+/** The examination after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */
+function withoutCalm(plan: Plan): Plan {
+  if (plan.scenarios === undefined) return plan
+  const { calmMs: _calmMs, ...scenarios } = plan.scenarios
+  return { ...plan, scenarios }
+}
+
+function withTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
   const { scenarios, system } = plan
   const tasksOf = (kinds: readonly (Kind | 'idle')[], stream: Random): Task[] =>
     kinds.flatMap((kind): Task | [] => {

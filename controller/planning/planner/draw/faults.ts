@@ -7,31 +7,30 @@
 import type { Picker, Random } from '../../../../cluster/base/random.ts'
 import { setting, UsageError } from '../../../../cluster/base/usage.ts'
 import { drawTarget } from '../../../../cluster/interfaces/fault.ts'
+import { reportsLeaders } from '../../../../cluster/interfaces/system-kind.ts'
 import { type DrawFaultsOptions, drawFaults } from '../../../../nemesis/draw.ts'
 import { weather } from '../../../../nemesis/faults/link-faults.ts'
-import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
-import { isExtra, isMembership, nameIn } from '../../../../nemesis/registry.ts'
-import { drawScenarios, scenarioNamed } from '../scenarios/scenarios.ts'
+import { nodeNames, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
+import { isExtra, isMembership, nameIn, parseFault } from '../../../../nemesis/registry.ts'
+import { workloadFor } from '../../inputs/parts.ts'
+import { leftOutOf, refuseUnsupported, supportOf, unsupportedTargets, type WhyNot } from '../../inputs/subject.ts'
+import { addedChanges, choiceFor, isFault, refuseSmallCluster, wantedFaults } from '../ranges/needs.ts'
+import type { Ranges, WantedFaults } from '../ranges/ranges.ts'
+import { scenarioNamed } from '../scenarios/scenarios.ts'
 import { allows } from '../scenarios/script.ts'
+import { type DrawScenariosOptions, drawScenarios } from './scenario-list.ts'
+import { type Draw, rarely } from './settings.ts'
 
-export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'lengthScale'> {
-  /** That of the seed. */
-  readonly version: number
-  readonly without: readonly string[]
-  /** Which of `faults` the run uses: all, as many as fit into its main phase, or a random subset. */
-  readonly subset: 'all' | 'fitting' | 'random'
+/** The faults that a run could have, and what its cluster supports. */
+interface FaultMenu {
+  readonly wanted: ReturnType<typeof wantedFaults>
+  readonly whyNot: WhyNot
+}
+
+interface NemesisOptions extends Omit<DrawScenariosOptions, 'slowShare'>, Pick<DrawFaultsOptions, 'reportsLeaders'> {
+  readonly subset: WantedFaults['subset']
   /** Faults that change the cluster. With `fitting`, they are used in addition to the faults that fit. */
   readonly added: readonly string[]
-  readonly hasScenarios: boolean
-  /** Faults on whole requests. They last through some scenarios of the runs that have slow links. Default: none. */
-  readonly requestFaults?: readonly string[]
-  /** The names of the only scenarios that are drawn. Default: all. */
-  readonly only?: readonly string[] | undefined
-  readonly deck: readonly string[]
-  readonly order: readonly string[] | undefined
-  readonly healthyWrites: number | undefined
-  /** The scenarios and faults with which the scenarios begin. Default: none. */
-  readonly first?: readonly string[] | undefined
   /** Faults that every subset keeps. */
   readonly needed: readonly string[]
   /** Faults that every subset keeps, and that overlap the steps of scenarios. */
@@ -39,29 +38,118 @@ export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'l
   readonly pick: Picker
 }
 
+const requestFaults = ['weather:reordering', 'weather:duplicating']
+
 /**
  * Length of the main phase for each kind of fault, if only some fit. Each kind then occurs several times, as some faults
  * hit nodes that another one has stopped, and have no effect.
  */
 const msPerKind = 6_000
 
-/** Throws a `UsageError` if the main phase is too short for faults that must all occur. */
-export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'scenarios'> {
+/** Throws a `UsageError` if the run cannot have a fault that it must have. */
+export function drawNemesis(
+  ranges: Ranges,
+  { hasChanges, pick, random, version }: Draw,
+  plan: Plan,
+): Pick<Plan, 'faults' | 'scenarios' | 'hasDrawnFaults' | 'leftOut' | 'sweep'> {
+  const { given, subject } = ranges
+  const menu = checkedMenu(ranges, plan)
+  const { wanted, whyNot } = menu
+  const chosen = chooseFaults(ranges, menu, pick)
+  const added = hasChanges ? addedChanges(ranges, wanted, whyNot) : []
+  const options: NemesisOptions = {
+    ...chosen,
+    added,
+    needed: [...wanted.needed, ...(wanted.kept ?? [])],
+    subset: wanted.subset,
+    requestFaults: requestFaultsOf(ranges, menu),
+    without: unsupportedTargets(subject, [...chosen.faults, ...added], whyNot),
+    known: subject.known,
+    names: nodeNames(plan.system),
+    nodes: plan.system.nodes,
+    durationMs: plan.durationMs,
+    only: ranges.onlyScenarios,
+    deck: ranges.deck,
+    order: ranges.order,
+    healthyWrites: ranges.healthyWrites,
+    faultLengthMs: ranges.faultLengthMs,
+    calmMs: ranges.calmMs,
+    reportsLeaders: reportsLeaders(subject.kind),
+    random,
+    pick,
+    version,
+  }
+  const draw = pick('scenarios', ranges.scenarios) ? drawAsScenarios : drawAtFixedTimes
+  const nemesis = chosen.faults.length + added.length === 0 ? { faults: [] } : draw(options)
+  // The sweep kills nodes.
+  const maySweep = ranges.search !== undefined || supported(wanted.names, whyNot).includes('kill')
+  return {
+    ...nemesis,
+    ...(given.faults === undefined && wanted.subset !== 'all' && { hasDrawnFaults: true }),
+    ...leftOutOf(wanted.names, whyNot),
+    ...(maySweep && pick('sweep', ranges.sweeps) && { sweep: true }),
+  }
+}
+
+/** Throws a `UsageError` for an unknown fault, or for one that the run must have and the cluster does not support. */
+function checkedMenu(ranges: Ranges, { system, workload }: Plan): FaultMenu {
+  const { given, subject } = ranges
+  const { kind, known } = subject
+  const whyNot = supportOf(subject, system)
+  const wanted = wantedFaults(ranges, workloadFor(kind, workload.name, subject.inline))
+  for (const fault of [...wanted.names, ...wanted.needed]) parseFault(fault, { known, names: nodeNames(system) })
+  // A run may leave out some faults of the definition's list, but not all, and none that the user has named.
+  const isListed = wanted.subset === 'random' && !subject.bug && kind.vary?.faults !== undefined
+  const needsAll = given.faults !== undefined || (isListed && supported(wanted.names, whyNot).length === 0)
+  refuseUnsupported(needsAll ? wanted.names : wanted.needed, whyNot)
+  refuseSmallCluster(ranges, system.nodes)
+  return { wanted, whyNot }
+}
+
+/** A run has the wanted faults that are supported, now and then a rare one, and those of `--start-with`. */
+function chooseFaults(
+  { given, subject }: Ranges,
+  { wanted, whyNot }: FaultMenu,
+  pick: Picker,
+): Pick<NemesisOptions, 'faults' | 'overlapping' | 'first'> {
+  const { names, needed, rare = [] } = wanted
+  const drawn = rarely(pick, 'rare fault', rare, 5)
+  const overlapping = supported(
+    rare.filter((name) => name === drawn || needed.includes(name)),
+    whyNot,
+  )
+  const first = (given.startsWith ?? []).map((name) => (isFault(name, subject) ? choiceFor(name, names) : name))
+  const faults = new Set([
+    ...supported(names, whyNot),
+    ...overlapping,
+    ...first.filter((name) => isFault(name, subject)),
+  ])
+  return { faults: [...faults], overlapping, first }
+}
+
+/** Faults on whole requests are drawn only if neither the user nor the definition lists the faults. */
+function requestFaultsOf({ given, subject: { kind } }: Ranges, { wanted, whyNot }: FaultMenu): string[] {
+  const isOpen = wanted.subset === 'random' && (given.faults ?? kind.vary?.faults) === undefined
+  return kind.hasRequestFaults && isOpen ? supported(requestFaults, whyNot) : []
+}
+
+function supported(faults: readonly string[], whyNot: WhyNot): string[] {
+  return faults.filter((fault) => whyNot(fault) === undefined)
+}
+
+function drawAsScenarios(options: NemesisOptions): Pick<Plan, 'faults' | 'scenarios'> {
   const { added, durationMs, random, subset } = options
   const all = [...options.faults, ...added]
-  if (all.length === 0) return { faults: [] }
-  if (options.hasScenarios) {
-    const faults = subset === 'random' ? drawSubset({ ...options, faults: all }) : all
-    const slowShare = subset === 'random' ? 0.6 : 0.3
-    const requestFaults = faults.includes('weather:slow') ? options.requestFaults : []
-    const scenarios = drawScenarios({ ...options, faults, slowShare, requestFaults, random: random.fork('scenarios') })
-    const needsRestart = scenarios.list.some(({ name }) => scenarioNamed(name).needsFinalRestart)
-    return { faults: needsRestart ? [finalRestart(durationMs)] : [], scenarios }
-  }
-  if (subset === 'random') return { faults: drawSwarm({ ...options, faults: all }) }
-  const room = Math.max(2, Math.floor(durationMs / msPerKind))
-  const faults = subset === 'all' ? all : [...random.fork('faults').shuffle(options.faults).slice(0, room), ...added]
-  return { faults: drawEach({ ...options, faults, random: random.fork('schedule') }) }
+  const faults = subset === 'random' ? drawSubset({ ...options, faults: all }) : all
+  const scenarios = drawScenarios({
+    ...options,
+    faults,
+    slowShare: subset === 'random' ? 0.6 : 0.3,
+    requestFaults: faults.includes('weather:slow') ? options.requestFaults : [],
+    random: random.fork('scenarios'),
+  })
+  const needsRestart = scenarios.list.some(({ name }) => scenarioNamed(name).needsFinalRestart)
+  return { faults: needsRestart ? [finalRestart(durationMs)] : [], scenarios }
 }
 
 function finalRestart(durationMs: number): PlannedFault {
@@ -92,6 +180,16 @@ function isKept(fault: string, { needed, overlapping }: NemesisOptions): boolean
 
 function takesOut(fault: string): boolean {
   return ['partition', 'kill', 'pause'].includes(nameIn(fault))
+}
+
+/** Throws a `UsageError` if the main phase is too short for faults that must all occur. */
+function drawAtFixedTimes(options: NemesisOptions): Pick<Plan, 'faults'> {
+  const { added, durationMs, random, subset } = options
+  const all = [...options.faults, ...added]
+  if (subset === 'random') return { faults: drawSwarm({ ...options, faults: all }) }
+  const room = Math.max(2, Math.floor(durationMs / msPerKind))
+  const faults = subset === 'all' ? all : [...random.fork('faults').shuffle(options.faults).slice(0, room), ...added]
+  return { faults: drawEach({ ...options, faults, random: random.fork('schedule') }) }
 }
 
 /** Draws a schedule in which each of the faults occurs. */

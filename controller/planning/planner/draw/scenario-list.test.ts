@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../cluster/base/random.ts'
-import { drawScenarios, scenarios } from '../scenarios/scenarios.ts'
+import { basicScenarios } from '../scenarios/basic-scenarios.ts'
+import { drawScenarios } from './scenario-list.ts'
 
 const drawn = (faults: readonly string[], size: number) =>
   drawScenarios({ faults, without: [], nodes: size, random: seededRandom(1), durationMs: 200_000, slowShare: 0.5 }).list
@@ -9,7 +10,7 @@ const begun = (list: ReturnType<typeof drawn>) =>
 
 test('with all faults, each scenario is drawn, as plain data', () => {
   const list = drawn(['partition', 'kill', 'pause', 'power', 'disk', 'weather', 'crash-point'], 5)
-  expect(new Set(list.map(({ name }) => name))).toEqual(new Set(Object.keys(scenarios)))
+  expect(new Set(list.map(({ name }) => name))).toEqual(new Set(Object.keys(basicScenarios)))
   expect(JSON.parse(JSON.stringify(list))).toEqual(list)
 })
 

@@ -1,21 +1,51 @@
-/**
- * Cuts some scenarios short, from version 5 of the seeds on. Each scenario heals what it has broken, so the states in its
- * middle never have to survive on their own. At such a cut, all nodes die and only bare majorities return.
- */
+/** The two additions of version 5 to simulated scenarios: slow syncs, and endings in which all nodes die. */
 import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
+import { disk } from '../../../../nemesis/faults/node-faults.ts'
 import type { Plan } from '../../../../nemesis/plan/plan.ts'
-import type { PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
+import type { BeginStep, PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
 import { changes } from '../../../../nemesis/registry.ts'
 import { workloadFor } from '../../inputs/parts.ts'
+import type { Seed } from '../../inputs/seed.ts'
 import { supportOf } from '../../inputs/subject.ts'
 import { wantedFaults } from '../ranges/needs.ts'
 import type { Ranges } from '../ranges/ranges.ts'
 import { allows } from '../scenarios/script.ts'
 
-const share = 0.25
+/** The share of runs with slow syncs. */
+const syncsShare = 0.35
+/** The share of scenarios that are cut short. */
+const cutShare = 0.25
 /** The share of the other scenarios with slow syncs that end with the same restarts. Only a restart shows a race between writes. */
 const slowShare = 0.6
 
+/**
+ * Slows the syncs of all nodes in some runs. A simulated sync takes a millisecond, so a crash or an election would hardly
+ * ever come during one. Examinations still get fast disks, as they require progress.
+ */
+export function withSlowSyncs(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
+  const { inline, kind, known, mode } = ranges.subject
+  const { scenarios } = plan
+  const runsPrograms = mode === 'sim' && kind.runtimes.sim?.isolation !== undefined
+  if (!isVaried || !runsPrograms || scenarios === undefined || known.disk !== disk) return plan
+  const { names } = wantedFaults(ranges, workloadFor(kind, plan.workload.name, inline))
+  const random = seededRandom(plan.seed).fork('slow syncs')
+  const isAllowed = allows(names, 'disk:slow') && supportOf(ranges.subject, plan.system)('disk:slow') === undefined
+  // Slow syncs would distort the share of successes.
+  if (!isAllowed || plan.availability !== undefined || !random.chance(syncsShare)) return plan
+  const slowSyncs = (): BeginStep => ({
+    step: 'begin',
+    as: 'syncs',
+    fault: 'disk',
+    target: { pick: 'slow', at: 'all', draw: random.uint32(), isOfSyncs: true },
+  })
+  const list = scenarios.list.map((scenario) => ({ ...scenario, steps: [slowSyncs(), ...scenario.steps] }))
+  return { ...plan, scenarios: { ...scenarios, list } }
+}
+
+/**
+ * Cuts some scenarios short. Each scenario heals what it has broken, so the states in its middle never have to survive on
+ * their own. At such a cut, all nodes die and only bare majorities return.
+ */
 export function withEndings(plan: Plan, ranges: Ranges): Plan {
   const { scenarios, system, workload } = plan
   const { given, subject } = ranges
@@ -33,7 +63,7 @@ export function withEndings(plan: Plan, ranges: Ranges): Plan {
       { task: 'bare-restart', fault: own.pick(deaths), draw: own.uint32() },
       { task: 'catch-up' },
     ] as const
-    if (own.chance(share)) return { ...cutShort(scenario, own), examination }
+    if (own.chance(cutShare)) return { ...cutShort(scenario, own), examination }
     return scenario.steps.some(slowsSyncs) && own.chance(slowShare) ? { ...scenario, examination } : scenario
   })
   return { ...plan, scenarios: { ...scenarios, list } }

@@ -1,16 +1,20 @@
-/** What `--scenario` and `--start-with` need of a plan: certain faults, and enough nodes. */
+/** What scenarios and changes of the cluster need of a plan: certain faults, and enough nodes. */
 import { setting, UsageError } from '../../../../cluster/base/usage.ts'
 import { hold } from '../../../../nemesis/faults/hold-fault.ts'
-import { nameIn } from '../../../../nemesis/registry.ts'
+import { changes, isMembership, nameIn, restartFaults } from '../../../../nemesis/registry.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
-import type { PlanOptions } from '../../inputs/options.ts'
-import { firstSeed } from '../../inputs/seed.ts'
-import { type Subject, supportOf } from '../../inputs/subject.ts'
+import { largestCluster, type Subject, supportOf, type WhyNot } from '../../inputs/subject.ts'
 import { checkedSystem } from '../../inputs/validate.ts'
 import { minNodesOf, scenarioNamed } from '../scenarios/scenarios.ts'
 import { allows } from '../scenarios/script.ts'
 import { keepsToDefaults } from './candidates.ts'
 import type { Ranges, WantedFaults } from './ranges.ts'
+
+/** The faults of a run, before the seed chooses among them. */
+export interface OpenFaults {
+  readonly faults: readonly string[]
+  readonly hasChanges: boolean
+}
 
 /** The faults of the ranges, with those that are `needed`. Throws a `UsageError` if the given faults lack one. */
 export function wantedFaults(
@@ -51,6 +55,28 @@ export function addable(faults: readonly string[], ranges: Ranges, workload: Wor
   })
 }
 
+export function changesMembers({ isExcluded, subject }: Ranges, { faults, hasChanges }: OpenFaults): boolean {
+  const isWanted = (hasChanges && !isExcluded('membership')) || faults.some((fault) => isMembership(fault, subject))
+  return isWanted && supportOf(subject, largestCluster(subject.kind))('membership') === undefined
+}
+
+/** The faults that a run with changes of the cluster has beside the wanted ones. */
+export function addedChanges(
+  { isExcluded, subject }: Ranges,
+  { names, subset }: WantedFaults,
+  whyNot: WhyNot,
+): string[] {
+  // A system that is never killed may keep its data only in memory, so it is not restarted either.
+  const mayRestart = subset === 'random' && names.some((fault) => nameIn(fault) === 'kill' && !whyNot(fault))
+  return Object.entries({ ...(mayRestart && restartFaults), ...changes })
+    .filter(([name, fault]) => subject.known[name] === fault && !names.map(nameIn).includes(name))
+    .flatMap(([name]) => (isExcluded(name) || whyNot(name) ? [] : name))
+}
+
+export function supportAtLargest({ given, nodes, subject }: Ranges): WhyNot {
+  return supportOf(subject, checkedSystem(subject, { ...given, nodes: Math.max(...nodes) }).stored)
+}
+
 /** Adds those of the needed faults that are not allowed yet. */
 export function withFaults(faults: readonly string[], needed: readonly string[]): readonly string[] {
   return [...faults, ...new Set(needed.filter((fault) => !allows(faults, fault)))]
@@ -86,18 +112,6 @@ export function refuseSmallCluster(ranges: Ranges, nodes: number): void {
     given: [`the scenario ${name} with `, setting('nodes', nodes)],
     expected: `at least ${fewest} nodes`,
     ...(fewest <= ranges.subject.kind.nodes.max && { type: setting('nodes', fewest) }),
-  })
-}
-
-/** For a seed of version 1, whose planner knows neither option. */
-export function refuseNamedScenarios({ scenarios = [], seed, startsWith = [] }: PlanOptions): void {
-  if (scenarios.length + startsWith.length === 0) return
-  throw new UsageError({
-    given: [
-      scenarios.length > 0 ? setting('scenario', scenarios) : setting('start-with', startsWith),
-      ` with the seed ${seed}`,
-    ],
-    expected: `a seed with a version, such as ${firstSeed}`,
   })
 }
 

@@ -7,36 +7,15 @@ import type { HeldMessage, HoldExtent } from '../../../../cluster/interfaces/hol
 import type { Label, Step } from '../../../../nemesis/plan/scenario.ts'
 import { type FaultNames, nameIn, parseFault } from '../../../../nemesis/registry.ts'
 
-export interface DrawScenariosOptions extends FaultNames {
+export interface ScriptOptions extends FaultNames {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
   readonly faults: readonly string[]
   /** Targets that are never drawn, as `NAME:TARGET`. */
   readonly without: readonly string[]
   readonly nodes: number
   readonly random: Random
-  /** Length of the main phase. */
-  readonly durationMs: number
-  /** The length of faults that the system needs to fail over, if it is known. */
-  readonly faultLengthMs?: number | undefined
-  /** Time without faults after each scenario, for systems that need longer to recover. */
-  readonly calmMs?: number | undefined
-  /** The names of the only scenarios that are drawn. Default: all that the faults allow. */
-  readonly only?: readonly string[] | undefined
-  /** The scenarios that come first, in this order. The name of a fault stands for a scenario with only that fault. */
-  readonly first?: readonly string[] | undefined
-  /** Faults that overlap the steps of scenarios, as own faults do. Default: none. */
-  readonly overlapping?: readonly string[]
-  /** The names of the scenarios that are dealt unless `only` names some. Default: the general ones. */
-  readonly deck?: readonly string[]
-  /** The list has each of these scenarios once, in this order. Default: they stay as they are dealt. */
-  readonly order?: readonly string[] | undefined
-  readonly healthyWrites?: number | undefined
   /** That of the seed. Each version keeps the steps that were released with it. Default: the newest. */
   readonly version?: number
-  /** The share of scenarios during which all links are slow. */
-  readonly slowShare: number
-  /** Faults of all links, one of which lasts through each of half of the other scenarios. Default: none. */
-  readonly requestFaults?: readonly string[] | undefined
 }
 
 export interface Scenario {
@@ -73,10 +52,10 @@ export class Script {
   readonly random: Random
   readonly nodes: number
   readonly version: number
-  readonly #options: DrawScenariosOptions
+  readonly #options: ScriptOptions
 
   /** `options.random` is the stream of the run, and `random` that of this scenario. */
-  constructor(options: DrawScenariosOptions, random = options.random) {
+  constructor(options: ScriptOptions, random = options.random) {
     this.#options = options
     this.random = random
     this.nodes = options.nodes

@@ -9,7 +9,7 @@ import { usualWorkloads, workloadFor } from '../../inputs/parts.ts'
 import { leftOutOf, refuseUnsupported, type Subject } from '../../inputs/subject.ts'
 import { planWithoutFaults } from '../../inputs/validate.ts'
 import { tooShortFor } from '../draw/faults.ts'
-import { drawScenarios } from '../scenarios/scenarios.ts'
+import { drawScenarios } from '../draw/scenario-list.ts'
 import { basicFaults, scenarioNames, supportIn } from './faults.ts'
 import { type DrawFaultsOptions, drawFaults } from './timed-faults.ts'
 

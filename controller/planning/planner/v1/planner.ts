@@ -5,11 +5,12 @@
  */
 
 import { seededRandom } from '../../../../cluster/base/random.ts'
+import { setting, UsageError } from '../../../../cluster/base/usage.ts'
 import type { Plan } from '../../../../nemesis/plan/plan.ts'
 import { additionalWorkloadsFor, workloadNamed } from '../../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../inputs/options.ts'
 import { systemNamed } from '../../inputs/parts.ts'
-import { parseSeed } from '../../inputs/seed.ts'
+import { firstSeed, parseSeed } from '../../inputs/seed.ts'
 import type { Subject } from '../../inputs/subject.ts'
 import { fixedPlan } from './fixed-plan.ts'
 import { pickerOf } from './swarm.ts'
@@ -18,6 +19,7 @@ import { variedPlan } from './varied-plan.ts'
 type Switches = Pick<PlanOptions, 'hasScenarios' | 'hasChanges' | 'isVaried'>
 
 export function planOfV1(subject: Subject, options: PlanOptions): Plan {
+  refuseNamedScenarios(options)
   // The two small systems that test the tester are always simulated with the defaults.
   const isSmall = subject.mode === 'sim' && ['single-copy', 'stale-replica'].includes(subject.name)
   return options.isVaried && !isSmall ? variedPlan(subject, options) : fixedPlan(subject, options)
@@ -35,6 +37,18 @@ export function switchesFor(seed: string, switches: Switches): Switches {
 export function withCampaignChoices(options: PlanOptions): PlanOptions {
   if (parseSeed(options.seed) !== undefined || !options.isVaried) return options
   return withDrawnSessions(options.isSimulated ? options : withDrawnWorkload(options))
+}
+
+/** This planner knows neither `--scenario` nor `--start-with`. */
+function refuseNamedScenarios({ scenarios = [], seed, startsWith = [] }: PlanOptions): void {
+  if (scenarios.length + startsWith.length === 0) return
+  throw new UsageError({
+    given: [
+      scenarios.length > 0 ? setting('scenario', scenarios) : setting('start-with', startsWith),
+      ` with the seed ${seed}`,
+    ],
+    expected: `a seed with a version, such as ${firstSeed}`,
+  })
 }
 
 function withDrawnSessions(options: PlanOptions): PlanOptions {

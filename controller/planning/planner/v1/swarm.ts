@@ -4,7 +4,7 @@ import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../
 import type { Plan, PlannedFault } from '../../../../nemesis/plan/plan.ts'
 import { type FaultNames, isExtra, isMembership, nameIn } from '../../../../nemesis/registry.ts'
 import { drawBackgroundWeather } from '../draw/faults.ts'
-import { drawScenarios } from '../scenarios/scenarios.ts'
+import { drawScenarios } from '../draw/scenario-list.ts'
 import { scenarioNames } from './faults.ts'
 import { drawFaults } from './timed-faults.ts'
 
