@@ -58,23 +58,36 @@ test('a bug that fails is still failing', async () => {
   `)
 })
 
+const branched: Reproducer = {
+  ...unmeasured,
+  mode: 'sim',
+  plan: { ...plan, world: { branches: [{ atMs: 1_000, seed: 'branch' }] } },
+  rate: { hits: 2, tries: 60 },
+  failedTries: triesOfRate({ hits: 2, tries: 60 }, 'raft-kv/stuck', ['try-9', 'try-4']),
+  branch: { rate: { hits: 6, tries: 6 }, fingerprint: 'same' },
+}
+
 test.each<[string, FakeOutcome, string]>([
   ['passes', {}, 'fixed'],
   ['still fails', stuck, 'still failing'],
   ['now crashes', { outcome: 'node-crash' }, 'undecided'],
 ])('beside a branch that passes, another seed that had failed counts if it %s', async (_title, outcome, answer) => {
-  const reproducer: Reproducer = {
-    ...unmeasured,
-    mode: 'sim',
-    plan: { ...plan, world: { branches: [{ atMs: 1_000, seed: 'branch' }] } },
-    rate: { hits: 2, tries: 60 },
-    failedTries: triesOfRate({ hits: 2, tries: 60 }, 'raft-kv/stuck', ['try-9', 'try-4']),
-    branch: { rate: { hits: 6, tries: 6 }, fingerprint: 'same' },
-  }
   const outcomeOf = ({ seed }: Plan) => ({ ...(seed === 'try-9' && outcome), branchFingerprint: 'same' })
-  const verification = await verified(outcomeOf, { reproducer })
+  const verification = await verified(outcomeOf, { reproducer: branched })
   expect(verification.answer).toBe(answer)
   expect(verification.plans.slice(1, 3).map(({ seed }) => seed)).toEqual(['try-4', 'try-9'])
+})
+
+test.each([
+  ['the stored run', () => 'other', { hasDiverged: true, used: { rate: { hits: 2 } } }],
+  [
+    'only its new tries',
+    ({ world }: Plan) => (world?.branches?.[0]?.seed === 'branch' ? 'same' : 'other'),
+    { hasDiverged: false, used: { rate: { hits: 6 } }, passes: 0 },
+  ],
+])('a branch proves nothing if an edit has changed %s before it', async (_what, fingerprintOf, expected) => {
+  const outcomeOf = (tried: Plan) => ({ branchFingerprint: fingerprintOf(tried) })
+  expect(await verified(outcomeOf, { reproducer: branched })).toMatchObject({ answer: 'undecided', ...expected })
 })
 
 test('a rare simulated failure is also tried with delayed examinations, which count only if they fail', async () => {
@@ -202,6 +215,21 @@ test('an older bug that stops most operations gives no pass', async () => {
 test('a failure that a call has seen beside the bug is older than the fix', async () => {
   expect((await verified(inTurn(crash, stuck))).answer).toBe('still failing')
   expect((await verified(() => crash)).answer).toBe('fixed')
+})
+
+test('a handler that ignores the error of a crash gives no pass', async () => {
+  const reproducer = { ...measured, finding: { ...wantedNamed('raft-kv/node-crash'), layer: 'crash' as const } }
+  const ignoring = await verified(() => ({ ignoredError: 'n1 ignored a TypeError' }), { reproducer })
+  expect([ignoring.answer, (await verified(() => ({}), { reproducer })).answer]).toEqual(['undecided', 'fixed'])
+})
+
+test.each([
+  ['has skipped that rule', { understood: 9, uncheckedRules: ['vote-for-stale-log'] }],
+  ['has understood no message', { understood: 0, uncheckedRules: [] }],
+])('a broken rule gets no pass from a try whose audit %s', async (_what, facts) => {
+  const reproducer = { ...measured, rule: 'vote-for-stale-log' }
+  const { answer, text } = await verified(() => ({ audited: { messages: 9, mapping: {}, ...facts } }), { reproducer })
+  expect([answer, text]).toEqual(['undecided', expect.stringContaining('vote-for-stale-log was not checked')])
 })
 
 test('a rule that is checked only in part gives passes only if the failed run had that limit too', async () => {

@@ -1,0 +1,125 @@
+/** Single rules of `comparison.ts` and `next.ts`, each on a short list of tries. `next.test.ts` tests them together. */
+import { describe, expect, test } from 'vitest'
+import { passesNeeded } from '../shrink/chance.ts'
+import { type Evidence, next, stateOf } from './next.ts'
+import type { Try } from './tries.ts'
+
+const named = 'kv/illegal/missing-write'
+const other = { signature: 'kv/node-crash/assertion' }
+const hourMs = 3_600_000
+
+const letters: Readonly<Record<string, Pick<Try, 'result' | 'failures'> & Partial<Try>>> = {
+  F: { result: 'failed', failures: [{ signature: named }] },
+  p: { result: 'passed', failures: [] },
+  r: { result: 'passed', failures: [], isRelated: true },
+  '-': { result: 'neither', failures: [] },
+}
+
+/** One letter for each try of the current call: `F` failed, `p` passed, `r` had another form of the bug, `-` neither. */
+function now(text: string, more: Partial<Try> = {}): Try[] {
+  const common = { code: 'current', reproducer: 'given', seed: '', call: 'now', purpose: 'test' } as const
+  return [...text].map((letter) => ({ ...common, ...letters[letter]!, ...more }))
+}
+
+function old(text: string, more: Partial<Try> = {}): Try[] {
+  return now(text, { code: 'old', call: 'stored', purpose: 'measure', ...more })
+}
+
+const given = { id: 'given', passMs: 1_000 }
+
+function evidenceOf(tries: readonly Try[][], more: Partial<Evidence> = {}): Evidence {
+  return { named, mode: 'sim', runsPerFailure: 1, call: 'now', candidates: [given], tries: tries.flat(), ...more }
+}
+
+const rarely = `FF${'p'.repeat(58)}`
+const tenPasses = 'p'.repeat(10)
+
+describe('with several reproducers', () => {
+  test('the passes of one that rarely fails do not complete the count of one that always fails', () => {
+    const candidates = [given, { ...given, id: 'better' }] as const
+    const rates = [old(rarely), old('FFFFFF', { reproducer: 'better' })]
+    const resultOf = (reproducer: string) =>
+      next(
+        evidenceOf([...rates, now('p', { reproducer: 'better' }), now(tenPasses, { reproducer })], { candidates }),
+        hourMs,
+      )
+    expect(resultOf('given')).toMatchObject({ reason: 'test', reproducer: 'better', times: 9 })
+    expect(resultOf('better')).toBe('fixed')
+  })
+
+  test.each([
+    [rarely, 'branch'],
+    ['FFFFFFpppppp', 'given'],
+  ])('a branch replaces only a long proof: %#', (rate, chosen) => {
+    const candidates = [given, { ...given, id: 'branch', isBranch: true }] as const
+    const tries = [old(rate), old('FFFFFF', { reproducer: 'branch' })]
+    expect(stateOf(evidenceOf(tries, { candidates })).plan.id).toBe(chosen)
+  })
+})
+
+describe('the earlier rate', () => {
+  test('has a simulated seed only once, as it fails each time', () => {
+    const tries = [old('FFF', { seed: 'same' }), old('p', { seed: 'other' })]
+    expect(stateOf(evidenceOf(tries)).rate).toEqual({ hits: 1, tries: 2 })
+    expect(stateOf(evidenceOf(tries, { mode: 'real' })).rate).toEqual({ hits: 3, tries: 4 })
+  })
+
+  test('has a try that another failure has cut short as a miss', () => {
+    expect(stateOf(evidenceOf([old('F-'), old('-', { isCutShort: true })])).rate).toEqual({ hits: 1, tries: 2 })
+  })
+
+  test('loses the other form of the bug if that remains, and the second test gets the risk of the next count', () => {
+    const resultOf = (text: string) => stateOf(evidenceOf([old('FFrrpp'), now(text)], { mode: 'real' }))
+    expect(resultOf('p').needed).toBe(passesNeeded({ hits: 4, tries: 6 }, 1))
+    expect(resultOf('r').needed).toBe(passesNeeded({ hits: 2, tries: 6 }, 2))
+  })
+
+  test('a failed count with such a second test has used the risk of two counts', () => {
+    const resultOf = (text: string) => stateOf(evidenceOf([old('FFrrpp'), now(text, { call: 'earlier' })])).attempt
+    expect([resultOf('pF'), resultOf('rF')]).toEqual([2, 3])
+  })
+})
+
+test('a complete count proves nothing if the definition can hide the failure', () => {
+  const resultOf = (isHidden: boolean) => next(evidenceOf([old('FFFFFF'), now(tenPasses)], { isHidden }), hourMs)
+  expect([resultOf(false), resultOf(true)]).toEqual(['fixed', 'undecided'])
+})
+
+test('the passes begin with the seeds that have failed', () => {
+  const tries = [old('FFFFF'), old('F', { seed: 'unlucky' })]
+  expect(next(evidenceOf(tries), hourMs)).toMatchObject({ reason: 'test', seed: 'unlucky', times: 1 })
+  expect(next(evidenceOf([...tries, now('p', { seed: 'unlucky' })]), hourMs)).not.toHaveProperty('seed')
+})
+
+describe('the old code', () => {
+  const kept = { old: 'kept code' } as const
+
+  test('repeats its stored run before it is measured', () => {
+    const candidates = [{ ...given, storedSeed: 'stored' }] as const
+    const exact = { seed: 'stored', isExact: true, call: 'now' }
+    const resultOf = (...tries: Try[][]) =>
+      next(evidenceOf([now('p', exact), ...tries], { ...kept, candidates }), hourMs)
+    expect(resultOf()).toMatchObject({ reason: 'stored run', code: 'old' })
+    expect(resultOf(old('F', exact))).toMatchObject({ reason: 'rate', code: 'old' })
+  })
+
+  test('is measured for at most half of the time', () => {
+    const evidence = evidenceOf([old('pppp', { call: 'now' })], kept)
+    expect([next(evidence, 5_000), next(evidence, 4_000)]).toMatchObject([{ code: 'old' }, { code: 'current' }])
+  })
+
+  test('is not searched for a better reproducer once a partial fix has made the failure rare', () => {
+    const resultOf = (...tries: Try[][]) => next(evidenceOf(tries, { ...kept, searches: [] }), hourMs)
+    expect(resultOf(old(rarely))).toMatchObject({ reason: 'search', code: 'old' })
+    expect(resultOf(old('FFFFFF'), now(rarely, { call: 'earlier' }))).toMatchObject({ reason: 'test', code: 'current' })
+  })
+
+  test('completes the count of a remaining failure, if its earlier tries have ended too soon for that', () => {
+    const resultOf = (more: Partial<Try>) => {
+      const before = [old('F', { isExact: true, failures: [{ signature: named }, other] }), old('FFFFFF', more)]
+      return next(evidenceOf([...before, now(tenPasses, { failures: [other] })], kept), hourMs)
+    }
+    expect(resultOf({ isCutShort: true })).toMatchObject({ reason: 'other failure', code: 'old', other })
+    expect(resultOf({})).toBe('fixed')
+  })
+})

@@ -1,0 +1,40 @@
+import { rmSync } from 'node:fs'
+import { afterAll, expect, test } from 'vitest'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { examplePlan, stuckRun } from '../../../results/store/examples.fixture.ts'
+import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import { idOf, needsOf, reproducerOfRun } from './reproducer.ts'
+
+const root = freshRoot()
+afterAll(() => rmSync(root, { recursive: true }))
+const run = stuckRun()
+
+test.each([
+  ['stuck', true],
+  ['runaway', false],
+] as const)('the speed of a run that is %s gives the time of a pass: %s', (name, isUsed) => {
+  const environment = { ...run.environment, mode: 'sim', speed: 0.5 } as const
+  const { passMs = 0 } = reproducerOfRun(root, { ...run, environment, outcome: { ...run.outcome!, outcome: name } })
+  expect(passMs > 2 * run.plan.durationMs).toBe(isUsed)
+})
+
+test('a pass needs only the faults that began before the failure showed', () => {
+  const [first, second] = run.evidence
+  const outcome = { ...run.outcome!, explained: { ...run.outcome!.explained!, timeUs: second!.beganUs! - 1 } }
+  expect(needsOf(run).faults.length).toBeGreaterThan(1)
+  expect(needsOf({ evidence: run.evidence, outcome }).faults).toEqual([first!.planned.fault])
+})
+
+const plan: Plan = { ...examplePlan, rotation: 0 }
+
+test.each<[string, Plan, boolean]>([
+  ['another seed', { ...plan, seed: 'other' }, true],
+  ['another rotation', { ...plan, rotation: 2 }, true],
+  ['shorter waits after a crash', { ...plan, hurriesAfterCrash: true }, true],
+  ['a moved definition', { ...plan, system: { ...plan.system, name: './moved.yaml' } }, true],
+  ['no rotation', examplePlan, false],
+  ['other clients', { ...plan, clients: 1 }, false],
+])('a plan shares the tries of its reproducer only if it fails at the same rate: %s', (_what, other, isShared) => {
+  const reproducer = { finding: { signature: 'raft-kv/stuck', sightings: [] }, mode: 'sim', keepsSeed: false } as const
+  expect(idOf({ ...reproducer, plan: other }) === idOf({ ...reproducer, plan })).toBe(isShared)
+})
