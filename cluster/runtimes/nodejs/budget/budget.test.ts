@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { Scheduler } from '../../sim/scheduler.ts'
+import type { Runaway } from '../guest/meter.ts'
+import { Budget } from './budget.ts'
+import { bareProcess } from './process.fixture.ts'
+
+/** A hundredth of the budget allows 2,000 callbacks in a second, and 6 more for each operation of three nodes. */
+test.each([
+  ['within a second', { operations: 0, gapMs: 999 }, ['callback storm']],
+  ['in two seconds', { operations: 0, gapMs: 1000 }, []],
+  ['for 200 operations', { operations: 200, gapMs: 0 }, []],
+])('3,000 callbacks are a storm only without a reason: %s', (_when, { operations, gapMs }, kinds) => {
+  const clock = new Scheduler()
+  const budget = new Budget(clock, { nodes: 3, scale: 0.01 })
+  const runaways: (Runaway & { node: string })[] = []
+  const self = bareProcess('n1', runaways)
+  for (let at = 0; at < operations; at++) budget.onOperation(false)
+  for (let at = 0; at < 3000; at++) {
+    if (at === 1500) clock.runUntil(gapMs * 1000)
+    budget.onScheduled(self)
+  }
+  expect(runaways.map(({ kind }) => kind)).toEqual(kinds)
+})
