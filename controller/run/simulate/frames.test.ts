@@ -1,0 +1,10 @@
+import { expect, test } from 'vitest'
+import { frameOf, frameReader } from './frames.ts'
+
+test('a reader returns each message with its last byte, also if the header is split', () => {
+  const read = frameReader()
+  for (const message of [{ refusal: 'the first one' }, { findings: [] }]) {
+    const results = [...frameOf(message)].map((byte) => read(Uint8Array.of(byte)))
+    expect([results.pop(), new Set(results)]).toEqual([message, new Set([undefined])])
+  }
+})
