@@ -34,7 +34,7 @@ export interface Model {
   readonly isBare?: boolean
 }
 
-export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'isSimulated'> {
+export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'isSimulated' | 'audit'> {
   readonly model?: Model
   readonly plan?: Partial<Plan>
   readonly workloadOptions?: Readonly<Record<string, number>>
@@ -42,6 +42,8 @@ export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'isSim
   /** Default: `protocol: raft`. */
   readonly kind?: Promising
   readonly interruptAtUs?: number
+  /** Called once the session has started. */
+  onStart?(system: ScriptedSystem, clock: Scheduler): void
 }
 
 export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {}, nodes = 3, ...given }: ModelRun) {
@@ -76,6 +78,7 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
     },
   })
   session.start()
+  given.onStart?.(system, clock)
   if (interruptAtUs) clock.after(interruptAtUs, () => session.interrupt())
   while (result === undefined && clock.monotonicUs() < 3600e6 && clock.step());
   if (result === undefined) throw new Error('the session did not end')
