@@ -1,3 +1,4 @@
+/** Calls for the examinations of a plan once its faults have ended, and keeps a planned `wipe` for the next one. */
 import type { Clock } from '../cluster/base/clock.ts'
 import type { NodeId, System } from '../cluster/interfaces/system.ts'
 import type { Entry } from './fault-entry.ts'

@@ -1,3 +1,4 @@
+/** Carries out faults: chooses their nodes and links, breaks them, and repairs them. `schedule.ts` decides when. */
 import type { Clock } from '../cluster/base/clock.ts'
 import { UsageError } from '../cluster/base/usage.ts'
 import type { Action, ClusterView, Fault, OwnFault } from '../cluster/interfaces/fault.ts'

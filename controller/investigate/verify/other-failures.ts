@@ -1,3 +1,4 @@
+/** What a verification shows about the other failures of its tries: their rates, and whether their reproducers still fail. */
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { passesNeeded } from '../shrink/chance.ts'

@@ -1,3 +1,7 @@
+/**
+ * The steps of a session after its faults. Each calls `next` to go on, or `skipRest` if the later steps would show nothing.
+ * `Session.start` has their order.
+ */
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
 import type { SessionParts } from './parts.ts'

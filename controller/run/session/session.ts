@@ -1,3 +1,7 @@
+/**
+ * One run from the start of the nodes to the last final op. `start` has the whole flow. The session works on real processes
+ * and in simulation, as it uses only the given clock and system, and callbacks instead of promises.
+ */
 import { type Random, seededRandom } from '../../../cluster/base/random.ts'
 import { CrashAtStart } from '../../../cluster/interfaces/crashes.ts'
 import { LeaderTracker } from '../../../cluster/interfaces/events.ts'

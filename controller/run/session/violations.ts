@@ -1,3 +1,7 @@
+/**
+ * Ends a run early at an illegal history, a crash or a broken rule. With `--fail-fast`, the session freezes the nodes.
+ * Otherwise the plan says whether the main phase ends, and the later phases follow as usual.
+ */
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Patience } from '../../../nemesis/examinations/patience.ts'
