@@ -6,9 +6,8 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { setDeadline } from '../../base/clock.ts'
-import type { Random } from '../../base/random.ts'
 import { UsageError } from '../../base/usage.ts'
-import { type ClockError, type Controls, clientLinks, type Link, peerLinks } from '../../interfaces/controls.ts'
+import { type Controls, clientLinks, type Link, peerLinks } from '../../interfaces/controls.ts'
 import { CrashAtStart, isCrashAtStart } from '../../interfaces/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
 import type { MemberState } from '../../interfaces/members.ts'
@@ -23,18 +22,15 @@ import {
   type System,
 } from '../../interfaces/system.ts'
 import type { SystemEvent } from '../../interfaces/system-event.ts'
-import type { VulnerableFiles } from '../../machine/disk/damage.ts'
-import type { SyncWatcher } from '../../machine/disk/tracer/traced-disk.ts'
 import { LinkProxies, type NodePorts, type SharedPort, type TrafficOptions } from '../../machine/network/links.ts'
 import { tailOf } from '../../machine/processes/children.ts'
 import { changeControls } from '../change-controls.ts'
-import type { StopOptions } from '../exits.ts'
 import { lateAfterReady } from '../failed-start.ts'
+import { type ControlsOptions, processControls } from './controls.ts'
 import { NodeChild, type NodeEvent } from './node-child.ts'
 import type { NodeRunner, RunnerSite } from './node-runner.ts'
 
-export interface ProcessSystemOptions extends StopOptions {
-  readonly nodes: readonly NodeId[]
+export interface ProcessSystemOptions extends ControlsOptions {
   /** Directory of the nodes' data (`n1/`), created if it is absent. Nodes start with the data that is there. */
   readonly directory: string
   /** Directory of the logs (`n1.log`), created if it is absent; `directory` by default. */
@@ -61,14 +57,6 @@ export interface ProcessSystemOptions extends StopOptions {
   readonly expectedCrashes?: readonly string[] | undefined
   /** May replace the error of a failed start, for example by a `UsageError`. */
   readonly explainStart?: (error: Error) => Error
-  /** Exists if the nodes' processes simulate the faults of their machines; decides which data a power cut loses. */
-  readonly machineRandom?: Random
-  /** Shifts the wall clock of a node from the true time, and returns by how much it has jumped. */
-  readonly shiftClock?: (node: NodeId, offsetUs: number) => number
-  /** The files of nodes that do not simulate the faults of their machines. */
-  readonly files?: ReadonlyMap<NodeId, VulnerableFiles>
-  /** Exist if the tracer of disk faults and crash points also serves power cuts. */
-  readonly watchers?: ReadonlyMap<NodeId, SyncWatcher>
   /** Audits what the nodes have recorded in the directory of the logs. Absent if they record nothing. */
   readonly audit?: (logDirectory: string, startUs?: number) => AuditResult
   createRunner(site: RunnerSite): NodeRunner
@@ -106,7 +94,6 @@ class ProcessSystem implements System {
   status?: NonNullable<System['status']>
 
   constructor(options: ProcessSystemOptions) {
-    const { shiftClock } = options
     this.#options = options
     this.#events = new SystemEvents(options.clock)
     this.#directory = resolve(options.directory)
@@ -114,65 +101,19 @@ class ProcessSystem implements System {
     this.nodes = [...options.nodes]
     this.links = options.links === 'peers' ? peerLinks(this.nodes) : clientLinks(this.nodes)
     this.#children = new Map(this.nodes.map((node) => [node, this.#nodeChild(node)]))
-    this.controls = {
-      crash: {
-        kill: (node) => this.#child(node).kill(),
-        restart: (node) => {
-          const child = this.#child(node)
-          child.disk.arm(undefined)
-          if (this.#runner && !this.#wiped.has(node)) this.#whileRunning(() => child.start())
-        },
-        arm: (node, point) => this.#child(node).disk.arm(point),
-        stop: (node) => this.#child(node).stop(options),
-        upgrade: (node) => {
-          if (!this.#upgrades.has(node)) this.#upgrades.set(node, 'at next start')
-          return this.#runner?.upgrade !== undefined
-        },
+    this.controls = processControls(options, {
+      child: (node) => this.#child(node),
+      network: () => (this.#stopped ? undefined : this.#network),
+      start: (node) => this.#runner && this.#whileRunning(() => this.#child(node).start()),
+      upgrade: (node) => {
+        if (!this.#upgrades.has(node)) this.#upgrades.set(node, 'at next start')
+        return this.#runner?.upgrade !== undefined
       },
-      pause: {
-        pause: (node) => this.#child(node).pause(),
-        resume: (node) => this.#child(node).resume(),
-      },
-      links: {
-        cut: (links) => this.#whileRunning(() => this.#network?.cut(links)),
-        heal: (links, isLossy) => this.#whileRunning(() => this.#network?.heal(links, isLossy)),
-      },
-      holds: {
-        begin: (id, links, hold) => this.#whileRunning(() => this.#network?.holds?.begin(id, links, hold)),
-        end: (id) => this.#whileRunning(() => this.#network?.holds?.end(id)),
-      },
-      weather: {
-        set: (links, weather) => this.#whileRunning(() => this.#network?.setWeather(links, weather)),
-        clear: (links) => this.#whileRunning(() => this.#network?.setWeather(links)),
-      },
-      disk: {
-        slow: (node, slowUs) => this.#child(node).disk.break({ slowUs }),
-        fail: (node, fails) => this.#child(node).disk.break({ fails }),
-        heal: (node) => this.#child(node).heal(),
-        whyNoDamage: (nodes) => this.#whyNoDamage(nodes),
-        ...((options.machineRandom || options.files) && { flip: (node) => this.#damage(node, 'flip') }),
-        ...(options.files && { truncate: (node) => this.#damage(node, 'truncate') }),
-      },
-      ...((options.machineRandom || options.files) && {
-        power: { cut: (node) => this.#child(node).cutPower() },
-      }),
-      ...(options.watchers && { diskSteps: { watch: (node, observer) => this.#child(node).watchSteps(observer) } }),
-      ...(options.machineRandom && {
-        clock: {
-          set: (node, error) => this.#child(node).machine?.setClock(error),
-          reset: (node) => this.#child(node).machine?.resetClock(),
-        },
-      }),
-      ...(shiftClock && {
-        clock: {
-          set: (node: NodeId, error: ClockError) => {
-            shiftClock(node, error.offsetUs)
-            this.#emit({ type: 'clock-set', node, ...error })
-          },
-          reset: (node: NodeId) => this.#emit({ type: 'clock-reset', node, jumpedUs: shiftClock(node, 0) }),
-        },
-      }),
-    }
+      memberState: (node) => this.memberState(node),
+      emit: (event) => this.#emit(event),
+      wiped: this.#wiped,
+      damaged: this.#damaged,
+    })
   }
 
   start(done: (error?: Error) => void): void {
@@ -373,24 +314,6 @@ class ProcessSystem implements System {
       if (this.#network?.beforeStart) this.#network.beforeStart(node, start)
       else start()
     })
-  }
-
-  /** A system may lose data if the files of a majority are damaged. So the first ones stay the only ones. */
-  #whyNoDamage(nodes: readonly NodeId[]): string | undefined {
-    // A member whose removal was requested may be gone already.
-    const voters = this.nodes.filter((each) => this.memberState(each) === 'member')
-    const { size } = new Set([...this.#damaged, ...nodes])
-    if (this.#options.files && size > Math.max(this.#damaged.size, Math.floor((voters.length - 1) / 2)))
-      return 'a run damages files only on a fixed minority of the nodes'
-    const waiting = nodes.find((node) => this.#child(node).hasNewDamage)
-    return waiting && `${waiting} has not become ready since its files were last damaged`
-  }
-
-  #damage(node: NodeId, how: 'flip' | 'truncate'): void {
-    const what = this.#whyNoDamage([node])
-    if (what !== undefined) return this.#emit({ type: 'command-failed', node, what })
-    if (this.#options.files && !this.#wiped.has(node)) this.#damaged.add(node)
-    this.#child(node).damage(how)
   }
 
   #onNodeEvent(node: NodeId, event: NodeEvent): void {

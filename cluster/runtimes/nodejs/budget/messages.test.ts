@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Scheduler } from '../../sim/scheduler.ts'
 import type { Cause, Runaway } from '../guest/meter.ts'
-import type { Socket } from '../machine/network.ts'
+import type { Socket } from '../machine/socket.ts'
 import { Calm } from './calm.ts'
 import { MessageBudget } from './messages.ts'
 import { bareProcess } from './process.fixture.ts'

@@ -15,7 +15,7 @@ import { crc32 } from 'node:zlib'
 import type { Clock } from '../../../base/clock.ts'
 import type { Cause, Origin } from '../guest/meter.ts'
 import type { Process } from '../guest/process.ts'
-import type { Socket } from '../machine/network.ts'
+import type { Socket } from '../machine/socket.ts'
 import type { Calm } from './calm.ts'
 import { type Message, type Reason, Storm } from './storm.ts'
 

@@ -1,6 +1,6 @@
 /** What simulated processes tell the budget of their run, which `../budget/` implements. */
 import type { Link } from '../../../interfaces/controls.ts'
-import type { Socket } from '../machine/network.ts'
+import type { Socket } from '../machine/socket.ts'
 import type { Frame } from './own-code.ts'
 
 export interface Meter<Process> {

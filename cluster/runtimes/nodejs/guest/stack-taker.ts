@@ -10,7 +10,7 @@ import type { DiskWrite, Input, LastWork, Stack, Stacks } from '../../../interfa
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { DiskCall } from '../machine/disk.ts'
 import type { Machine } from '../machine/machine.ts'
-import type { Socket } from '../machine/network.ts'
+import type { Socket } from '../machine/socket.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
 import { UserFrames } from './user-frames.ts'

@@ -2,7 +2,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { FileError, SocketFile } from '../machine/files.ts'
 import type { Address, Binding } from '../machine/listeners.ts'
-import type { Socket } from '../machine/network.ts'
+import type { Socket } from '../machine/socket.ts'
 import { create, pathOf, remove } from './file-names.ts'
 import { binding, builtin, errno, type Request, unload } from './internals.ts'
 import { exited, Process, type Resource } from './process.ts'

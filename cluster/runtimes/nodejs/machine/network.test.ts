@@ -6,7 +6,8 @@ import { append } from '../../../messages/delivery/fixtures/requests.ts'
 import { MessageHolds } from '../../../messages/delivery/message-holds.ts'
 import { RaftReader } from '../../../messages/raft/reader.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
-import { Network, type NetworkOptions, type Socket } from './network.ts'
+import { Network, type NetworkOptions } from './network.ts'
+import type { Socket } from './socket.ts'
 
 const link = { from: 'n1', to: 'n2' }
 
