@@ -19,6 +19,7 @@ import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../.
 import { type Revision, versionText } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
+import { writeCampaignSummaries } from '../../results/summaries/campaign-files.ts'
 import { FunctionTally, lcovFile } from '../../results/summaries/functions.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
 import {
@@ -28,7 +29,6 @@ import {
   type Canary,
   campaignSummary,
   readCampaign,
-  writeCampaignSummaries,
 } from '../../results/summaries/of-campaign.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'

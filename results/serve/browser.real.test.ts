@@ -8,8 +8,8 @@ import { browserPath, launchBrowser, reportReady, type WatchedPage, watchedPage 
 import { reportHtml } from '../report/page.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import { freshRoot, makeRun } from '../store/list/runs.fixture.ts'
+import { writeCampaignSummaries } from '../summaries/campaign-files.ts'
 import { junitXml } from '../summaries/junit.ts'
-import { writeCampaignSummaries } from '../summaries/of-campaign.ts'
 import { type Site, serving } from './serving.fixture.ts'
 
 const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''

@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { storeFindings } from '../findings/findings.fixture.ts'
 import { lockDirectory } from '../store/disk.ts'
 import { freshRoot, makeDirectory, makeRun } from '../store/list/runs.fixture.ts'
-import { writeCampaignSummaries } from '../summaries/of-campaign.ts'
+import { writeCampaignSummaries } from '../summaries/campaign-files.ts'
 import { serve } from './server.ts'
 import { raw, rawGet, type Site, serving } from './serving.fixture.ts'
 

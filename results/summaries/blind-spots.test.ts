@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { BlindSpotTally } from './blind-spots.ts'
-import { campaignMarkdown, campaignSummary } from './of-campaign.ts'
+import { campaignMarkdown } from './campaign-markdown.ts'
+import { campaignSummary } from './of-campaign.ts'
 
 test('the summary of a campaign counts the runs with each blind spot, and keeps its setting as code', () => {
   const tally = new BlindSpotTally()
