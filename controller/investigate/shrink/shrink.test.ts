@@ -18,6 +18,7 @@ import { keepingOthers, type Trials, withSeed } from '../try-plans.ts'
 import { Attempts } from './attempts.ts'
 import { branchOf } from './branch.ts'
 import { isBeyondChance } from './experiments.ts'
+import { locate } from './locate.ts'
 import { type Progress, shrink } from './shrink.ts'
 
 const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
@@ -99,6 +100,16 @@ test('a search for a proof removes nothing from a loop that fails, and ends when
     hit: { plan: { clients: plan.clients } },
   })
   expect(found.failedTries?.map(({ seed }) => seed)).toEqual(['try-4', 'try-5', 'try-6', 'try-7', 'try-8'])
+})
+
+test('a search for a proof confirms a loop that has never passed, also after its time for a better one', async () => {
+  const attempts = new Attempts(
+    stuck,
+    stuckIf(() => true),
+    { forMs, onTry() {} },
+  )
+  const found = await locate({ plan }, attempts, { betterUntilMs: 0, untilMs: forMs, isForProof: true })
+  expect(found?.tally).toMatchObject({ hits: 3, tries: 3 })
 })
 
 test.each([
