@@ -1,12 +1,12 @@
 /**
  * Compares simulated Node.js programs with real processes: `npm run bench:node -- [--seeds N] [--real N]
- * [--first-seed SEED] [--time S] [--set NAME=VALUE] [--rate N] [--once] [--beside FOLDER] [SYSTEM…]`. Both run the plans of
+ * [--first-seed SEED] [--time S] [--set NAME=VALUE] [--rate N] [--once] [SYSTEM…]`. Both run the plans of
  * a campaign. Unless `--once` is given, a new process simulates each batch of seeds again in reverse order, and must send
- * the same bytes. `--beside` instead compares the simulation with that of another checkout, which takes turns with this one.
+ * the same bytes.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
@@ -35,22 +35,15 @@ const { positionals, values } = parseArgs({
     time: { type: 'string' },
     set: { type: 'string', multiple: true, default: [] },
     rate: { type: 'string' },
-    beside: { type: 'string' },
     once: { type: 'boolean', default: false },
   },
 })
 const batchSize = 50
-const thisCheckout = { planOf, runSimulated, closeIdleProcesses }
-type Checkout = typeof thisCheckout
 
 for (const system of positionals.length > 0 ? positionals : ['antietcd', join(import.meta.dirname, 'own-store.ts')]) {
   const seeds = (count: string) =>
     Array.from({ length: Number(count) }, (_none, at) => seedAfter(values['first-seed'], at))
   console.log(system)
-  if (values.beside !== undefined) {
-    await compare(system, seeds(values.seeds), values.beside)
-    continue
-  }
   const all: Measured[] = []
   const differing: string[] = []
   for (const left = seeds(values.seeds); left.length > 0; ) {
@@ -69,51 +62,24 @@ for (const system of positionals.length > 0 ? positionals : ['antietcd', join(im
 /** Begins with a new simulating process. */
 async function simulated(system: string, seeds: readonly string[]): Promise<Measured[]> {
   const all: Measured[] = []
-  for (const seed of seeds) all.push(await simulateIn(thisCheckout, { system, seed }))
-  await close([thisCheckout])
+  for (const seed of seeds) all.push(await simulate({ system, seed }))
+  closeIdleProcesses()
+  while (children().length > 0) await sleep(10)
   return all
 }
 
-/** The ratio counts only if both checkouts did the same work, so a difference in any byte sets the exit code. */
-async function compare(system: string, seeds: readonly string[], folder: string): Promise<void> {
-  const other: Checkout = {
-    ...(await import(resolve(folder, 'controller/planning/planner/planner.ts'))),
-    ...(await import(resolve(folder, 'controller/run/simulate/simulate.ts'))),
-  }
-  const own: Measured[] = []
-  const others: Measured[] = []
-  for (const seed of seeds) {
-    own.push(await simulateIn(thisCheckout, { system, seed }))
-    others.push(await simulateIn(other, { system, seed }))
-  }
-  await close([thisCheckout, other])
-  print('this', own)
-  print('beside', others)
-  const same = own.filter(({ digest }, at) => digest === others[at]?.digest).length
-  const ratio = sumOf(others, 'cpuS') / sumOf(own, 'cpuS')
-  console.log(
-    `  ${ratio.toFixed(2)} times the runs per CPU second of ${folder}; ${same} of ${seeds.length} runs identical`,
-  )
-  if (same < seeds.length) process.exitCode = 1
-}
-
 /** The time and the memory include this process, which plays the tester. */
-async function simulateIn(checkout: Checkout, { system, seed }: { system: string; seed: string }): Promise<Measured> {
+async function simulate({ system, seed }: { system: string; seed: string }): Promise<Measured> {
   const systemOptions = Object.fromEntries(values.set.map((each) => each.split('=')))
   const workloadOptions = values.rate === undefined ? {} : { rate: Number(values.rate) }
   const duration = values.time === undefined ? {} : { durationMs: 1000 * Number(values.time) }
   const beforeS = cpuSeconds()
-  const plan = checkout.planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions, ...duration })
-  const { digest, outcome, seconds } = await checkout.runSimulated(plan, { repeats: 'never', isDiscarded: true })
+  const plan = planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions, ...duration })
+  const { digest, outcome, seconds } = await runSimulated(plan, { repeats: 'never', isDiscarded: true })
   const failures = failuresOf(system, outcome).map(({ signature }) => signature)
   const { cpuS, megabytes } = usage()
   const results = failures.length > 0 ? failures : [outcome.outcome]
   return { seed, digest, results, testedS: seconds, cpuS: cpuS - beforeS, megabytes }
-}
-
-async function close(checkouts: readonly Checkout[]): Promise<void> {
-  for (const checkout of checkouts) checkout.closeIdleProcesses()
-  while (children().length > 0) await sleep(10)
 }
 
 async function real(system: string, seeds: readonly string[]): Promise<Measured[]> {

@@ -1,33 +1,37 @@
 /**
  * Measures how many simulated seconds `faultline simulate` does in a second of processor time, alone or beside another
- * checkout: `npm run bench:simulation -- --help`. The time is that of the whole process, with its start and all threads.
+ * checkout: `npm run bench:simulation -- --help`. The time is that of the whole process, with its start, threads and children.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
-import { hasGnuTime, measure, wholeNumber } from './contenders.ts'
+import { execa } from 'execa'
+import { wholeNumber } from './contenders.ts'
+import { cpuSecondsOfTree } from './cpu-time.ts'
 
 interface Options {
   readonly beside?: string
+  readonly system: string
+  readonly firstSeed: string
   readonly runs: number
   readonly repeat: number
 }
 
 const launcher = 'controller/launch.js'
-const limits = { seconds: 3600, megabytes: 4096 }
 
 const program = new Command('npm run bench:simulation --')
-  .description('Measures `faultline simulate --jobs 1 --first-seed 1`, in simulated seconds per CPU second.')
+  .description('Measures `faultline simulate --jobs 1`, in simulated seconds per CPU second.')
   .option('--beside <folder>', 'also measure the checkout of faultline in this folder, and print the ratio')
+  .option('--system <name>', 'a correct system that can be simulated', 'raft-kv')
+  .option('--first-seed <seed>', 'both checkouts must know its version', '1')
   .option('--runs <n>', 'simulations in each measurement', wholeNumber, 100)
   .option('--repeat <n>', 'measure the checkouts in turns, and print the median', wholeNumber, 3)
   .parse()
-const { beside, runs, repeat } = program.opts<Options>()
+const { beside, firstSeed, repeat, runs, system } = program.opts<Options>()
 if (beside !== undefined && !existsSync(join(beside, launcher))) {
   program.error(`--beside expects a folder that contains ${launcher}, but ${beside} does not.`)
 }
-if (!(await hasGnuTime())) program.error('The benchmark needs GNU time. On Debian, run: apt-get install time')
 
 const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
 try {
@@ -46,15 +50,18 @@ try {
 
 /** Runs one campaign, and prints and returns its simulated seconds per CPU second. */
 async function speedOf(checkout: string, name: string): Promise<number> {
-  const simulate = ['simulate', '--runs', String(runs), '--jobs', '1', '--first-seed', '1', '--keep-going']
-  const command = [process.execPath, resolve(checkout, launcher), ...simulate, '--root', join(scratch, 'runs')]
-  const { seconds, stdout, stderr, exitCode } = await measure(command, limits, scratch)
+  const seeds = ['--first-seed', firstSeed, '--runs', String(runs)]
+  const simulate = ['simulate', '--system', system, ...seeds, '--jobs', '1', '--keep-going']
+  const words = [resolve(checkout, launcher), ...simulate, '--root', join(scratch, 'runs')]
+  const child = execa(process.execPath, words, { reject: false })
+  const seconds = await cpuSecondsOfTree(child.pid ?? 0, child)
+  const { stdout, stderr, exitCode } = await child
   const campaign = /summaries in (.+)/.exec(stdout)?.[1]
   if (exitCode !== 0 || campaign === undefined) throw new Error(`${name} ended with ${exitCode}:\n${stdout}${stderr}`)
   const { seconds: simulated }: { seconds: number } = JSON.parse(readFileSync(join(campaign, 'summary.json'), 'utf8'))
   const speed = simulated / seconds
   console.log(
-    `${name}: ${simulated.toFixed(0)} simulated seconds / ${seconds.toFixed(1)} CPU seconds = ${speed.toFixed(0)}`,
+    `${name}: ${simulated.toFixed(0)} simulated seconds / ${seconds.toFixed(1)} CPU seconds = ${speed.toFixed(1)}`,
   )
   return speed
 }
