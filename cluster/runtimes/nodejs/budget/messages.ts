@@ -192,8 +192,8 @@ export class MessageBudget {
     this.#refilledUs = nowUs
     const storm = this.#storm ?? new Storm(nowUs)
     this.#storm = storm
-    storm.add(message, reason, nowUs)
     this.#spent += amount
+    storm.add(message, reason, { nowUs, isSerious: this.#spent > this.#credit / 2 })
     if (this.#spent <= this.#credit) return
     this.#refill(Number.POSITIVE_INFINITY)
     if (storm.reason !== 'chained' || this.#options.calm.isReached) return storm.report()

@@ -26,7 +26,8 @@ interface Kind {
   readonly text: string
   /** A request of HTTP says more than its body, and a request says more than a response or a connection. */
   readonly rank: number
-  readonly caller: string
+  /** Absent while the storm is harmless. */
+  caller?: string
   /** A restarted node is a new process. */
   sender: Process
   count: number
@@ -51,16 +52,20 @@ export class Storm {
     return forwarded > chained + frequent ? 'forwarded' : chained > frequent ? 'chained' : 'frequent'
   }
 
-  add(message: Message, reason: Reason, nowUs: number): void {
+  /** Correct stores have many small storms, so only a serious one is worth the time of a stack trace. */
+  add(message: Message, reason: Reason, { nowUs, isSerious }: { nowUs: number; isSerious: boolean }): void {
     const { link, sender } = message
     this.#counts[reason]++
     this.#untilUs = nowUs
     const { text, rank } = described(message)
     const key = `${link.from} ${link.to} ${text.replace(/\d+/g, '').slice(0, 40)}`
+    if (!this.#kinds.has(key) && this.#kinds.size < maxKinds)
+      this.#kinds.set(key, { link, text, rank, sender, count: 0 })
     const kind = this.#kinds.get(key)
-    if (kind) Object.assign(kind, { sender, count: kind.count + 1 })
-    else if (this.#kinds.size < maxKinds)
-      this.#kinds.set(key, { link, text, rank, sender, caller: callerText('from'), count: 1 })
+    if (kind === undefined) return
+    kind.sender = sender
+    kind.count++
+    if (isSerious) kind.caller ??= callerText('from')
   }
 
   /** `n1 kept sending … to n2`. */
@@ -100,7 +105,7 @@ export class Storm {
   }
 }
 
-function sending({ caller, link, text }: Kind): string {
+function sending({ caller = '', link, text }: Kind): string {
   return `kept sending ${text} to ${link.to === link.from ? 'itself' : link.to}${caller}`
 }
 
