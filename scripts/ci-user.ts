@@ -62,8 +62,9 @@ async function findProblems(): Promise<string[]> {
 
 async function namespaceTests(maySkip: boolean): Promise<string[]> {
   const files = globSync('{cluster,controller}/**/*.test.ts').filter((file) =>
-    readFileSync(file, 'utf8').includes('fixtures/namespaces.ts'),
+    readFileSync(file, 'utf8').includes('namespaces.fixture.ts'),
   )
+  if (files.length === 0) return ['no test imports the fixture for namespaces']
   const report = join(home, 'tests.json')
   const failed = await run(
     'npx',
