@@ -12,10 +12,9 @@ test.each(Object.entries(tables))('the manual has the rows of the table %s, in t
 test('a row shows the figures in the output, and no figure if they are missing', () => {
   const row = tables.speed[0]!
   const output = [
-    '  this       22.3 s per CPU s, 1.17 CPU s per run, 778 MB; 40 valid',
-    '  beside     20.1 s per CPU s, 1.30 CPU s per run, 778 MB; 40 valid',
-    '  1.11 times the runs per CPU second of old; 40 of 40 runs identical',
+    'this checkout: 399 simulated seconds / 20.0 CPU seconds = 20.0',
+    'median: 21 simulated seconds per CPU second',
   ]
-  expect(lineOf(row, output.join('\n'))).toBe(`| ${row.title} | 1.11 |`)
+  expect(lineOf(row, output.join('\n'))).toBe(`| ${row.title} | 21 |`)
   expect(lineOf(row, output[0]!)).toBeUndefined()
 })

@@ -1,6 +1,4 @@
 /** Measures the tables of `docs/evidence.md` again, and prints them as Markdown: `npm run bench:evidence -- --help`. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Argument, Command } from 'commander'
 import { execa } from 'execa'
@@ -10,16 +8,14 @@ const root = join(import.meta.dirname, '../..')
 interface Row {
   /** The cells before the figure, as the manual has them. */
   readonly title: string
-  /** The arguments of `node`, separated by spaces. `RELEASE` stands for a checkout of `release`. */
+  /** The arguments of `node`, separated by spaces. */
   readonly command: string
-  /** The commit to compare with. */
-  readonly release?: string
   /** Finds the figure in the command's output. The groups of the first match fill `$1` and `$2` of the text. */
   readonly figure: readonly [pattern: RegExp, text: string]
 }
 
 function simulatedBugs(title: string, set: string): Row {
-  const command = `scripts/bench/library.ts --set ${set} --limit 120 --first-seeds v4-1001`
+  const command = `scripts/bench/library.ts --set ${set} --limit 120 --first-seeds v5-1001`
   return { title, command, figure: [/^median: (\d+ of \d+) found/m, '$1'] }
 }
 
@@ -38,35 +34,29 @@ function proofs(title: string, set: string): Row {
   return { title, command, figure: [/^true fixes confirmed: (.*); false fixes called fixed: (.*)/m, '$1 | $2'] }
 }
 
-function simulationSpeed(title: string, { release, options }: { release: string; options: string }): Row {
-  const command = `scripts/bench/node-simulation.ts --beside RELEASE ${options}`
-  return {
-    title: `${title} | ${release}`,
-    command,
-    release,
-    figure: [/(\S+) times the runs/, '$1'],
-  }
+function simulationSpeed(title: string, options: string): Row {
+  const command = `scripts/bench/simulation.ts --first-seed v5-1 ${options}`
+  return { title, command, figure: [/^median: (\d+) simulated seconds/m, '$1'] }
 }
 
 export const tables = {
   bugs: [
-    simulatedBugs('`pipelined` | for 3 of its bugs', 'pipelined'),
-    simulatedBugs('`library` | yes', 'tuned'),
-    simulatedBugs('`streaming` | yes', 'streaming'),
-    knownBugs('built-in, 20 simulated minutes | yes', '--real-for 0s --simulated-for 20m --first-seed v4-1'),
-    knownBugs('built-in, 2 minutes on real processes | yes', '--real-for 2m --simulated-for 0s --first-seed v4-1'),
-    knownBugs('the same with `v2` seeds | yes', '--real-for 2m --simulated-for 0s --first-seed v2-1'),
+    simulatedBugs('`pipelined` | `v5`', 'pipelined'),
+    simulatedBugs('`library` | `v5`', 'tuned'),
+    simulatedBugs('`streaming` | `v5`', 'streaming'),
+    knownBugs('built-in, 20 simulated minutes | `v4`', '--real-for 0s --simulated-for 20m --first-seed v4-1'),
+    knownBugs('built-in, 2 minutes on real processes | `v4`', '--real-for 2m --simulated-for 0s --first-seed v4-1'),
   ],
   'false-alarms': [
-    correctStore('`pipelined`', '--set pipelined --first-seeds v4-20001'),
-    correctStore('`streaming`', '--set streaming --first-seeds v4-20001'),
+    correctStore('`pipelined` | `v4`', '--set pipelined --first-seeds v4-20001'),
+    correctStore('`streaming` | `v4`', '--set streaming --first-seeds v4-20001'),
     correctStore(
-      '`library`, with changes of members',
+      '`library`, with changes of members | `v4`',
       '--set members --first-seeds v4-1001 --flags=--faults=membership,move-leader,restart,wipe,partition,kill,pause,power,hold',
     ),
     {
-      title: 'built-in',
-      command: 'controller/launch.js simulate --first-seed v4-500000 --runs 1000 --keep-going',
+      title: 'built-in | `v5`',
+      command: 'controller/launch.js simulate --first-seed v5-500000 --runs 1000 --keep-going',
       figure: [/^[\d,]+ runs: ([^;]*);/m, '$1'],
     },
   ],
@@ -80,19 +70,12 @@ export const tables = {
     },
   ],
   speed: [
-    simulationSpeed('`library`: simulated runs per CPU second', {
-      release: '934e25d',
-      options: '--first-seed v3-1 --seeds 40 RELEASE/calibration/library/kv.yaml',
-    }),
-    simulationSpeed('the built-in store as a Node.js program: the same', {
-      release: 'cef6248',
-      options: '--first-seed v2-1 --seeds 20 RELEASE/scripts/bench/own-store.ts',
-    }),
+    simulationSpeed('`library`: simulated seconds per CPU second', '--system calibration/library/kv.yaml --runs 30'),
+    simulationSpeed('built-in store: the same', '--runs 100'),
     {
-      title: 'etcd 3.4.23: effective faults per minute of a campaign | cef6248',
-      release: 'cef6248',
-      command: 'scripts/bench/faults.ts etcd --campaign 3m --beside RELEASE',
-      figure: [/(\S+) times the figure/, '$1'],
+      title: 'etcd 3.4.23: effective faults per minute',
+      command: 'scripts/bench/faults.ts etcd --campaign 3m',
+      figure: [/: (\d+)\.\d+ faults per minute/, '$1'],
     },
   ],
 } satisfies Record<string, readonly Row[]>
@@ -104,26 +87,16 @@ export function lineOf({ title, figure: [pattern, text] }: Row, output: string):
 
 /** Shows the output of the row's command while it runs, and returns the row's line. */
 async function measure(row: Row): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'faultline-release-'))
-  try {
-    if (row.release !== undefined) {
-      await execa({ cwd: root, encoding: 'buffer' })`git archive ${row.release}`.pipe`tar -x -C ${folder}`
-      await execa({ cwd: folder })`npm ci --ignore-scripts`
-    }
-    console.log(`\n$ node ${row.command}`)
-    const words = row.command.split(' ').map((word) => word.replace('RELEASE', () => folder))
-    const { failed, stdout } = await execa(process.execPath, words, {
-      cwd: root,
-      stdout: ['pipe', 'inherit'],
-      stderr: 'inherit',
-      reject: false,
-    })
-    const line = lineOf(row, stdout)
-    if (failed || line === undefined) process.exitCode = 1
-    return line ?? `| ${row.title} | not in the output |`
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  console.log(`\n$ node ${row.command}`)
+  const { failed, stdout } = await execa(process.execPath, row.command.split(' '), {
+    cwd: root,
+    stdout: ['pipe', 'inherit'],
+    stderr: 'inherit',
+    reject: false,
+  })
+  const line = lineOf(row, stdout)
+  if (failed || line === undefined) process.exitCode = 1
+  return line ?? `| ${row.title} | not in the output |`
 }
 
 if (import.meta.main) {
