@@ -38,9 +38,14 @@ try {
   const speeds: number[] = []
   const ratios: number[] = []
   for (let round = 0; round < repeat; round++) {
-    const speed = await speedOf(join(import.meta.dirname, '../..'), 'this checkout')
-    speeds.push(speed)
-    if (beside !== undefined) ratios.push(speed / (await speedOf(beside, beside)))
+    const own = await measure(join(import.meta.dirname, '../..'), 'this checkout')
+    speeds.push(own.speed)
+    if (beside === undefined) continue
+    const other = await measure(beside, beside)
+    ratios.push(own.speed / other.speed)
+    if (own.simulated === other.simulated) continue
+    console.log('The ratio does not count, because the checkouts simulated different runs.')
+    process.exitCode = 1
   }
   const ratio = beside === undefined ? '' : `, ${median(ratios).toFixed(2)} times as many as ${beside}`
   console.log(`median: ${median(speeds).toFixed(0)} simulated seconds per CPU second${ratio}`)
@@ -48,8 +53,8 @@ try {
   rmSync(scratch, { recursive: true })
 }
 
-/** Runs one campaign, and prints and returns its simulated seconds per CPU second. */
-async function speedOf(checkout: string, name: string): Promise<number> {
+/** Runs one campaign. Its speed is in simulated seconds per CPU second. */
+async function measure(checkout: string, name: string): Promise<{ simulated: number; speed: number }> {
   const seeds = ['--first-seed', firstSeed, '--runs', String(runs)]
   const simulate = ['simulate', '--system', system, ...seeds, '--jobs', '1', '--keep-going']
   const words = [resolve(checkout, launcher), ...simulate, '--root', join(scratch, 'runs')]
@@ -63,7 +68,7 @@ async function speedOf(checkout: string, name: string): Promise<number> {
   console.log(
     `${name}: ${simulated.toFixed(0)} simulated seconds / ${seconds.toFixed(1)} CPU seconds = ${speed.toFixed(1)}`,
   )
-  return speed
+  return { simulated, speed }
 }
 
 function median(values: readonly number[]): number {
