@@ -10,7 +10,7 @@ import type { Ranges } from './ranges/ranges.ts'
 export interface Emphasis {
   /** Its number of runs in each round of consecutive seeds. */
   readonly weight: number
-  /** The only scenarios of the run. The row is drawn only if the allowed faults suffice for one. Default: any schedule. */
+  /** The run plays only these. The emphasis is skipped if each needs a fault that is not allowed. Default: no limit. */
   readonly scenarios?: readonly string[]
   /** Faults for these scenarios that other runs never have. A list of faults or an exclusion still rules them out. */
   readonly adds?: readonly string[]

@@ -173,7 +173,7 @@ export const basicScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Restart all nodes at once, so that none remembers what is committed. */
+  /** Restart all nodes at once, so that every node loses its commit index. */
   reboot: {
     needs: ['kill:all'],
     minNodes: 1,
