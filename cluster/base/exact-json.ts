@@ -23,8 +23,12 @@ export function parseExact(text: string): unknown {
 
 /** Like `JSON.stringify`, but writes a bigint as an integer. */
 export function stringifyExact(value: unknown): string {
-  const text = JSON.stringify(value ?? null, (_name, part) => (typeof part === 'bigint' ? `${mark}${part}` : part))
-  return text.replace(marked, '$1')
+  try {
+    return JSON.stringify(value ?? null) // Several times faster without a replacer, but throws for a bigint.
+  } catch {
+    const text = JSON.stringify(value, (_name, part) => (typeof part === 'bigint' ? `${mark}${part}` : part))
+    return text.replace(marked, '$1')
+  }
 }
 
 /** Returns a copy of a parsed value in which `convert` has replaced each number and bigint. */

@@ -76,6 +76,9 @@ function fillName(name: string, context: object): string {
 
 /** Looks up `NAME.NAME|FILTER`. A name that is applied to a list is looked up in each member. */
 function lookUp(placeholder: string, context: object): unknown {
+  // Most placeholders are one name of a scalar, and each request has several.
+  const direct = /^\w+$/.test(placeholder) ? extract(context, placeholder) : undefined
+  if (isScalar(direct)) return direct
   const [path = '', ...names] = placeholder.split('|')
   if (path.startsWith('env.')) {
     const value = applyFilters(environmentVariable(path.slice('env.'.length)), names)

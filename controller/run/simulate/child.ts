@@ -22,10 +22,19 @@ import type { SimulatedRun } from './simulate-here.ts'
 
 /**
  * Programs leak memory into the objects that they share, and V8 returns little of it. Without a leak, the process stays at
- * 280 to 330 MB. A new one needs several runs to regain its speed.
+ * 320 to 380 MB. A new one needs several runs to regain its speed.
  */
-const maxBytes = 360e6
+const maxBytes = 420e6
 const defaultLoopLimitS = 10
+
+const laterFlags = [
+  // By default, the garbage grows to three times the live objects, which would reach `maxBytes`.
+  '--heap-growing-percent=150',
+  // Each start of a node has new instances of its ES modules, and most die before their optimization pays off.
+  '--no-profile-guided-optimization',
+  '--invocation-count-for-maglev=1000',
+  '--invocation-count-for-turbofan=7000',
+]
 
 // A terminal signals the whole process group, but the tester decides which runs end.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
@@ -45,11 +54,10 @@ for (let job = receive(), isFirst = true; job !== undefined; job = receive(), is
 }
 process.exit(0)
 
-/** V8 rejects cached code once a flag has changed, so the flag waits until the modules are loaded and cached. */
+/** V8 rejects cached code once a flag has changed, so the flags wait until the modules are loaded and cached. */
 function afterFirstJob(): void {
   module.flushCompileCache()
-  // By default, the garbage grows to three times the live objects, which would reach `maxBytes`.
-  setFlagsFromString('--heap-growing-percent=150')
+  for (const flag of laterFlags) setFlagsFromString(flag)
 }
 
 async function perform(request: Request): Promise<Response> {

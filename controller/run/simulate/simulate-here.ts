@@ -107,13 +107,13 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   } = options
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
-  const hash = hashes ? createHash('sha256') : undefined
+  const hash = hashes ? new Digest() : undefined
   const { seed = plan.seed, branches: planned, ...world } = plan.world ?? {}
   let historyMs = (): number => -1
   const branches = planned && new Branches(planned, () => historyMs())
   const traced = (timeUs: number, node: string, what: string): void => {
     const event = `${timeUs} ${node} ${what}\n`
-    hash?.update(event)
+    hash?.add(event)
     branches?.observe(event)
     onTrace?.(timeUs, node, what)
   }
@@ -208,7 +208,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,
-      digest: hash?.copy().digest('hex').slice(0, 16) ?? '',
+      digest: hash?.text() ?? '',
       ...(cutoff && { cutoff }),
       ...(simulation.functions && { functions: simulation.functions() }),
       ...(branches && { branchFingerprint: branches.fingerprint() }),
@@ -228,6 +228,23 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   } finally {
     ignoreUncaught()
     await simulation.close?.()
+  }
+}
+
+/** Hashes the events in batches, because a call into native code costs more than hashing one event. */
+class Digest {
+  readonly #hash = createHash('sha256')
+  #batch = ''
+
+  add(event: string): void {
+    this.#batch += event
+    if (this.#batch.length < 32_768) return
+    this.#hash.update(this.#batch)
+    this.#batch = ''
+  }
+
+  text(): string {
+    return this.#hash.copy().update(this.#batch).digest('hex').slice(0, 16)
   }
 }
 

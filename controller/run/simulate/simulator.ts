@@ -18,7 +18,7 @@ export type Watching = Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'on
 export class Interrupted extends Error {}
 
 /** Only flags that leave `v8.cachedDataVersionTag` unchanged, so that the compiled code of Node.js and of the tester is reused. */
-const heapFlags = ['--max-semi-space-size=16']
+const heapFlags = ['--min-semi-space-size=32', '--max-semi-space-size=32']
 /** An interrupted run gets this time to check its history. */
 const stopMs = 5000
 

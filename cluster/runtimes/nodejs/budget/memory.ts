@@ -25,7 +25,7 @@ const growingSteps = 2
 /** A log that is never compacted grows with the operations, and a partition keeps requests waiting on their sockets. */
 const bytesPerOperationAndNode = 2000
 const bytesPerSocket = 64_000
-const eventsPerLook = 16
+const eventsPerLook = 32
 const sampleBytes = 65_536
 const leastUnexplainedBytes = 300e6
 

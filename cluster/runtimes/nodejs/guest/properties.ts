@@ -42,8 +42,9 @@ export function separateProperties(): void {
 export function showPropertiesOf(self: Process | undefined): void {
   const holder = holderOf(self)
   if (holder === shown) return
-  exitCodes.set(shown, process.exitCode)
-  process.exitCode = exitCodes.get(holder)
+  const [leaving, entering] = [process.exitCode, exitCodes.get(holder)]
+  if (leaving !== exitCodes.get(shown)) exitCodes.set(shown, leaving)
+  if (entering !== leaving) process.exitCode = entering
   for (const { owner, key, accessor, byHolder } of added) {
     if (!Object.hasOwn(owner, key)) {
       byHolder.delete(shown) // That program may have deleted it.
