@@ -97,7 +97,7 @@ export function functionsHeading({ neverRanCount, total, runs }: FunctionSummary
 
 /** The first functions, and the number of the others. */
 export function neverRanTexts({ neverRan, neverRanCount, edited = [] }: FunctionSummary, most = Infinity): string[] {
-  const shown = neverRan.slice(0, most).map(sourceText)
+  const shown = neverRan.slice(0, most).map((each) => sourceText({ name: 'a callback', ...each }))
   return [
     ...shown,
     ...(neverRanCount > shown.length ? [`${count(neverRanCount - shown.length)} more in ${lcovFile}`] : []),

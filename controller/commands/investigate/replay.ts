@@ -177,7 +177,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<
         ? `but the recorded outcome ${was} missed a broken rule`
         : 'but no outcome was recorded'
   console.log(
-    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${judged}`,
+    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${plural(evidence.length, 'fault')}, ${judged}`,
   )
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')

@@ -15,7 +15,13 @@ import { repeatCommand, repeatPlan } from '../../planning/inputs/repeat.ts'
 import { seedAfter, withVariation } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { switchesFor } from '../../planning/planner/v1/planner.ts'
-import { Interrupted, isIsolated, runSimulated, type SimulatedRun } from '../../run/simulate/simulate.ts'
+import {
+  checkSimulable,
+  Interrupted,
+  isIsolated,
+  runSimulated,
+  type SimulatedRun,
+} from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { traceTable } from '../../run/simulate/trace-table.ts'
 import { annotateRun, coloured, showProgress } from '../../terminal/display.ts'
@@ -130,7 +136,8 @@ function needsOne(given: string, flag = given): UsageError {
 async function simulateSeeds(options: SimulateOptions): Promise<number> {
   const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, keepGoing } = options
   const first = simulatedOptionsFrom(options)
-  planOf(first) // Reports invalid options now, and not after hours.
+  const plan = planOf(first) // Reports invalid options now, and not after hours.
+  if (options.database === undefined) checkSimulable(plan)
   const planned = simulatedRuns(first, runs)
   return inCampaign(options, async (place) => {
     const { system, bug, systemOptions } = planned

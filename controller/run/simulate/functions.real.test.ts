@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
-import { FunctionTally } from '../../../results/summaries/functions.ts'
+import { FunctionTally, neverRanTexts } from '../../../results/summaries/functions.ts'
 import { readCampaign } from '../../../results/summaries/of-campaign.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -123,6 +123,11 @@ test('a source in two bundles does not count as edited', () => {
     ['a.js', 'b.js'].map((compiled, at) => ({ file: 'x.ts', compiled, lengths: [at], functions: functions(at === 0) })),
   )
   expect(tally.summary()).toEqual({ runs: 1, total: 1, neverRanCount: 0, neverRan: [] })
+})
+
+test('a function without a name is called a callback, as the rest of its line may have run', () => {
+  const summary = { runs: 1, total: 2, neverRanCount: 1, neverRan: [{ file: 'x.ts', line: 7 }] }
+  expect(neverRanTexts(summary)).toEqual(['a callback (x.ts:7)'])
 })
 
 test('a file that is edited between two runs is left out', { tags: ['long'] }, async () => {

@@ -289,6 +289,12 @@ describe('a simulation is refused', () => {
     await expect(simulate(system, {})).rejects.toThrow(/the command `python3 .*` is not a Node.js program/)
   })
 
+  test('before the campaign begins', { tags: ['slow'] }, async () => {
+    const system = join(import.meta.dirname, '../../../calibration/systems/disk-store.yaml')
+    const { exitCode, stderr, stdout } = await faultline('simulate', '--system', system, '--jobs', '1')
+    expect([exitCode, stdout, stderr]).toEqual([254, '', expect.stringContaining('is not a Node.js program')])
+  })
+
   test('for a definition that is an object', async () => {
     const system = {
       ports: { http: 'both' as const },

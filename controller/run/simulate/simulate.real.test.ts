@@ -224,7 +224,7 @@ describe('replay of a simulated run', () => {
     const { code, out } = await typed('replay', dir)
     expect(out).toMatch(
       new RegExp(
-        `^identical: ${history.length} history events, \\d+ system events, the evidence of \\d+ faults, and the outcome\n`,
+        `^identical: ${history.length} history events, \\d+ system events, the evidence of \\d+ faults?, and the outcome\n`,
       ),
     )
     expect(out).toContain(`valid: No anomaly found. ${outcome?.cause}`)

@@ -12,13 +12,23 @@ export function isIsolated(system: string): boolean {
   return systemNamed(system).runtimes.sim?.isolation !== undefined
 }
 
+/** Throws a `UsageError` if the programs of the plan, or this version of Node.js, rule out a simulation. */
+export function checkSimulable({ system }: Plan): void {
+  const { isolation } = runtimeOf(system.name, systemNamed(system.name), 'sim')
+  try {
+    asUsage(system.name, () => isolation?.check(system))
+  } catch (error) {
+    throw asSimulationUsage(system.name, error)
+  }
+}
+
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
   const { name } = plan.system
   const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
   if (isolation === undefined) return simulateHere(plan, options)
+  checkSimulable(plan)
   try {
-    asUsage(name, () => isolation.check(plan.system))
     return await simulateIsolated({ plan, flags: isolation.flags }, options)
   } catch (error) {
     throw asSimulationUsage(name, error)
