@@ -44,16 +44,13 @@ export const tables = {
     simulatedBugs('`pipelined` | `v5`', 'pipelined'),
     simulatedBugs('`library` | `v5`', 'tuned'),
     simulatedBugs('`streaming` | `v5`', 'streaming'),
-    knownBugs('built-in, 20 simulated minutes | `v4`', '--real-for 0s --simulated-for 20m --first-seed v4-1'),
+    knownBugs('built-in, 20 simulated minutes | `v5`', '--real-for 0s --simulated-for 20m --first-seed v5-1'),
     knownBugs('built-in, 2 minutes on real processes | `v4`', '--real-for 2m --simulated-for 0s --first-seed v4-1'),
   ],
   'false-alarms': [
-    correctStore('`pipelined` | `v4`', '--set pipelined --first-seeds v4-20001'),
-    correctStore('`streaming` | `v4`', '--set streaming --first-seeds v4-20001'),
-    correctStore(
-      '`library`, with changes of members | `v4`',
-      '--set members --first-seeds v4-1001 --flags=--faults=membership,move-leader,restart,wipe,partition,kill,pause,power,hold',
-    ),
+    correctStore('`pipelined` | `v5`', '--set pipelined --first-seeds v5-20001'),
+    correctStore('`streaming` | `v5`', '--set streaming --first-seeds v5-20001'),
+    correctStore('`library`, with changes of members | `v5`', '--set members --first-seeds v5-20001'),
     {
       title: 'built-in | `v5`',
       command: 'controller/launch.js simulate --first-seed v5-500000 --runs 1000 --keep-going',
