@@ -73,9 +73,9 @@ export class Network {
   route(from: Endpoint, { address, port }: Address): Endpoint | undefined {
     if (!/^(::ffff:)?127\.|^(::1?|0\.0\.0\.0|)$/.test(address)) return undefined
     const owners = [...(this.#owners.get(port) ?? [])]
-    const isNamed = (machine: Endpoint): boolean => this.#addresses.get(machine) === address
-    const named = address === '127.0.0.1' ? [] : [...this.#addresses.keys()].filter(isNamed)
-    if (named[0] !== undefined) return named.find((machine) => owners.includes(machine)) ?? named[0]
+    const named = [...this.#addresses].flatMap(([machine, own]) => (own === address ? machine : []))
+    if (address !== '127.0.0.1' && named[0] !== undefined)
+      return named.find((machine) => owners.includes(machine)) ?? named[0]
     return owners.includes(from) ? from : (owners[0] ?? from)
   }
 
