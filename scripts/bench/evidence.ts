@@ -50,7 +50,11 @@ export const tables = {
   'false-alarms': [
     correctStore('`pipelined` | `v5`', '--set pipelined --first-seeds v5-20001'),
     correctStore('`streaming` | `v5`', '--set streaming --first-seeds v5-20001'),
-    correctStore('`library`, with changes of members | `v5`', '--set members --first-seeds v5-20001'),
+    correctStore('`library` | `v5`', '--set members --first-seeds v5-20001'),
+    correctStore(
+      '`library`, with changes of members | `v4`',
+      '--set members --first-seeds v4-1001 --flags=--faults=membership,move-leader,restart,wipe,partition,kill,pause,power,hold',
+    ),
     {
       title: 'built-in | `v5`',
       command: 'controller/launch.js simulate --first-seed v5-500000 --runs 1000 --keep-going',
