@@ -1,5 +1,12 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { environmentVariable, masked, maskedBytes, maskedDefinition, storedOption } from './secrets.ts'
+import {
+  environmentVariable,
+  masked,
+  maskedBytes,
+  maskedDefinition,
+  maskSecretVariables,
+  storedOption,
+} from './secrets.ts'
 import { optionsToStore, optionsToUse, readOptions } from './settings.ts'
 
 afterEach(() => vi.unstubAllEnvs())
@@ -98,6 +105,19 @@ test.each(['adminPassword', 'db_pass', 'requirepass', 'apiKey', 'auth-token', 's
     expect(process.env[variable]).toBe('x')
   },
 )
+
+test.each([
+  ['CLUSTER_SECRET', true],
+  ['SIGNING_KEY', true],
+  ['MYSQL_PWD', true],
+  ['PWD', false],
+  ['ETCD_INITIAL_CLUSTER_TOKEN', false],
+  ['LOG_LEVEL', false],
+])('the variable %s is a secret: %s', (name, isSecret) => {
+  const value = `made-up-${name.toLowerCase()}`
+  maskSecretVariables({ [name]: value, UNSET_SECRET: undefined }, '.env')
+  expect(masked(value)).toBe(isSecret ? `{${name} in .env}` : value)
+})
 
 test.each(['bypass', 'tokens', 'password_encryption', 'key'])('%s is stored as it is', (name) => {
   expect(storedOption(name, 'x')).toBe('x')

@@ -55,6 +55,12 @@ export function addSecret(value: string, placeholder: string): void {
   for (const listener of listeners) listener()
 }
 
+/** Masks the values of the variables that have the name of a secret from now on, as `{NAME in SOURCE}`. */
+export function maskSecretVariables(variables: Readonly<Record<string, string | undefined>>, source: string): void {
+  for (const [name, value = ''] of Object.entries(variables))
+    if (isSecretVariable(name)) addSecret(value, `{${name} in ${source}}`)
+}
+
 /** Calls `listener` after each new secret, until the result is called. */
 export function watchSecrets(listener: () => void): () => void {
   listeners.add(listener)
@@ -147,6 +153,11 @@ function upperCase(name: string): string {
 
 export function isSecretName(name: string): boolean {
   return secretName.test(`_${upperCase(name)}`)
+}
+
+/** `PWD` is the working directory, and the token of an etcd cluster is only its name. */
+function isSecretVariable(name: string): boolean {
+  return (isSecretName(name) || name.endsWith('_KEY')) && !/^PWD$|CLUSTER_TOKEN$/.test(name)
 }
 
 const secretName =
