@@ -72,7 +72,7 @@ export interface SystemKind {
   isolation?(options: Options, nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any settings, if the definition lists them. */
   readonly isolationLevels?: readonly string[]
-  /** Warnings about its definition, such as an unknown field. Each run has them in its notes. */
+  /** Warnings about its definition, such as an unknown field. Each run stores them. */
   definitionWarnings?(): readonly string[]
 }
 

@@ -143,7 +143,7 @@ class Layout {
 /** The counts of the outcomes, and each reason for the exit code that is no finding. */
 function resultLines(ending: Ending, layout: Layout): Line[] {
   const { summary, dir, continuation, isInterrupted, problems, diskWarning } = ending
-  const { finished, outcomes, canary, notSimulated, onlySimulated, mistake } = summary
+  const { finished, outcomes, canary, notSimulated, onlySimulated, mistake, setupWarnings } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
   const missing = missingText(summary)
   const unstored = unstoredText(summary)
@@ -151,6 +151,7 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
     isInterrupted && continuation === undefined && 'The campaign was interrupted.',
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
+    setupWarnings && `${plural(setupWarnings.length, 'warning')} about the setup, listed in ${summaryFiles.markdown}`,
     summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `canary: ${canary.text}`,
     notSimulated && `The system cannot be simulated: ${notSimulated}`,

@@ -103,6 +103,7 @@ export class CampaignResults implements Results {
   #onlyCountedUs = 0
   readonly #coverage = new CampaignCoverage()
   readonly #blindSpots = new BlindSpotTally()
+  readonly #setupWarnings = new Set<string>()
 
   constructor(options: ResultsOptions) {
     this.#options = options
@@ -160,7 +161,8 @@ export class CampaignResults implements Results {
     this.#coverage.add(run)
   }
 
-  #list(run: CampaignRun): void {
+  #list({ setupWarnings = [], ...run }: CampaignRun): void {
+    for (const warning of setupWarnings) this.#setupWarnings.add(warning)
     const { id, mode, outcome, seconds, seedNumber = 0 } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
     this.#tries.set(id, tries)
@@ -277,6 +279,7 @@ export class CampaignResults implements Results {
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
     const hints = this.hints.rows()
+    const setupWarnings = [...new Set([...(this.#before?.setupWarnings ?? []), ...this.#setupWarnings])].sort()
     const functions = this.functions.summary() ?? this.#before?.functions
     const lacksNamed = tested.coverage !== undefined && missingRows(tested.coverage).length > 0
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
@@ -298,6 +301,7 @@ export class CampaignResults implements Results {
       ...(onlySimulated === undefined ? {} : { onlySimulated }),
       ...(tooFewResults !== '' && { tooFewResults }),
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
+      ...(setupWarnings.length > 0 && { setupWarnings }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
       ...(functions && { functions }),

@@ -5,13 +5,14 @@ import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { maskedOutcome } from '../../results/store/store.ts'
-import { misspellingNotes } from '../../workloads/index.ts'
 import { isolationNotes } from '../planning/inputs/expected-isolation.ts'
 import { judge } from './judge/judge.ts'
 import { withRawResponses } from './judge/responses.ts'
 import { checkRules } from './judge/rules/rules.ts'
 import type { PreparedRun } from './prepare.ts'
 import type { Recording } from './record.ts'
+import { withSetupWarnings } from './setup-warnings.ts'
+import { unrecordedWarnings } from './wire.ts'
 
 /** The facts that are complete only when the nodes have been stopped. */
 export interface AfterStop {
@@ -41,21 +42,21 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     },
   )
   const notes = [
-    ...(kind.definitionWarnings?.() ?? []),
     ...isolationNotes(kind, plan),
     ...judgement.notes,
-    ...misspellingNotes(workload, kind.operations),
     ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
     ...run.traffic.notesOf(judgement),
     ...fileNotes,
   ]
   const shown = withRawResponses(judgement, result.responses)
-  return maskedOutcome({
+  const outcome = maskedOutcome({
     ...shown,
     ...recording.logged.summary,
     notes,
     ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }),
   })
+  const ofRuntime = [...unrecordedWarnings(plan, kind, run.audit), ...(run.nodes.system.setupWarnings?.() ?? [])]
+  return withSetupWarnings(outcome, run.parts, ofRuntime)
 }
 
 /** Some settings allow what a run calls an anomaly, such as reads that one node answers alone. */

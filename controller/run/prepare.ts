@@ -2,6 +2,7 @@
 
 import type { Clock } from '../../cluster/base/clock.ts'
 import { storedOptions } from '../../cluster/base/secrets.ts'
+import { warn } from '../../cluster/base/warnings.ts'
 import { realClock } from '../../cluster/machine/processes/clock.ts'
 import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
 import { faultsOf, type Plan, setupOf } from '../../nemesis/plan/plan.ts'
@@ -17,7 +18,7 @@ import { Nodes } from './nodes.ts'
 import { type Display, showRun } from './phases.ts'
 import { revisionOf } from './revision.ts'
 import { type Watcher, watcherOf } from './session/watcher.ts'
-import { auditOf, RunWire, warnIfUnrecorded } from './wire.ts'
+import { auditOf, RunWire, unrecordedWarnings } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
   /** Default: those that the plan names. */
@@ -90,7 +91,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const unlock = lockDirectory(stored.dir)
   try {
     const clock = realClock()
-    if (audit) warnIfUnrecorded(plan, kind)
+    unrecordedWarnings(plan, kind, audit).forEach(warn)
     const traffic = new RunWire(kind, audit)
     const places = { directory: stored.nodes, logDirectory: stored.logs }
     const system = await runtime.create({ ...setup, ...places, clock, recordsMessages, wire: traffic.wire })

@@ -1,6 +1,5 @@
 /** Connects the traffic between the nodes of a run, real or simulated, to the recorder and the audit of its messages. */
 
-import { warn } from '../../cluster/base/warnings.ts'
 import type { Stacks } from '../../cluster/interfaces/stacks.ts'
 import type { NodeMessage, System } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
@@ -23,10 +22,10 @@ export function auditOf({ isAudited, system }: Plan, { audit, protocol }: System
   return isOn ? new MessageAudit(audit || {}) : undefined
 }
 
-/** Says before a real run starts that its audit will get no message. */
-export function warnIfUnrecorded({ system }: Plan, { isUnrecorded }: SystemKind): void {
-  if (isUnrecorded)
-    warn(`Nothing can be audited, because the definition of ${system.name} has \`recordMessages: false\`.`)
+/** Says that the audit of a real run gets no message. */
+export function unrecordedWarnings({ system }: Plan, kind: SystemKind, audit: MessageAudit | undefined): string[] {
+  if (audit === undefined || !kind.isUnrecorded) return []
+  return [`Nothing can be audited, because the definition of ${system.name} has \`recordMessages: false\`.`]
 }
 
 export function wireTo(listener: WireListener, { audit, messageFormats }: SystemKind): Wire {

@@ -2,8 +2,10 @@
 
 import { relative } from 'node:path'
 import pc from 'picocolors'
+import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { sourceLine } from '../../results/report/headline/clues.ts'
 import { explanationOf, type Judged } from '../../results/report/headline/headline.ts'
+import { warningLabel } from '../../results/report/wording/notes.ts'
 import type { Clues } from '../../results/store/clues.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
 import { printWorkflowCommand } from './streams.ts'
@@ -50,8 +52,12 @@ export function showProgress(line: () => string, plainMs = 600_000): ProgressLin
   }
 }
 
-/** In a terminal, the finding of a report comes last, where the reader looks first. Statistics are dim. */
-export function coloured(report: string, outcome: OutcomeName, isTerminal = process.stdout.isTTY): string {
+/**
+ * In a terminal, the finding of a report comes last, where the reader looks first. Statistics are dim. Warnings that this
+ * command has already printed are left out.
+ */
+export function coloured(whole: string, outcome: OutcomeName, isTerminal = process.stdout.isTTY): string {
+  const report = withoutPrintedWarnings(whole)
   if (!isTerminal) return report
   const [headline = '', ...others] = report
     .trimEnd()
@@ -65,6 +71,16 @@ export function coloured(report: string, outcome: OutcomeName, isTerminal = proc
     toneOf(outcome)(headline),
     commands,
   ].join('\n\n')
+}
+
+function withoutPrintedWarnings(report: string): string {
+  const isNew = (line: string): boolean =>
+    !line.startsWith(warningLabel) || !wasPrinted(line.slice(warningLabel.length))
+  return report
+    .split('\n\n')
+    .map((paragraph) => paragraph.split('\n').filter(isNew))
+    .flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n')))
+    .join('\n\n')
 }
 
 function toneOf(outcome: OutcomeName): (text: string) => string {

@@ -215,6 +215,8 @@ export interface CampaignRun {
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */
   readonly blindSpots?: readonly string[]
+  /** Those of its outcome. A summary lists them once for all runs. */
+  readonly setupWarnings?: readonly string[]
   /** The hints of a valid run, and the patterns of the errors that it logged before any fault. Listed like `situations`. */
   readonly hints?: readonly RunHint[]
   readonly usualLogErrors?: readonly string[]

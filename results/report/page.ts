@@ -105,7 +105,7 @@ ${experimentList(run)}${problemList(run)}
 <h2>Repeat this run</h2>
 <div class="repeat"><pre id="repeat">${commandOf(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
 <p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
-${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${asSentence(note)}</li>`)}</ul>`}
+${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${outcome?.setupWarnings?.includes(note) ? html`<b>Warning:</b> ${note}` : asSentence(note)}</li>`)}</ul>`}
 </section>`
 }
 

@@ -18,7 +18,7 @@ import { examinedText } from './wording/examinations.ts'
 import { experimentsHeading, reproducerLines } from './wording/experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './wording/figures.ts'
 import { escapeWorkflowCommands, visible } from './wording/html.ts'
-import { notesOf } from './wording/notes.ts'
+import { noteLines, notesOf } from './wording/notes.ts'
 import { responseLines } from './wording/responses.ts'
 import { quoted } from './wording/shell.ts'
 
@@ -37,7 +37,7 @@ export function reportText(run: LoadedRun): string {
     problemLines(listedProblems(outcome), outcome?.outcome),
     hintLines(outcome ?? {}).slice(1),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
-    notesOf(run).map((note) => `note: ${note}`),
+    noteLines(notesOf(run), outcome?.setupWarnings),
     [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,

@@ -14,6 +14,7 @@ import {
   noFailoverText,
   notSimulatedText,
   onlySimulatedText,
+  setupWarningLines,
   timeText,
 } from '../summaries/of-campaign.ts'
 import { briefCard, findingCard } from './finding-cards.ts'
@@ -92,6 +93,7 @@ function notices({ summary, state }: ShownCampaign): string[] {
       `The campaign is still running, or was killed. This page is from ${timeText(endedAt)} UTC.`,
     state === 'interrupted' && 'The campaign was interrupted.',
     mistake,
+    ...setupWarningLines(summary),
     summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `Canary: ${canary.text}.`,
     state === 'ended' && asSentence(missingText(summary) ?? ''),

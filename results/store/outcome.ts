@@ -195,6 +195,8 @@ export interface Outcome extends AuditResult {
   readonly setupError?: SetupError
   /** Only a `valid` outcome can have them. */
   readonly warnings?: readonly Warning[]
+  /** Those notes that limit what a pass with this setup means, such as a field of the definition that is ignored. */
+  readonly setupWarnings?: readonly string[]
   /** The rarest errors that the nodes logged only after the first fault, and the patterns of those before it. */
   readonly logErrors?: readonly LogError[]
   readonly usualLogErrors?: readonly string[]
@@ -280,6 +282,7 @@ export function isOutcome(value: unknown): value is Outcome {
     isFields(value.checker) &&
     isFields(value.faults) &&
     Array.isArray(value.nodes) &&
-    Array.isArray(value.notes)
+    Array.isArray(value.notes) &&
+    Array.isArray(value.setupWarnings ?? [])
   )
 }

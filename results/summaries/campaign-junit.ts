@@ -14,8 +14,9 @@ import {
 import { plural } from '../report/wording/figures.ts'
 import { missingText } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
+import { blindSpotLines } from './blind-spots.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
-import type { CampaignSummary } from './of-campaign.ts'
+import { type CampaignSummary, noFailoverText, setupWarningLines } from './of-campaign.ts'
 
 /**
  * One test case for each finding, which is skipped if a known issue explains it, and one for the other runs of each group.
@@ -65,9 +66,14 @@ export function campaignJunit(summary: CampaignSummary): string {
     title: 'the campaign ended before these runs started',
   }
   const hasFailure = [...found, ...others].some(({ outcome }) => ['failure', 'error'].includes(resultOf(outcome)))
+  const output = [
+    ...setupWarningLines(summary),
+    ...(summary.lacksFailover ? [noFailoverText] : []),
+    ...blindSpotLines(summary.blindSpots),
+  ]
   return junitXml(name, [
     { name: 'findings', cases: found },
-    { name: 'runs without a finding', cases: planned === finished ? others : [...others, missing] },
+    { name: 'runs without a finding', cases: planned === finished ? others : [...others, missing], output },
     ...(passed || hasFailure ? [] : [{ name: 'campaign', cases: [failureOf(summary)] }]),
   ])
 }

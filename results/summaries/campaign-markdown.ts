@@ -34,6 +34,7 @@ import {
   notSimulatedText,
   onlySimulatedText,
   originText,
+  setupWarningLines,
   tallyOf,
 } from './of-campaign.ts'
 
@@ -55,6 +56,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       : ['', escapeMarkdown(originText(summary)), '', pageLink(name, artifacts)]),
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
+    ...setupWarningLines(summary).flatMap((line) => ['', blindSpotMarkdown(line)]),
     ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),

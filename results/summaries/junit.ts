@@ -25,6 +25,8 @@ export interface Suite {
   readonly timestamp?: string
   readonly properties?: readonly (readonly [name: string, value: string])[]
   readonly cases: readonly Case[]
+  /** Lines that limit what its passed cases mean. */
+  readonly output?: readonly string[]
 }
 
 export function junitXml(name: string, suites: readonly Suite[]): string {
@@ -33,6 +35,7 @@ export function junitXml(name: string, suites: readonly Suite[]): string {
     `  <testsuite name="${attribute(suite.name)}" ${totals(suite.cases)} skipped="${countOf(suite.cases, 'skipped')}"${suite.timestamp === undefined ? '' : ` timestamp="${attribute(suite.timestamp)}"`}>`,
     ...propertiesOf(suite),
     ...suite.cases.flatMap(caseLines),
+    ...outputOf(suite),
     '  </testsuite>',
   ])
   return [
@@ -75,6 +78,10 @@ function propertiesOf({ properties = [] }: Suite): string[] {
     ([name, value]) => `      <property name="${attribute(name)}" value="${attribute(value)}"/>`,
   )
   return ['    <properties>', ...lines, '    </properties>']
+}
+
+function outputOf({ output = [] }: Suite): string[] {
+  return output.length === 0 ? [] : [`    <system-out>${output.map(content).join('\n')}</system-out>`]
 }
 
 function totals(cases: readonly Case[]): string {

@@ -59,6 +59,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly lacksFailover?: true
   /** Describes the response that the definition misreads, if that has ended the campaign. */
   readonly mistake?: string
+  /** Each of the runs' warnings about their setup. Absent without any. */
+  readonly setupWarnings?: readonly string[]
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
@@ -90,8 +92,9 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
   try {
     const summary: CampaignSummary = JSON.parse(readFileSync(file, 'utf8'))
     if (summary['faultline-campaign-summary'] !== 1) return undefined
-    const { findings, runs, startedAt = '', endedAt = '' } = summary
+    const { findings, runs, startedAt = '', endedAt = '', setupWarnings = [] } = summary
     if (typeof startedAt !== 'string' || typeof endedAt !== 'string') return undefined
+    if (!setupWarnings.every((each) => typeof each === 'string')) return undefined
     return {
       ...summary,
       runs: runs.map(translatedCampaignRun),
@@ -100,6 +103,10 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
   } catch {
     return undefined
   }
+}
+
+export function setupWarningLines({ setupWarnings = [] }: CampaignSummary): string[] {
+  return setupWarnings.map((warning) => `Warning: ${warning}`)
 }
 
 /** `2026-01-31 14:25`, in UTC. */

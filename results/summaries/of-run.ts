@@ -12,6 +12,7 @@ import { reportHtml } from '../report/page.ts'
 import { upgradeOf } from '../report/panels/versions.ts'
 import { reportText } from '../report/text.ts'
 import { escapeWorkflowCommands } from '../report/wording/html.ts'
+import { noteLines } from '../report/wording/notes.ts'
 import type { Upgrade } from '../store/origin.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
 import { files, installText, type LoadedRun, type Revision } from '../store/run.ts'
@@ -64,6 +65,7 @@ export function readSummary(dir: string): RunSummary {
 
 export function runJunit(summary: RunSummary): string {
   const { name, workload, outcome = 'none', title, example, why, seconds, startedAt, system, seed, mode } = summary
+  const notes = noteLines(summary.notes, summary.setupWarnings)
   return junitXml('faultline', [
     {
       name: `${system.name} ${workload}`,
@@ -85,10 +87,12 @@ export function runJunit(summary: RunSummary): string {
             ...(why === undefined ? [] : [why]),
             ...problemLines(summary.problems ?? [], outcome),
             `repeat: ${summary.repeat}`,
-            ...summary.notes.map((note) => `note: ${note}`),
+            ...notes,
           ],
         },
       ],
+      // A passed case has no details.
+      output: summary.passed ? [title, ...notes] : [],
     },
   ])
 }
@@ -166,6 +170,8 @@ export interface RunSummary {
   /** How to install the faultline that `repeat` needs. Absent in summaries of older versions. */
   readonly install?: string
   readonly notes: readonly string[]
+  /** Those notes that limit what a pass with this setup means, such as an ignored field. Absent without any. */
+  readonly setupWarnings?: readonly string[]
   readonly versions: {
     readonly faultline: string
     readonly node: string
@@ -240,6 +246,7 @@ export function summaryOf(
     repeat: environment.repeat,
     install: installText(environment),
     notes: [...(outcome?.notes ?? []), ...run.notes],
+    ...(outcome?.setupWarnings && { setupWarnings: outcome.setupWarnings }),
     versions: {
       faultline: environment.faultline,
       node: environment.node,

@@ -85,6 +85,7 @@ export interface NodeRunner extends Changes {
   readonly access: NodeAccess
   readonly servingNodes?: readonly NodeId[]
   hasOneLeader?(): boolean
+  setupWarnings?(): readonly string[]
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */
   prepare?(): Promise<void>
   /** The client address of each node, as a URL. */

@@ -266,6 +266,10 @@ class ProcessSystem implements System {
     return this.#runner?.addresses() ?? {}
   }
 
+  setupWarnings(): readonly string[] {
+    return this.#runner?.setupWarnings?.() ?? []
+  }
+
   audited(startUs?: number): AuditResult {
     return this.#options.audit?.(this.#logDirectory, startUs) ?? {}
   }

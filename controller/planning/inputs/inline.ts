@@ -6,7 +6,7 @@ import { systems } from '../../../cluster/systems/index.ts'
 import { readDefinition } from '../../../cluster/systems/load.ts'
 import { faults as builtInFaults } from '../../../nemesis/registry.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
-import { asUsage, checkedWorkload, type Inline, inlineSystem, systemOfDefinition } from './parts.ts'
+import { checkedWorkload, type Inline, inlineSystem, loadSystem, systemOfDefinition } from './parts.ts'
 
 export interface Objects {
   readonly system?: string | object | undefined
@@ -33,7 +33,7 @@ function namedSystem(system: Objects['system']): Partial<Named> {
   if (typeof system === 'string') return { system }
   const [builtIn] = Object.entries(systems).find(([, kind]) => 'definition' in kind && kind.definition === system) ?? []
   if (builtIn !== undefined) return { system: builtIn }
-  const kind = asUsage(inlineSystem, () => systemOfDefinition(readDefinition(system, process.cwd()), process.cwd()))
+  const kind = loadSystem(inlineSystem, () => systemOfDefinition(readDefinition(system, process.cwd()), process.cwd()))
   return { system: inlineSystem, inline: { system: kind } }
 }
 

@@ -6,6 +6,7 @@ import { obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/
 import { isObject } from '../../../cluster/base/schema.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
+import { collectingWarnings, warn } from '../../../cluster/base/warnings.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import { type Mode, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
@@ -90,12 +91,23 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
   if (!loaded.has(path)) refuseCodeInRun(name)
   const system =
     loaded.get(path) ??
-    asUsage(name, () => {
+    loadSystem(name, () => {
       const [definition, fields] = withUserModules(() => [loadDefinition(name), fieldsOfDefinition(name)] as const)
       return { ...systemOfDefinition(definition, dirname(path)), fieldHashes: hashesOf(fields) }
     })
   loaded.set(path, system)
   return system
+}
+
+/** Gives the warnings of `load`, and keeps them with the system, because its later runs do not load it again. */
+export function loadSystem(name: string, load: () => SystemPart): SystemPart {
+  const warnings: string[] = []
+  try {
+    const system = collectingWarnings(warnings, () => asUsage(name, load))
+    return { ...system, definitionWarnings: () => [...warnings, ...(system.definitionWarnings?.() ?? [])] }
+  } finally {
+    warnings.forEach(warn)
+  }
 }
 
 /** The paths of its workloads start in `directory`. */

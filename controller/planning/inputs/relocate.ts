@@ -5,8 +5,6 @@ import { warn } from '../../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 
-const reported = new Set<string>()
-
 /**
  * Replaces each absolute path that no longer exists by its longest end that exists in the current directory. If both exist,
  * as in a second checkout, the stored path stays. The user is told in both cases.
@@ -21,8 +19,7 @@ export function relocated<Stored extends { readonly plan: Plan }>(stored: Stored
     const text = isGone
       ? `${path} does not exist here, so ${found} is used instead`
       : `this tests ${path}, as the run did, and not ${found}`
-    if (!reported.has(path)) warn(text)
-    reported.add(path)
+    warn(text)
     return isGone ? found : path
   })
   return { ...stored, plan }

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
+import { warn } from '../../../cluster/base/warnings.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { emptyTally, withTally } from '../../../results/situations/tally.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -77,7 +78,12 @@ export class Threads {
  * always found, even if another one ended first. The signal ends real runs and simulations of the user's programs.
  */
 export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
-  return options.mode === 'sim' ? doSimulated(options, threads) : doRealRuns(options)
+  const onFinished = (finished: FinishedRun): unknown => {
+    finished.outcome.setupWarnings?.forEach(warn)
+    return options.onFinished(finished)
+  }
+  const runs = { ...options, onFinished }
+  return options.mode === 'sim' ? doSimulated(runs, threads) : doRealRuns(runs)
 }
 
 interface PlannedOptions extends Omit<RunsOptions, 'mode' | 'next'> {
@@ -173,5 +179,5 @@ export function doRunsHere(options: RunsOptions): Promise<void> {
     },
     stop: () => Promise.resolve(),
   }
-  return options.mode === 'sim' ? doSimulated({ ...options, jobs: 1 }, thisThread) : doRealRuns(options)
+  return doRuns(options.mode === 'sim' ? { ...options, jobs: 1 } : options, thisThread)
 }

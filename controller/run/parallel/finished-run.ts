@@ -119,6 +119,7 @@ export function finishedRun(
     ...(failures[0] && { signature: failures[0].signature, failures }),
     ...(bug === undefined ? {} : { bug }),
     ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
+    ...(outcome.setupWarnings && { setupWarnings: outcome.setupWarnings }),
     ...(hints.length > 0 && { hints }),
     ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),
     ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),

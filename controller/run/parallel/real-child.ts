@@ -11,7 +11,6 @@ module.enableCompileCache?.()
 const { UsageError } = await import('../../../cluster/base/usage.ts')
 const { collectingWarnings } = await import('../../../cluster/base/warnings.ts')
 const { StoreError } = await import('../../../results/store/disk.ts')
-const { systemNamed } = await import('../../planning/inputs/parts.ts')
 const { allowUserModules } = await import('../../planning/inputs/user-modules.ts')
 const { handleUncaught } = await import('../../terminal/uncaught.ts')
 const { doRealHere } = await import('./real-runs.ts')
@@ -32,8 +31,6 @@ process.on('message', async (message: ToChild) => {
   const warnings: string[] = []
   const send = (response: FromChild): unknown => process.send?.(response)
   try {
-    // The parent has printed the warnings about the definition.
-    collectingWarnings([], () => systemNamed(planned.plan.system.name))
     const run = (): ReturnType<typeof doRealHere> => doRealHere(planned, { ...options, signal: interrupt.signal })
     send({ finished: await collectingWarnings(warnings, run), warnings })
   } catch (error) {

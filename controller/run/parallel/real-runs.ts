@@ -44,7 +44,6 @@ export type FromChild = { readonly warnings: readonly string[] } & (
 const load = new Load()
 /** A new process needs a second to load its code, so it stays for the next run. It exits with this one. */
 const idleChildren = new Set<ChildProcess>()
-const printedWarnings = new Set<string>()
 
 /** How many clusters of this system may run at once now. Throws a `UsageError` if it cannot have as many as `jobs`. */
 export function clustersAtOnce(system: string, jobs: Jobs = 1): number {
@@ -112,10 +111,7 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
       type: setting('jobs', 1),
     })
   }
-  for (const warning of response.warnings) {
-    if (!printedWarnings.has(warning)) warn(warning)
-    printedWarnings.add(warning)
-  }
+  response.warnings.forEach(warn)
   if ('usage' in response) throw new UsageError(response.usage)
   if ('path' in response) throw new StoreError(response.path, response.cause)
   if ('crash' in response) throw response.crash

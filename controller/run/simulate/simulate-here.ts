@@ -20,6 +20,7 @@ import { checkRules } from '../judge/rules/rules.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
+import { withSetupWarnings } from '../setup-warnings.ts'
 import { auditOf, RunWire, wireTo } from '../wire.ts'
 import { Branches } from './branches.ts'
 import { sharedFileNotes } from './shared-file.ts'
@@ -196,15 +197,16 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       ...shared,
     ]
     const keepsLogs = !isDiscarded || isFailure(outcome.outcome)
+    const noted = {
+      ...outcome,
+      ...logged.summary,
+      ...(ignoredError && { ignoredError }),
+      ...(outcome.outcome === 'valid' && simulationHints.length > 0 && { simulationHints }),
+      notes: [...outcome.notes, ...notes],
+    }
     return {
       ...ended,
-      outcome: {
-        ...outcome,
-        ...logged.summary,
-        ...(ignoredError && { ignoredError }),
-        ...(outcome.outcome === 'valid' && simulationHints.length > 0 && { simulationHints }),
-        notes: [...outcome.notes, ...notes],
-      },
+      outcome: withSetupWarnings(noted, parts),
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,

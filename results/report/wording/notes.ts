@@ -14,3 +14,9 @@ export function notesOf({ outcome, notes }: Pick<LoadedRun, 'outcome' | 'notes'>
     )
   return [...new Set([...(outcome?.notes ?? []), ...notes, ...inevitable])]
 }
+
+export const warningLabel = 'warning: '
+
+export function noteLines(notes: readonly string[], setupWarnings: readonly string[] = []): string[] {
+  return notes.map((note) => `${setupWarnings.includes(note) ? warningLabel : 'note: '}${note}`)
+}

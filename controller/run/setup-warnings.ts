@@ -1,0 +1,17 @@
+/** The warnings about a run's setup that limit what its pass means. Every run stores them, real or simulated. */
+import { masked } from '../../cluster/base/secrets.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
+import { misspellingNotes } from '../../workloads/index.ts'
+import type { Parts } from '../planning/inputs/parts.ts'
+
+/** Adds the warnings about the definition and the workload, and those that the runtime has found. */
+export function withSetupWarnings(
+  outcome: Outcome,
+  { system, workload }: Parts,
+  ofRuntime: readonly string[] = [],
+): Outcome {
+  const all = [...(system.definitionWarnings?.() ?? []), ...misspellingNotes(workload, system.operations), ...ofRuntime]
+  const setupWarnings = [...new Set(all.map(masked))]
+  if (setupWarnings.length === 0) return outcome
+  return { ...outcome, setupWarnings, notes: [...setupWarnings, ...outcome.notes] }
+}
