@@ -16,11 +16,11 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { UsageError } from '../../base/usage.ts'
+import { userDirectory } from '../../base/user-directories.ts'
 import { fieldsOf } from '../../machine/processes/process-tree.ts'
 import { type Ended, runCommand, shown } from '../../machine/processes/run-command.ts'
 
@@ -47,20 +47,13 @@ const lateMs = 2000
 
 /** Where the tester keeps what it must not forget between runs. */
 export function stateDirectory(name: string): string {
-  return join(process.env.XDG_STATE_HOME || join(home(), '.local/state'), 'faultline', name)
-}
-
-/** A user id without a passwd entry has no home, unless `HOME` names one. */
-function home(): string {
-  try {
-    return homedir()
-  } catch {
-    throw new UsageError({
-      given: 'a user without a home directory',
-      expected: 'a directory that keeps the records of unrepaired faults',
-      type: 'export XDG_STATE_HOME=DIRECTORY',
-    })
-  }
+  const directory = userDirectory('XDG_STATE_HOME')
+  if (directory !== undefined) return join(directory, name)
+  throw new UsageError({
+    given: 'a user without a home directory',
+    expected: 'a directory that keeps the records of unrepaired faults',
+    type: 'export XDG_STATE_HOME=/ABSOLUTE/PATH',
+  })
 }
 
 /** Returns a function that must be called when the fault has ended. */

@@ -4,8 +4,8 @@
  */
 import { createHash, randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { userDirectory } from '../../../../cluster/base/user-directories.ts'
 import { type Archive, packed, unpacked } from './archive.ts'
 
 /** Beyond this size, the archives that were used least recently are removed. */
@@ -62,8 +62,11 @@ function trim(mostBytes: number): void {
   }
 }
 
+/** Throws if the user has no cache. */
 function directory(): string {
-  return join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'faultline', 'code')
+  const cache = userDirectory('XDG_CACHE_HOME')
+  if (cache === undefined) throw new Error('the user has no home directory')
+  return join(cache, 'code')
 }
 
 function fileOf(hash: string): string {
