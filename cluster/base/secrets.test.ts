@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import {
   environmentVariable,
+  maskAssignedSecrets,
   masked,
   maskedBytes,
   maskedDefinition,
@@ -117,6 +118,41 @@ test.each([
   const value = `made-up-${name.toLowerCase()}`
   maskSecretVariables({ [name]: value, UNSET_SECRET: undefined }, '.env')
   expect(masked(value)).toBe(isSecret ? `{${name} in .env}` : value)
+})
+
+test.each([
+  ['env A=1 RAFT_SECRET=VALUE node a.js', 'plain,1'],
+  [`sh -c 'RAFT_SECRET=VALUE exec ./store'`, 'in-shell'],
+  [`sh -c 'export RAFT_SECRET="VALUE"; ./store'`, 'in two; words'],
+  [`sh -c "cd x &&RAFT_SECRET='VALUE' ./store"`, '$not expanded'],
+  [String.raw`sh -c "RAFT_SECRET=\"VALUE\" ./store"`, 'escaped quotes'],
+  [`env -i A='a b' "RAFT_SECRET=VALUE" ./store`, 'whole word'],
+  ['docker run --env=RAFT_SECRET=VALUE store', 'base64/+x=='],
+])('the secret in %s is masked alone, and in a shared definition', (line, value) => {
+  const command = line.replace('VALUE', () => value)
+  maskAssignedSecrets(command, 'a test')
+  expect(masked(`got ${value}.`)).toBe('got {RAFT_SECRET in a test}.')
+  expect(masked(command)).toBe(line.replace('VALUE', '{RAFT_SECRET in a test}'))
+  expect(maskedDefinition(`start: ${command}`)).toBe(`start: ${line.replace('VALUE', 'PASSWORD')}`)
+})
+
+test.each([
+  'env ETCD_INITIAL_CLUSTER_TOKEN=my-cluster LOG_LEVEL=verbose etcd',
+  `sh -c 'A_SECRET=$OTHER B_SECRET="$(cat file)" C_SECRET= ./store'`,
+  'env THE_KEY={key} A_SECRET={options.secret} cli',
+])('%s has no secret', (command) => {
+  maskAssignedSecrets(command, 'a test')
+  expect([masked(command), maskedDefinition(`start: ${command}`)]).toEqual([command, `start: ${command}`])
+})
+
+test('an option that fills a secret variable stays in the plan', () => {
+  maskSecretVariables({ SIGNING_KEY: 'from an option' }, 'a test')
+  expect(storedOption('signing', 'from an option')).toBe('from an option')
+})
+
+test('a placeholder is not taken for a password', () => {
+  maskSecretVariables({ API_TOKEN: 'made-up-once' }, '.env')
+  expect(masked(masked('API_TOKEN=made-up-once'))).toBe('API_TOKEN={API_TOKEN in .env}')
 })
 
 test.each(['bypass', 'tokens', 'password_encryption', 'key'])('%s is stored as it is', (name) => {

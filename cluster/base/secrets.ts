@@ -4,6 +4,7 @@
  * masked. A secret that the user wrote out is first moved into a variable of this process, so it is handled in the same way.
  */
 import { unescape as unescapeUrl } from 'node:querystring'
+import { replaceAssigned } from './assignments.ts'
 import { UsageError } from './usage.ts'
 
 /** The placeholder of each secret that this process has seen, by its value. */
@@ -61,6 +62,14 @@ export function maskSecretVariables(variables: Readonly<Record<string, string | 
     if (isSecretVariable(name)) addSecret(value, `{${name} in ${source}}`)
 }
 
+/** The same for each `NAME=VALUE` in a command, or in a line for a shell. */
+export function maskAssignedSecrets(text: string, source: string): void {
+  replaceAssigned(text, (name, value) => {
+    maskSecretVariables({ [name]: value }, source)
+    return isSecretVariable(name) ? `{${name}}` : undefined
+  })
+}
+
 /** Calls `listener` after each new secret, until the result is called. */
 export function watchSecrets(listener: () => void): () => void {
   listeners.add(listener)
@@ -87,11 +96,12 @@ export function maskedBytes(bytes: Buffer): Buffer {
   return Buffer.from(replacePasswords(known, stars), 'latin1')
 }
 
-/** Masks the text of a definition in YAML or JSON: its passwords, and the values of fields with the name of a secret. */
+/** Masks the text of a definition in YAML or JSON: its passwords, and its fields and variables with the name of a secret. */
 export function maskedDefinition(text: string): string {
   const fields =
     /(?<![\w/-])(([\w-]+)["']?(?:: +|(?<=["']):))("[^"\n]*"|'[^'\n]*'|[^\s,{}'"][^\n,{}]*?(?= *(?:[,}]|$)))/gm
-  return replacePasswords(withoutBlocks(text), () => 'PASSWORD').replace(
+  const plain = replaceAssigned(text, (name) => (isSecretVariable(name) ? 'PASSWORD' : undefined))
+  return replacePasswords(withoutBlocks(plain), () => 'PASSWORD').replace(
     fields,
     (found, before: string, name: string, value: string) => {
       if (isSecretName(name)) return /\{[\w.|-]+\}|^(''|"")$/.test(value) ? found : `${before}"PASSWORD"`
@@ -120,9 +130,9 @@ export function storedWord(word: string): string {
 }
 
 /** Replaces the passwords in a string by `{env.NAME}`. `$NAME` stays, as a shell will replace it. */
-export function withoutPasswords(text: string, variable = 'COMMAND_PASSWORD'): string {
+export function withoutPasswords(text: string, variable = 'COMMAND_PASSWORD', known = [...secrets.keys()]): string {
   // A command that was split into words has lost the quotes that marked the end of such a password.
-  const quoted = [...secrets.keys()].filter((value) => /[\s;'"]/.test(value))
+  const quoted = known.filter((value) => /[\s;'"]/.test(value))
   return replacePasswords(byName(text, quoted), (password) =>
     /^\$[A-Z_]+$/.test(password) ? password : moveToEnvironment(password, variable),
   )
@@ -133,7 +143,10 @@ export function storedOption<Value>(name: string, value: Value, source: 'SET' | 
   if (typeof value !== 'string') return value
   const variable = `${source}_${upperCase(name)}`
   const isSecret = isSecretName(name) && value !== '' && !value.includes('{env.')
-  return isSecret ? moveToEnvironment(value, variable) : withoutPasswords(value, `${variable}_PASSWORD`)
+  if (isSecret) return moveToEnvironment(value, variable)
+  // A plan must not depend on the variables that earlier starts of nodes have shown.
+  const known = [...secrets].flatMap(([secret, placeholder]) => (/^\{\S+ in /.test(placeholder) ? [] : secret))
+  return withoutPasswords(value, `${variable}_PASSWORD`, known)
 }
 
 export function storedOptions<Value>(
@@ -246,16 +259,16 @@ const passwordName = [
 /** In each pattern, the first group is what precedes the password. Placeholders are no passwords. */
 const passwordPatterns = [
   // `://USER:PASSWORD@`. Digits before a slash or a comma are a port.
-  /(:\/\/[^\0- :/@"[]{0,256}:)(?!\d+[/,?'])((?:(?!:\/\/|\{[\w.|-]+\})[^\0- "]){1,1024})(?=@)/g,
-  /([?&](?:password|passwd|token|access_token|api_?key|secret)=)((?:(?!\{[\w.|-]+\})[^\0- "'&])+)/gi,
+  /(:\/\/[^\0- :/@"[]{0,256}:)(?!\d+[/,?'])((?:(?!:\/\/|\{[\w.|-]+(?: in [^{}]+)?\})[^\0- "]){1,1024})(?=@)/g,
+  /([?&](?:password|passwd|token|access_token|api_?key|secret)=)((?:(?!\{[\w.|-]+(?: in [^{}]+)?\})[^\0- "'&])+)/gi,
   ...['"', "'"].map(
     (quote) =>
       new RegExp(
-        String.raw`((?:${passwordName})${quote})(?![-$\s])((?:(?!\{[\w.|-]+\})[^\0-\x1f${quote}\\]){1,1024})(?=${quote})`,
+        String.raw`((?:${passwordName})${quote})(?![-$\s])((?:(?!\{[\w.|-]+(?: in [^{}]+)?\})[^\0-\x1f${quote}\\]){1,1024})(?=${quote})`,
         'g',
       ),
   ),
-  new RegExp(String.raw`((?:${passwordName})["']?)(?![-$])((?:(?!\{[\w.|-]+\})[^\0- "';])+)`, 'g'),
+  new RegExp(String.raw`((?:${passwordName})["']?)(?![-$])((?:(?!\{[\w.|-]+(?: in [^{}]+)?\})[^\0- "';])+)`, 'g'),
   /(authorization["']?: ?["']?(?:bearer|basic) )([\w.~+/=-]{8,})/gi,
 ]
 

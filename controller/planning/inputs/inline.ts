@@ -6,6 +6,7 @@ import { systems } from '../../../cluster/systems/index.ts'
 import { readDefinition } from '../../../cluster/systems/load.ts'
 import { faults as builtInFaults } from '../../../nemesis/registry.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
+import { maskSecretsInFields } from './definition-secrets.ts'
 import { checkedWorkload, type Inline, inlineSystem, loadSystem, systemOfDefinition } from './parts.ts'
 
 export interface Objects {
@@ -33,6 +34,7 @@ function namedSystem(system: Objects['system']): Partial<Named> {
   if (typeof system === 'string') return { system }
   const [builtIn] = Object.entries(systems).find(([, kind]) => 'definition' in kind && kind.definition === system) ?? []
   if (builtIn !== undefined) return { system: builtIn }
+  maskSecretsInFields(system)
   const kind = loadSystem(inlineSystem, () => systemOfDefinition(readDefinition(system, process.cwd()), process.cwd()))
   return { system: inlineSystem, inline: { system: kind } }
 }

@@ -31,6 +31,7 @@ import { readWorkload } from '../../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../../workloads/index.ts'
 import { refuseCodeInRun } from './code-in-runs.ts'
+import { maskSecretsInFields, withMaskedStarts } from './definition-secrets.ts'
 import { type FieldHashes, hashesOf } from './field-hashes.ts'
 import { withUserModules } from './user-modules.ts'
 
@@ -93,6 +94,7 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
     loaded.get(path) ??
     loadSystem(name, () => {
       const [definition, fields] = withUserModules(() => [loadDefinition(name), fieldsOfDefinition(name)] as const)
+      maskSecretsInFields(fields)
       return { ...systemOfDefinition(definition, dirname(path)), fieldHashes: hashesOf(fields) }
     })
   loaded.set(path, system)
@@ -112,14 +114,14 @@ export function loadSystem(name: string, load: () => SystemPart): SystemPart {
 
 /** The paths of its workloads start in `directory`. */
 export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>, directory: string): SystemPart {
-  if (definition.protocol === 'maelstrom') return withSecrets(maelstromSystem(definition))
+  if (definition.protocol === 'maelstrom') return withSecrets(maelstromSystem(withMaskedStarts(definition)))
   const listed = (definition.workloads ?? []).map((each, at) =>
     typeof each === 'string' ? workloadIn(resolve(directory, each)) : checkedWorkload(each, `workloads[${at}]`),
   )
   const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
   if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
   const kind = withSecrets(
-    isCluster(definition) ? runningCluster(definition) : withSimulation(thirdPartySystem(definition)),
+    isCluster(definition) ? runningCluster(definition) : withSimulation(thirdPartySystem(withMaskedStarts(definition))),
   )
   // A definition that extends a built-in one inherits its default workload, which must not hide the listed ones.
   const [first] = listed
