@@ -1,4 +1,5 @@
 # Tests the containers of compose.yaml. Run faultline on the same Linux machine.
+# Run `docker pull nicolaka/netshoot` first. A command has only 20 s, which is too short for a download.
 nodes: { a: '10.77.0.11:2379', b: '10.77.0.12:2379', c: '10.77.0.13:2379' }
 kill: docker kill {id}
 restart: docker start {id}
