@@ -10,6 +10,39 @@ import { isObject } from './schema.ts'
 import { addSecret, environmentVariable } from './secrets.ts'
 import { nearest } from './usage.ts'
 
+/** The value of a placeholder that stands for several words of a command, or for no word. */
+export class Words {
+  readonly list: readonly string[]
+
+  constructor(list: readonly string[]) {
+    this.list = list
+  }
+
+  toString(): string {
+    return this.list.join(' ')
+  }
+}
+
+/** Fills in a command that is split already, so that a value with spaces stays one argument. */
+export function fillWords(command: readonly string[], context: object): string[] {
+  return command.flatMap((word) => {
+    const whole = wholePlaceholder.exec(word)?.[1]
+    return (whole !== undefined && wordsAt(whole, context)?.list) || fill(word, context)
+  })
+}
+
+const wholePlaceholder = /^\{([a-zA-Z_][\w.|-]*)\}$/
+
+/** The words of one node or of several, or `undefined` if the path leads to something else. */
+function wordsAt(path: string, context: object): Words | undefined {
+  if (path.includes('|')) return undefined
+  const found = [extract(context, path)].flat()
+  // `others` is empty in a cluster of one node.
+  const samples = found.length > 0 ? found : [Reflect.get(context, path.slice(path.lastIndexOf('.') + 1))]
+  if (!samples.every((each) => each instanceof Words)) return undefined
+  return new Words(found.flatMap((each) => (each instanceof Words ? each.list : [])))
+}
+
 /**
  * Replaces placeholders. Braces of other languages are left as they are: `{.status.podIP}`, and unknown names in `{{end}}`,
  * `${HOME}` and `%{http_code}`.
@@ -22,7 +55,7 @@ export function fill(text: string, context: object): string {
     const isForeign = /[$%{]/.test(text.charAt(at - 1)) && root !== 'env' && !isKnown(root)
     if (isForeign) return whole
     const found = lookUp(placeholder, context)
-    return typeof found === 'object' ? stringifyExact(found) : String(found)
+    return typeof found === 'object' && !(found instanceof Words) ? stringifyExact(found) : String(found)
   })
 }
 
@@ -56,8 +89,9 @@ export function fillEnvironment(text: string): string {
 /** Fills in the strings and names of a JSON value. A string that is only a placeholder becomes the value itself: a number stays one. */
 export function fillJson(value: unknown, context: object): unknown {
   if (typeof value === 'string') {
-    const whole = /^\{([a-zA-Z_][\w.|-]*)\}$/.exec(value)?.[1]
-    return whole === undefined ? fill(value, context) : lookUp(whole, context)
+    const whole = wholePlaceholder.exec(value)?.[1]
+    const found = whole === undefined ? fill(value, context) : lookUp(whole, context)
+    return found instanceof Words ? found.list : found
   }
   if (Array.isArray(value)) return value.map((each) => fillJson(each, context))
   if (typeof value !== 'object' || value === null) return value
@@ -88,6 +122,8 @@ function lookUp(placeholder: string, context: object): unknown {
   const [, nodes] = /^(all|others|members)\.length$/.exec(path) ?? []
   const found = nodes === undefined ? extract(context, path) : Object(extract(context, nodes)).length
   if (isScalar(found)) return applyFilters(found, names)
+  const words = wordsAt(path, context)
+  if (words) return names.length === 0 ? words : applyFilters(names[0] === 'json' ? words.list : String(words), names)
   // The value of an operation and the result of a step may be any JSON. Other lists are those of nodes, joined by commas.
   if (/^(value\b|steps\.)/.test(path) && typeof found === 'object' && found !== null) return applyFilters(found, names)
   if (![found].flat(Infinity).every(isScalar)) {
@@ -116,7 +152,7 @@ function isScalar(value: unknown): boolean {
 function namesIn(value: unknown, depth = 3): string[] {
   if (typeof value !== 'object' || value === null || depth === 0) return []
   return Object.entries(value).flatMap(([name, each]) =>
-    isScalar(each)
+    isScalar(each) || each instanceof Words
       ? [name]
       : namesIn(Array.isArray(each) ? each[0] : each, depth - 1).map((inner) => `${name}.${inner}`),
   )

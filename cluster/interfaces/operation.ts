@@ -86,6 +86,8 @@ export interface Response {
   readonly node?: NodeId
   /** What the nodes sent, or what the operation of the definition returned. */
   readonly texts?: readonly string[]
+  /** The last request, without headers and secrets. Only the trial keeps it. */
+  readonly sent?: string
   /** The last of these responses, if its parts are known. */
   readonly last?: Received
   /** Its result had the wrong type, although the operation had worked before. The reply has the error. */

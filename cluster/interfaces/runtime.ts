@@ -111,6 +111,8 @@ export interface RealSetup extends Setup {
   readonly wire?: Wire | undefined
   /** Records also where that costs extra, unless the definition forbids it. Default: false. */
   readonly recordsMessages?: boolean
+  /** Gets the first refusals of the trial, while it still waits for an election. */
+  readonly onRefusal?: ((text: string) => void) | undefined
 }
 
 export interface SimulatedSetup extends Setup, Observers {

@@ -64,6 +64,8 @@ export interface SystemKind {
   readonly vary?: Variations
   /** Its definition leaves the number of nodes open, so campaigns also try four. Default: false. */
   readonly hasOpenSize?: boolean
+  /** The only number of nodes for campaigns, if its definition lists the members for these options. */
+  listedNodes?(options: Options): number | undefined
   /** The faults from which runs draw if none are named. Default: those that every correct store survives. */
   readonly usualFaults?: readonly string[]
   /** The workloads of campaigns that name none. Default: those that its operations allow. */
@@ -72,8 +74,18 @@ export interface SystemKind {
   isolation?(options: Options, nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any settings, if the definition lists them. */
   readonly isolationLevels?: readonly string[]
+  /** Its definition, for advice on it. */
+  readonly written?: Written
   /** Warnings about its definition, such as an unknown field. Each run stores them. */
   definitionWarnings?(): readonly string[]
+}
+
+/** A definition as its user has written it. */
+export interface Written {
+  readonly format: 'YAML' | 'TypeScript'
+  readonly fields: Readonly<Record<string, unknown>>
+  /** In YAML, the fields of each operation, also if `operations` is a list. */
+  readonly operations?: Readonly<Record<string, Written['fields']>>
 }
 
 /** `raft`: the reported leaders and the messages between the nodes keep the rules of Raft. */

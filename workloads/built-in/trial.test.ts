@@ -65,9 +65,9 @@ test('a delete that returns no position is refused for watch, as its events woul
   await expect(watchTrial(0, { delete: () => undefined })).rejects.toThrow('delete returned null. A delete')
 })
 
-test('a count of `applied` in a string gets the filter that converts it', async () => {
+test('a count of `applied` in a string gets the advice to convert it', async () => {
   await expect(trial({}, { applied: () => '11' as never })).rejects.toThrow(
-    'not a number. In YAML, end its `value` with',
+    'not a number. In TypeScript, applied must return Number',
   )
 })
 

@@ -8,6 +8,7 @@ import {
   type Response,
   resultOf,
 } from '../../interfaces/operation.ts'
+import type { Written } from '../../interfaces/system-kind.ts'
 import { looksRefused } from './yaml-advice.ts'
 
 /** A request, its reply, and what the node has responded. */
@@ -15,6 +16,8 @@ export interface Sent {
   readonly request: Request
   readonly reply: Reply
   readonly response: Response | undefined
+  /** The definition that has sent it, which advice must fit. */
+  readonly written?: Written | undefined
 }
 
 export interface Call extends Sent {

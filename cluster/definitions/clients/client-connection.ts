@@ -101,10 +101,11 @@ class Channel {
       if (progress.isOver) return
       progress.isOver = true
       cancelTimeout()
-      const { ids, last, responder: node, texts } = responses
+      const { ids, last, responder: node, sent, texts } = responses
       done(reply, {
         texts,
         ...(ids && { ids }),
+        ...(sent && { sent }),
         ...(last && { last }),
         ...(isSurelyFailed && { isSurelyFailed }),
         ...(isMalformed && { isMalformed, ...(node && { node }) }),

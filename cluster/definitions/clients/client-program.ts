@@ -2,6 +2,7 @@
  * Clients as programs in any language. A program lives as long as its connection to one node. It reads one operation a
  * line as JSON, and answers with one line of JSON before it reads the next.
  */
+import assert from 'node:assert'
 import { spawn } from 'node:child_process'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { masked } from '../../base/secrets.ts'
@@ -10,6 +11,7 @@ import { orphanGuard } from '../../machine/processes/children.ts'
 import { processTree, signalTo } from '../../machine/processes/process-tree.ts'
 import { lineSplitter, readable } from '../../machine/processes/program-output.ts'
 import { type CommandLine, SurelyFailed } from '../definition.ts'
+import { noteRequest, noteResponse } from './raw-responses.ts'
 
 export interface ClientProgram {
   /** Sends one operation, such as `{ f: 'write', key: 'k1', value: 5 }`, and returns the `value` of the answer. */
@@ -31,15 +33,23 @@ const spares = new Set<RunningProgram>()
 export function program(command: CommandLine, directory = process.cwd()): ClientProgram {
   const name = [directory, ...command].join(' ')
   let running: RunningProgram | undefined
-  return {
+  const exchange = async (request: Request): Promise<Answer> => {
+    if (running?.mistake) throw running.mistake
+    if (running === undefined || running.hasEnded) {
+      const spare = [...spares].find((each) => each.name === name && !each.hasEnded)
+      running = spare ?? new RunningProgram(name, command.map(String), directory)
+      spares.delete(running)
+    }
+    noteRequest(() => JSON.stringify(request))
+    const answer = await running.call(request)
+    noteResponse(JSON.stringify(answer), undefined, { body: answer })
+    return answer
+  }
+  const self: ClientProgram = {
     async call(request) {
-      if (running?.mistake) throw running.mistake
-      if (running === undefined || running.hasEnded) {
-        const spare = [...spares].find((each) => each.name === name && !each.hasEnded)
-        running = spare ?? new RunningProgram(name, command.map(String), directory)
-        spares.delete(running)
-      }
-      return running.call(request)
+      const answer = await exchange(request)
+      if (answer.type === 'ok') return answer.value
+      throw answer.type === 'fail' ? new SurelyFailed(errorIn(answer)) : new Error(errorIn(answer))
     },
     close() {
       const given = running
@@ -49,6 +59,22 @@ export function program(command: CommandLine, directory = process.cwd()): Client
       setTimeout(() => spares.delete(given) && given.kill(), patienceMs).unref()
     },
   }
+  exchanges.set(self, exchange)
+  return self
+}
+
+/** Not a method of `ClientProgram`, because users also implement that interface. */
+const exchanges = new WeakMap<ClientProgram, (request: Request) => Promise<Answer>>()
+
+/** Returns the whole line of the program, of any type. The client must come from `program`. */
+export function exchangeWith(client: ClientProgram, request: Request): Promise<Answer> {
+  const exchange = exchanges.get(client)
+  assert(exchange, 'the client does not come from program()')
+  return exchange(request)
+}
+
+export function errorIn({ error, type }: Answer): string {
+  return error === undefined ? `the client responded with ${type}` : String(error)
 }
 
 interface Answer {
@@ -104,17 +130,14 @@ class RunningProgram {
     return this.#open.length > 0 && performance.now() > this.#sinceMs + patienceMs
   }
 
-  async call(request: Request): Promise<unknown> {
+  async call(request: Request): Promise<Answer> {
     if (this.#open.length === 0) this.#sinceMs = performance.now()
     const answer = await new Promise<Answer | Error>((resolve) => {
       this.#open.push(resolve)
       this.#child.stdin?.write(`${JSON.stringify(request)}\n`)
     })
     if (answer instanceof Error) throw answer
-    const { error, type, value } = answer
-    if (type === 'ok') return value
-    const text = error === undefined ? `the client responded with ${type}` : String(error)
-    throw type === 'fail' ? new SurelyFailed(text) : new Error(text)
+    return answer
   }
 
   kill(): void {

@@ -8,7 +8,7 @@ import { parsed, parsedExactly } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
 import type { Received } from '../../interfaces/operation.ts'
 import { lineSplitter } from '../../machine/processes/program-output.ts'
-import { noteResponse } from './raw-responses.ts'
+import { noteRequest, noteResponse } from './raw-responses.ts'
 import { tlsOptions } from './tls.ts'
 
 export interface HttpOptions {
@@ -85,6 +85,7 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
   const send = ({ body, headers: more, method, path, text }: HttpRequest) => {
     const content = text ?? (body === undefined ? undefined : stringifyExact(body))
     const type = content === undefined ? {} : { 'content-type': text === undefined ? 'application/json' : 'text/plain' }
+    noteRequest(() => `${method} ${path} ${content ?? ''}`.trim())
     return client.request({ method, path, headers: { ...type, ...headers, ...more }, body: content ?? null })
   }
   const errorOf = (status: number, text: string): HttpError =>

@@ -1,6 +1,6 @@
 /** Collects what the nodes respond during one operation, before the definition interprets it. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { masked } from '../../base/secrets.ts'
+import { masked, maskedDefinition } from '../../base/secrets.ts'
 import type { DefinedNode } from '../../interfaces/defined-node.ts'
 import type { Delivery, NodeId, Received, RequestIds } from '../../interfaces/operation.ts'
 import { describeValue } from '../../interfaces/user-code.ts'
@@ -18,6 +18,12 @@ export function noteResponse(text: string, address?: string, received?: Received
   current.getStore()?.add(text, address, received)
 }
 
+/** Called by a client for each request. `text` is called only in the trial before a run. */
+export function noteRequest(text: () => string): void {
+  const operation = current.getStore()
+  if (operation?.isTrial) operation.sent = maskedDefinition(masked(text().slice(0, maskedLength))).slice(0, maxLength)
+}
+
 /** How the present operation is to be sent, and where its client notes the ids. Absent outside of an operation. */
 export function presentOperation():
   | Pick<RawResponses, 'delivery' | 'ids' | 'isOnlyReading' | 'isTrial' | 'texts'>
@@ -33,6 +39,8 @@ export class RawResponses {
   ids: RequestIds | undefined
   /** Set by a client while an operation that changes data has not begun its change. */
   isOnlyReading = false
+  /** The last request of an operation in the trial. */
+  sent: string | undefined
   readonly #asked: DefinedNode
   readonly #texts: string[] = []
   #responder: NodeId | undefined

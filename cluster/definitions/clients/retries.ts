@@ -7,6 +7,7 @@ import { scratchRequests } from '../../interfaces/workload-spec.ts'
 import { realClock } from '../../machine/processes/clock.ts'
 import type { DefinedNode } from '../definition.ts'
 import { clientPort, loopback } from '../nodes.ts'
+import { advice, writtenOf } from './advice.ts'
 import { ClientConnection, type ClientConnectionOptions } from './client-connection.ts'
 import { operationNames } from './signatures.ts'
 import { proxiedHosts } from './tls.ts'
@@ -57,7 +58,7 @@ export async function refuseRetries(
     if (repetitions > 0 || (reply.type === 'ok' && !proxy.hasMissedRequest)) {
       throw new DefinitionError(
         `the client sent ${change.f === 'write' ? 'a write' : change.f} ${Math.max(repetitions, 1) + 1} times after its response was lost` +
-          `${reply.type === 'ok' ? ', and reported success' : ''}. Disable its retries, reconnections and offline queue, or write \`retries: true\` to test them as well`,
+          `${reply.type === 'ok' ? ', and reported success' : ''}. Disable its retries, reconnections and offline queue, or test them as well. ${advice.retries({ written: writtenOf(definition) })}`,
       )
     }
   } finally {

@@ -59,12 +59,12 @@ test.each<[string, Call[], RegExp]>([
   [
     'matches a success too',
     [failed('n1', refused), failed('n2', absent)],
-    /all nodes\. That of n2 does not .* `success` tells them apart.* by \{ success: false \}\. It must not match/,
+    /all nodes\. That of n2 does not .* `success` tells them apart.*\s+surelyFailed: \{ success: false \}\s+It must not match/,
   ],
   [
     'matches only the success',
     [failed('n1', refused, { isSurelyFailed: false }), failed('n2', absent)],
-    /responses of n2\. .* by \{ success: false \}\. It must not match/,
+    /responses of n2\. .*\s+surelyFailed: \{ success: false \}\s+It must not match/,
   ],
   [
     'matches only refusals',
@@ -76,7 +76,11 @@ test.each<[string, Call[], RegExp]>([
     [failed('n1', { error: 'not the leader' }, { status: 400 })],
     /recoveryMs$/,
   ],
-  ['matches nothing', [failed('n1', refused, { isSurelyFailed: false }), failed('n2', {}, { status: 307 })], /^$/],
+  [
+    'matches nothing',
+    [failed('n1', refused, { isSurelyFailed: false }), failed('n2', {}, { status: 307 })],
+    /^\s+The last request to n1 was:\n.*\n.*$/,
+  ],
 ])('if no node completes the trial, the advice says that surelyFailed %s', (_title, failures, advice) => {
   expect(failuresAdvice(failures, 15_000)).toMatch(advice)
 })
@@ -87,7 +91,9 @@ test.each([true, false])(
     const last = { status: 400, body: 'not valid JSON' }
     const bad = { ...failed('n2', {}), response: { last, texts: ['400 not valid JSON'], isSurelyFailed } }
     const advice = failuresAdvice([failed('n1', { error: 'not the leader' }, { status: 400 }), bad], 15_000)
-    expect(advice).toMatch(/^\s+n2 rejects the request itself\. .*\s+read at n2 ← 400 not valid JSON$/)
+    expect(advice).toMatch(
+      /^\s+n2 rejects the request itself\. .*\s+read at n2 → .*\s+read at n2 ← 400 not valid JSON$/,
+    )
   },
 )
 

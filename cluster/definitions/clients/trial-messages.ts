@@ -1,8 +1,12 @@
 /** The messages of the trial before a run. They quote the response, and show the line of YAML that would read it rightly. */
 import { isObject } from '../../base/schema.ts'
 import type { NodeId, Received } from '../../interfaces/operation.ts'
+import type { Written } from '../../interfaces/system-kind.ts'
 import { readable } from '../../machine/processes/program-output.ts'
+import { advice, hasClient, operationOf, resultPathOf, withClientType } from './advice.ts'
 import { type Call, isRefusal, namesOf, responsesOf, resultIn, type Sent } from './calls.ts'
+import { plainPath } from './conditions.ts'
+import { exchangeOf, isAboutNode, isBadRequest } from './trial-refusals.ts'
 import {
   absentCondition,
   acknowledgedCondition,
@@ -11,7 +15,6 @@ import {
   otherProtocolAdvice,
   pathTo,
   refusalCondition,
-  yamlAdvice,
 } from './yaml-advice.ts'
 
 /** A line with the last response, beginning with a newline. It is empty if the client has noted no response of a node. */
@@ -30,12 +33,13 @@ export function missingValue(
   const what = `${JSON.stringify(written)} was written, but ${afterMs / 1000} s later a read still finds nothing.`
   const responses = [change, read].map((each) => (each ? quoted(each) : '')).join('')
   const last = read.response?.last
-  const path = last && (pathTo(last, written) ?? pathTo(last, String(written)))
-  if (path !== undefined)
-    return `${what}${responses}\n  ${yamlAdvice(`operations.${read.request.f}`, `value: '${valuePath(path, read)}'`)}`
+  const [plain, encoded] = [written, String(written)].map((value) => last && pathTo(last, value))
+  const path = plain ?? (encoded && `${encoded}|unjson`)
+  if (path !== undefined && valuePath(path, read) !== resultPathOf(read))
+    return `${what}${responses}\n  ${advice.valuePath(read, valuePath(path, read))}`
   return (
-    `${what}${responses}\n  Check that \`read\` uses the right path to the value, and that a refusal does not count as ` +
-    'success (in YAML: `ok`). The store may also be at fault'
+    `${what}${responses}\n  Check that \`read\` uses the right path to the value, that a value does not count as absent, ` +
+    'and that a refusal does not count as a success. The store may also be at fault'
   )
 }
 
@@ -44,12 +48,12 @@ export function unwrittenValue(reads: readonly [Call, ...Call[]]): string {
   const [first] = reads
   const other = reads.find((read) => read.reply.type === 'ok' && isRefusal(read) !== isRefusal(first))
   const responses = other ? [first, other].map((read) => quoted(read, read.node)).join('') : quoted(first)
-  const advice =
+  const remedy =
     unwrittenAdvice(reads) ??
     `If this stands for an absent key, return null for it. In YAML, give operations.${first.request.f} a condition in \`absent:\``
   return (
     `read returned ${JSON.stringify(resultIn(first))} for a key that was never written. It must return null, and each run must ` +
-    `begin with an empty store${responses}\n  ${advice}`
+    `begin with an empty store${responses}\n  ${remedy}`
   )
 }
 
@@ -59,52 +63,63 @@ export function unwrittenValue(reads: readonly [Call, ...Call[]]): string {
  */
 export function unwrittenAdvice(unwritten: readonly Sent[], served: readonly Sent[] = []): string | undefined {
   const reads = unwritten.filter(({ reply, response }) => reply.type === 'ok' && response?.last)
-  const field = `operations.${reads[0]?.request.f}`
-  const refusals = reads.filter((read) => isRefusal(read) && resultIn(read) !== null)
-  const absences = reads.filter((read) => !refusals.includes(read))
+  const [read] = reads
+  if (read === undefined) return undefined
+  const refusals = reads.filter((each) => isRefusal(each) && resultIn(each) !== null)
+  const absences = reads.filter((each) => !refusals.includes(each))
   const absent = absentConditions(absences)
-  const absentLine = absent && `stand for an absent key. ${yamlAdvice(field, `absent: ${absent}`)}`
+  const absentLine = absent && `stand for an absent key. ${advice.absent(read, absent)}`
   if (refusals.length === 0) return absentLine && `This seems to ${absentLine}`
-  const lines = absentLine ? [`The response of a serving node seems to ${absentLine}`] : []
+  // Each advice for a list of names has the whole list, so a second one would undo the first.
+  const lines = absentLine && !hasClient(read) ? [`The response of a serving node seems to ${absentLine}`] : []
   const refusal = refusalCondition(responsesOf(refusals), responsesOf([...absences, ...served]))
-  // A write that may still take effect can get the same response, so the condition is only for reads.
   if (refusal !== undefined)
-    return [`Some of these are refusals. ${yamlAdvice(field, `surelyFailed: ${refusal}`)}`, ...lines].join('\n  ')
+    return [`Some of these are refusals. ${advice.refusedRead(read, refusal)}`, ...lines].join('\n  ')
   const success = acknowledgedCondition(responsesOf(absences), responsesOf(refusals))
   if (success === undefined) return 'This seems to be a refusal, which must not count as a success (in YAML: `ok`)'
-  return [`This seems to be a refusal. ${yamlAdvice(field, `ok: ${success}`)}`, ...lines].join('\n  ')
+  return [`This seems to be a refusal. ${advice.success(read, success)}`, ...lines].join('\n  ')
 }
 
 /** Follows the last errors of all nodes, none of which has completed the trial within `limitMs`. */
 export function failuresAdvice(failures: readonly Call[], limitMs: number): string {
   const isRedirect = (call: Call): boolean => /^3\d\d$/.test(String(call.response?.last?.status))
   const matched = failures.filter((call) => call.response?.isSurelyFailed && call.response.last && !isRedirect(call))
-  if (matched.length === 0) return ''
   const served = matched.filter((call) => hasSuccessStatus(call) && !isRefusal(call))
   const refusals = failures.filter((call) => call.response?.last && !served.includes(call))
   const matches = `\n  surelyFailed matches the responses of ${matched.length === failures.length ? 'all nodes' : namesOf(matched)}.`
   const slow = `If the first election takes longer than ${limitMs / 1000} s, raise defaults.recoveryMs`
-  const bad = failures.find(isBadRequest)
-  if (served.length === 0 && bad)
-    return `\n  ${bad.node} rejects the request itself. Check the method, path, headers and body of operations.${bad.request.f}${quoted(bad, bad.node)}`
-  if (served.length === 0) return `${matches} ${slow}`
+  const [first] = served
+  if (first === undefined) {
+    const isWaiting = matched.length > 0 && !failures.some(isBadRequest)
+    return `${refusedRequest(failures)}${isWaiting ? `${matched.some(hasClient) ? '\n ' : matches} ${slow}` : ''}`
+  }
   const condition = refusalCondition(responsesOf(refusals), responsesOf(served))
-  const doubt = `${matches} That of ${namesOf(served)} does not look like a refusal`
+  const doubt = `${exchangeOf(first)}${matches} That of ${namesOf(served)} does not look like a refusal`
   return condition === undefined
     ? `${doubt}. surelyFailed must match only refusals`
-    : `${doubt}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. In surelyFailed, replace the condition by ${condition}. ${onlyIfCertain}`
+    : `${doubt}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. ${advice.narrowerRefusal(first, condition)}\n  ${onlyIfCertain}`
+}
+
+/** Quotes the failure that says most about the request. Begins with a newline. */
+export function refusedRequest(failures: readonly Call[]): string {
+  const answered = failures.filter(({ response }) => response?.last)
+  const call = [...answered.filter(isBadRequest), ...failures.filter((each) => !isAboutNode(each)), ...answered][0]
+  if (call === undefined) return ''
+  const { node, request } = call
+  const what = isBadRequest(call)
+    ? `${node} rejects the request itself. Check the method, path, headers and body of operations.${request.f}`
+    : `The last request to ${node} was:`
+  return `\n  ${what}${exchangeOf(call)}`
 }
 
 export function changedValue(read: unknown, written: unknown, sent: Sent): string {
-  const last = sent.response?.last
-  const field = `operations.${sent.request.f}`
   const isOtherType = String(read) === String(written)
   const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
-  const path = valuePath((last && pathTo(last, read)) ?? 'value', sent)
-  const advice = isOtherType
-    ? `${yamlAdvice(field, `value: '${path}|unjson'`)}\n  In TypeScript, write JSON.stringify(value) and return JSON.parse(text)`
-    : 'A read must return exactly what was written, or the checker would report a false anomaly'
-  return `read returned ${shown(read)} after ${shown(written)} was written.${quoted(sent)}\n  ${advice}`
+  const remedy =
+    isOtherType && typeof read === 'string'
+      ? advice.decodedValue(sent)
+      : 'A read must return exactly what was written, or the checker would report a false anomaly'
+  return `read returned ${shown(read)} after ${shown(written)} was written.${quoted(sent)}\n  ${remedy}`
 }
 
 /** Follows the message about a result that has the wrong type. */
@@ -117,40 +132,43 @@ export function wrongForm(sent: Sent): string {
 }
 
 /** Follows an error that may have another meaning. */
-export function unreadError({ reply, request, response }: Sent): string {
+export function unreadError(sent: Sent): string {
+  const { reply, request, response } = sent
   if (reply.type !== 'ok' && reply.error.includes('does not match the HTTP/1.1 protocol'))
     return `\n  ${otherProtocolAdvice}`
   const condition = response?.last && ['read', 'delete'].includes(request.f) && absentCondition(response.last)
   if (!condition) return ''
-  return `\n  This may stand for an absent key. ${yamlAdvice(`operations.${request.f}`, `absent: ${condition}`)}`
+  return `\n  This may stand for an absent key. ${advice.absent(sent, withClientType(sent, response?.last, condition))}`
 }
 
-export function wrongRole(role: unknown, response: Received | undefined): string {
+export function wrongRole(role: unknown, response: Received | undefined, written: Written): string {
   const what = readable(`leads returned ${JSON.stringify(role)}, not true, false or { term }`)
   if (response === undefined) return what
   const isRole = typeof role === 'string' && /^(leader|follower|candidate)$/i.test(role.trim())
-  const condition = isRole ? conditionOn(response, role, leaderSpelledLike(role)) : undefined
-  if (condition !== undefined) return `${what}. Remove its \`value\`. ${yamlAdvice('leads', `when: ${condition}`)}`
+  const condition = isRole ? conditionOn(response, role, { expected: leaderSpelledLike(role) }) : undefined
+  if (condition !== undefined) return `${what}. ${advice.role({ written }, condition)}`
+  if (written.format === 'TypeScript') return what
   return `${what}. In YAML, replace its \`value\` by a condition, as in when: { role: LEADER } or when: { leaderId: '{id}' }`
 }
 
 /**
  * The conditions for all these reads of absent keys, or `undefined` if none has returned a value. `absent` replaces its
- * default, so it must also cover the reads that returned null.
+ * default, so a first one must also cover the reads that returned null.
  */
 function absentConditions(reads: readonly Sent[]): string | undefined {
   const valued = reads.filter((read) => resultIn(read) !== null)
   const conditions = valued.map((read) => {
     const last = read.response?.last
     const condition = encodingsOf(resultIn(read))
-      .map((value) => last && conditionOn(last, value))
+      .map((value) => last && conditionOn(last, value, { preferred: plainPath(resultPathOf(read)) }))
       .findLast(Boolean)
     return condition?.replace(/^\{ (\S*faultline\S*):/, (_all, path) => `{ '${valuePath(path, read)}':`)
   })
   const [first] = conditions
   if (first === undefined || conditions.includes(undefined)) return undefined
-  const empty = responsesOf(reads.filter((read) => !valued.includes(read))).map(({ status }) =>
-    status === 404 || status === 'NOT_FOUND' ? `{ $status: ${status} }` : first.replace(/: .*/s, ': null }'),
+  const empty = responsesOf(reads.filter((read) => !valued.includes(read) && !operationOf(read).absent)).map(
+    ({ status }) =>
+      status === 404 || status === 'NOT_FOUND' ? `{ $status: ${status} }` : first.replace(/: .*/s, ': null }'),
   )
   const all = [...new Set([...conditions, ...empty])]
   return all.length === 1 ? first : `[${all.join(', ')}]`
@@ -160,13 +178,6 @@ function absentConditions(reads: readonly Sent[]): string | undefined {
 function encodingsOf(value: unknown): unknown[] {
   const once = JSON.stringify(value)
   return [...(typeof value === 'string' ? [value, once] : [once, value]), JSON.stringify(once)]
-}
-
-/** Whether the node objects to the request itself, and not to its own role or state. More time would not help. */
-function isBadRequest({ response }: Sent): boolean {
-  const { body, status } = response?.last ?? {}
-  const isAboutNode = /leader|primary|master|follower|candidate|elect|quorum|ready|starting|unavailable|retry|again/i
-  return /^4(00|01|04|05|06|11|13|14|15|22)$/.test(String(status)) && !isAboutNode.test(JSON.stringify(body ?? ''))
 }
 
 /** A line over TCP has no status, and that of a command is its exit code. */

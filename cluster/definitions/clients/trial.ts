@@ -3,12 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError, MalformedResult } from '../../base/definition-error.ts'
 import { setting, UsageError } from '../../base/usage.ts'
+import { warn } from '../../base/warnings.ts'
 import { type Json, type Reply, type Request, resultOf } from '../../interfaces/operation.ts'
-import type { Setup } from '../../interfaces/runtime.ts'
+import type { RealSetup, Setup } from '../../interfaces/runtime.ts'
 import { OtherWorkload, trialValues, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
 import { realClock } from '../../machine/processes/clock.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
 import { servingNodes } from '../nodes.ts'
+import { advice, writtenOf } from './advice.ts'
 import { type Call, isRefusal } from './calls.ts'
 import { membersIn, sendChange } from './change-requests.ts'
 import { ClientConnection, type ClientConnectionOptions, closeClient } from './client-connection.ts'
@@ -21,11 +23,13 @@ import {
   failuresAdvice,
   missingValue,
   quoted,
+  refusedRequest,
   unreadError,
   unwrittenValue,
   wrongForm,
   wrongRole,
 } from './trial-messages.ts'
+import { isAboutNode, isBadRequest, isUnreadable, whyOnlyStrings } from './trial-refusals.ts'
 
 /** A system, and the workload whose operations are tried. */
 interface Subject {
@@ -39,6 +43,7 @@ interface Subject {
   hasKnownCause?(): boolean
   /** The timeout of operations in the run. */
   readonly opTimeoutMs?: number | undefined
+  readonly onRefusal?: RealSetup['onRefusal']
 }
 
 /** One attempt to complete each operation at a node. */
@@ -68,6 +73,8 @@ const limitMs = 15_000
 const callMs = 2_000
 /** A read must return a write to the same node within this time. */
 const visibleMs = 3_000
+/** Most elections end within this time, so their refusals are not shown before it. */
+const quietMs = 3_000
 
 /** Prepares the system for a run. All nodes must be ready. */
 export async function prepareSystem(subject: Subject, nodes: readonly DefinedNode[]): Promise<void> {
@@ -138,7 +145,9 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   /** Nodes whose last attempt has timed out sooner than a run would. Their next one waits longer, even after `endMs`. */
   const slow = new Set<DefinedNode>()
   // A simulation uses up its short attempts first, because the history of a seed depends on the length of the trial.
-  const longFromMs = subject.patienceMs === undefined ? startMs : endMs
+  const isSimulated = subject.patienceMs !== undefined
+  const longFromMs = isSimulated ? endMs : startMs
+  let isShown = isSimulated
   for (let number = 0; (performance.now() < endMs || slow.size > 0) && missing.size < nodes.length; number++) {
     const node = nodes[number % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
@@ -154,17 +163,55 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     if (failure.isMissing) missing.add(node)
     if (attempt.timeoutMs < longMs && isTimeout(failure.call)) slow.add(node)
     failures.set(node, failure)
+    if (!isSimulated) await refuseNumbers(subject, node, failure)
+    const calls = callsIn(failures)
+    if (calls.length === nodes.length && calls.every(isUnreadable)) break
+    if (failures.size === nodes.length && !isShown) isShown = showRefusal(subject, failures, { startMs, withinMs })
     await sleep(performance.now() < startMs + usualMs ? 50 : 500, undefined, { signal: subject.signal })
   }
-  const errors = Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`)
-  const calls = subject.hasKnownCause?.() ? [] : [...failures.values()].flatMap(({ call }) => call ?? [])
-  const advice = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : ''
+  if (isSimulated) for (const [node, failure] of failures) await refuseNumbers(subject, node, failure)
+  const calls = subject.hasKnownCause?.() ? [] : callsIn(failures)
+  const remedy = calls.length === nodes.length ? failuresAdvice(calls, withinMs) : refusedRequest(calls)
   const slowAdvice = calls.some(isTimeout)
     ? `\n  If an operation takes longer than ${longMs / 1000} s, raise --op-timeout or defaults.opTimeoutMs`
     : ''
   throw new TrialError(
-    `no node completed each operation once. The last errors were:${errors.join('')}${advice}${slowAdvice}`,
+    `no node completed each operation once. The last errors were:${errorsOf(failures)}${remedy}${slowAdvice}`,
   )
+}
+
+type Failures = ReadonlyMap<DefinedNode, Failure>
+
+function callsIn(failures: Failures): Call[] {
+  return [...failures.values()].flatMap(({ call }) => call ?? [])
+}
+
+function errorsOf(failures: Failures): string {
+  return Array.from(failures, ([node, { text }]) => `\n  ${node.id}: ${text}`).join('')
+}
+
+/** Throws a `TrialError` if the node has refused a write only because its value is a number. */
+async function refuseNumbers(subject: Subject, node: DefinedNode, { call }: Failure): Promise<void> {
+  if (call === undefined) return
+  const { close, send } = trialClient(subject, { node, timeoutMs: callMs }, () => undefined)
+  const why = await whyOnlyStrings(call, send).finally(close)
+  if (why !== undefined) throw new TrialError(why)
+}
+
+/** Shows the refusals while the trial goes on, and returns whether it has. A run shows only rejected requests. */
+function showRefusal(
+  { onRefusal }: Subject,
+  failures: Failures,
+  { startMs, withinMs }: Readonly<Record<'startMs' | 'withinMs', number>>,
+): boolean {
+  const calls = callsIn(failures)
+  const isLate = calls.length > 0 && performance.now() > startMs + quietMs
+  const isDue = onRefusal ? isLate || !calls.every(isAboutNode) : calls.some(isBadRequest)
+  if (!isDue) return false
+  const what = `no node serves each operation yet. In case of an election, the trial goes on for up to ${withinMs / 1000} s`
+  const show = onRefusal ?? warn
+  show(`${what}:${errorsOf(failures)}${failuresAdvice(calls, withinMs)}`)
+  return true
 }
 
 function isTimeout(call: Call | undefined): boolean {
@@ -200,9 +247,12 @@ function trialClient(
   onMistake: ClientConnectionOptions['onMistake'],
 ) {
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), isTrial: true, onMistake })
+  const written = writtenOf(definition)
   const send = (request: Request): Promise<Call> =>
     new Promise((resolve) =>
-      connection.call(request, timeoutMs, (reply, response) => resolve({ node: node.id, request, reply, response })),
+      connection.call(request, timeoutMs, (reply, response) =>
+        resolve({ node: node.id, request, reply, response, written }),
+      ),
     )
   return { send, close: () => connection.close() }
 }
@@ -232,8 +282,8 @@ async function attemptAt(subject: Subject, attempt: Attempt): Promise<Failure | 
       }
       const { reply } = sent
       if (mistake !== undefined) {
-        const advice = mistake.error instanceof MalformedResult ? wrongForm(sent) : ''
-        throw errorOfMistake(workload, `${mistake.what}${advice}`, mistake.error?.cause)
+        const remedy = mistake.error instanceof MalformedResult ? wrongForm(sent) : ''
+        throw errorOfMistake(workload, `${mistake.what}${remedy}`, mistake.error?.cause)
       }
       if (reply.type !== 'ok') return { text: `${request.f}: ${reply.error}${unreadError(sent)}`, call: sent }
       if (isMissing())
@@ -279,7 +329,7 @@ async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Pr
     const leadership = await responses.during(async () => leads?.(await client, node))
     const isNumbered = typeof leadership === 'object' && leadership !== null && 'term' in leadership
     if (!(isNumbered || typeof leadership === 'boolean' || leadership === undefined)) {
-      throw new DefinitionError(wrongRole(leadership, responses.last))
+      throw new DefinitionError(wrongRole(leadership, responses.last, writtenOf(definition)))
     }
     const shard: unknown = await group?.(await client, node)
     if (group && shard === undefined) return 'group returned nothing'
@@ -288,8 +338,9 @@ async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Pr
     }
     const count: unknown = await applied?.(await client, node)
     if (applied && typeof count !== 'number') {
-      const advice = /^"\d+"$/.test(JSON.stringify(count)) ? '. In YAML, end its `value` with `|unjson`' : ''
-      throw new DefinitionError(`applied returned ${JSON.stringify(count)}, not a number${advice}`)
+      const isEncoded = /^"\d+"$/.test(JSON.stringify(count))
+      const remedy = isEncoded ? `. ${advice.decodedCount({ written: writtenOf(definition) })}` : ''
+      throw new DefinitionError(`applied returned ${JSON.stringify(count)}, not a number${remedy}`)
     }
     return undefined
   } catch (error) {

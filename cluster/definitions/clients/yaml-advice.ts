@@ -119,8 +119,12 @@ export function differsFromAbsent(response: Received, absent: Received): boolean
 }
 
 /** A condition on the field that has this value, such as `{ value: '' }`. */
-export function conditionOn(response: Received, value: unknown, expected?: string): string | undefined {
-  const path = pathTo(response, value)
+export function conditionOn(
+  response: Received,
+  value: unknown,
+  { expected, preferred }: { readonly expected?: string; readonly preferred?: string | undefined } = {},
+): string | undefined {
+  const path = pathTo(response, value, preferred)
   return path === undefined ? undefined : conditionText(path, expected ?? fieldsOf(response).get(path))
 }
 
@@ -136,14 +140,14 @@ export function absentCondition(response: Received): string | undefined {
   return [0, 200, 'OK'].includes(status) ? `{ ${message} }` : `{ $status: ${status}, ${message} }`
 }
 
-/** The path to the first field of the body that has this value. It is `$body` if the value is the whole body. */
-export function pathTo(response: Received, value: unknown): string | undefined {
-  return [...fieldsOf(response)].find(([path, each]) => path !== '$status' && each === value)?.[0]
-}
-
-/** The sentence that shows where a line belongs. `field` is a path such as `operations.read`. */
-export function yamlAdvice(field: string, ...lines: readonly string[]): string {
-  return `In YAML, give ${field} ${lines.length === 1 ? 'this line' : 'these lines'}:\n${lines.map((line) => `    ${line}`).join('\n')}`
+/**
+ * The path to a field of the body that has this value. It is `$body` if the value is the whole body. Several fields may be
+ * empty, so `preferred` comes first, and the fields that say how a request has ended come last.
+ */
+export function pathTo(response: Received, value: unknown, preferred?: string): string | undefined {
+  const paths = [...fieldsOf(response)].flatMap(([path, each]) => (path !== '$status' && each === value ? path : []))
+  const isTelling = (path: string): boolean => tellingNames.some((names) => names.test(lastName(path)))
+  return paths.find((path) => path === preferred) ?? paths.find((path) => !isTelling(path)) ?? paths[0]
 }
 
 function tellingDifferences(own: Fields, others: Fields): string[] {

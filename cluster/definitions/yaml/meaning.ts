@@ -12,6 +12,8 @@ export interface Answer extends Received {
   readonly isSuccess: boolean
   /** It is the status 404 or `NOT_FOUND`, for a request that may be about an absent key. */
   readonly isNotFound?: boolean
+  /** Present if the body is a line of a client program. Its `type` is its status, and its `value` the default result. */
+  readonly clientType?: 'ok' | 'fail' | 'info'
 }
 
 export type Meaning =
@@ -54,13 +56,11 @@ export function meaningOf(
     if (ok.length > 0 ? !holds(ok) : !answer.isSuccess) {
       if (answer.isSuccess) return { type: 'unknown', remark: `it does not match ${field}.ok` }
       const needsStatus = [...mismatch, ...absent].some((each) => each.holds(answer, context))
-      return {
-        type: 'unknown',
-        ...(needsStatus && { remark: `to match it, a condition needs $status: ${answer.status}` }),
-      }
+      const status = answer.clientType ? `type: ${answer.clientType}` : `$status: ${answer.status}`
+      return { type: 'unknown', ...(needsStatus && { remark: `to match it, a condition needs ${status}` }) }
     }
-    if (isSwapWithoutValue && typeof answer.body !== 'boolean') return { type: 'result', value: true }
-    const value = extract(answer.body, fields.value ?? '', context)
+    const value = extract(answer.body, fields.value ?? (answer.clientType ? 'value' : ''), context)
+    if (isSwapWithoutValue && typeof value !== 'boolean') return { type: 'result', value: true }
     if (absent.length > 0 && fields.value !== undefined && (value ?? null) === null)
       return { type: 'unknown', remark: `it has no ${fields.value}, and does not match ${field}.absent` }
     return { type: 'result', value }
@@ -73,5 +73,6 @@ export function statusesIn(failures: FailureFields): (number | string)[] {
 
 /** The body of an error may look like a result, so a condition covers an error only if it names the status. */
 export function holdsFor(list: readonly Condition[], answer: Answer, context: object): boolean {
-  return list.some((each) => (answer.isSuccess || each.hasStatus) && each.holds(answer, context))
+  const hasStatus = (each: Condition): boolean => (answer.clientType ? each.paths.includes('type') : each.hasStatus)
+  return list.some((each) => (answer.isSuccess || hasStatus(each)) && each.holds(answer, context))
 }

@@ -12,6 +12,7 @@ import { type AnyOperations, type DefinedNode, type Leadership, SurelyFailed } f
 import { hostNamesOf, plainName } from '../host-names.ts'
 import type { Client } from './client.ts'
 import { holdsFor, type Meaning, meaningOf, statusesIn } from './meaning.ts'
+import { isForClient } from './operation-fields.ts'
 import type { ClientFields, OperationFields, Sender } from './schema.ts'
 import { type Arguments, type Call, type Exchange, transportOf } from './transports.ts'
 import { usesVersion, type Versioned, versionedCas, versionedResult } from './versioned-cas.ts'
@@ -39,8 +40,9 @@ export function operationsOf(
   if (cas && write && usesVersion(cas)) sends.set('cas', versionedCas(versionedReadOf(read, cas, shared), write))
   else if (read?.version !== undefined)
     throw new DefinitionError('operations.read has version; expected an operation cas that sends {version}')
+  const plain = Object.keys(operations).filter((name) => Object.keys(operations[name] ?? {}).length === 0)
   return operationsFor([...sends.keys()], (client: Client, request) =>
-    sends.get(request.f)?.(client, argumentsOf(request)),
+    plain.includes(request.f) ? client.program.call(request) : sends.get(request.f)?.(client, argumentsOf(request)),
   )
 }
 
@@ -71,7 +73,7 @@ export function senderOf(
       return sendTo(leader, callAt, [...asked, node.id])
     const remark = isRedirect ? `the redirect to ${exchange.location} leads to no further node` : meaning.remark
     const message = `${exchange.describe()}${remark === undefined ? '' : ` (${remark})`}`
-    throw meaning.type === 'failed' ? new SurelyFailed(message) : new Error(message)
+    throw meaning.type === 'failed' || exchange.clientType === 'fail' ? new SurelyFailed(message) : new Error(message)
   }
 
   return async (client, args, nodes) => {
@@ -134,7 +136,7 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   // The test for retries watches only that port.
   if (fields.port !== undefined)
     throw new DefinitionError(`${field} has port; operations go to the first port for clients, so list theirs first`)
-  if (fields.mismatch && (fields.ok ?? fields.value) === undefined)
+  if (fields.mismatch && !isForClient(fields) && (fields.ok ?? fields.value) === undefined)
     throw new DefinitionError(`${field} has mismatch; expected ok too, which says when the value was replaced`)
   if (fields.stream) return streamOf(field, fields, shared)
   const send = senderOf(field, fields, shared, name === 'generate' ? withExactIds : rounded)

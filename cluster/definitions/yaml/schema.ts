@@ -25,6 +25,7 @@ import {
   vary,
 } from '../schema.ts'
 import { faultsField } from './faults.ts'
+import { lists } from './lists.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
 export type Sender = v.InferOutput<typeof sender>
@@ -58,7 +59,10 @@ function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: read
         required.every((name) => name in value) &&
         Object.keys(value).every((name) => propertyNames.enum.includes(name)),
     )
-  const expected = `one of ${forms.map((form) => `{ ${form.join(', ')} }`).join(', ')}`
+  const expected = `one of ${forms
+    .filter(({ length }) => length > 0)
+    .map((form) => `{ ${form.join(', ')} }`)
+    .join(', ')}`
   return v.pipe(
     object(entries),
     v.check((value) => fits(value), expected),
@@ -138,7 +142,7 @@ const operation = combined(
       v.optional(v.boolean()),
     ),
   },
-  senderForms,
+  [...senderForms, []], // Beside `client`, an operation has no request.
 )
 
 const step = combined(
@@ -239,10 +243,12 @@ const isolation = v.union(
   'a level, or an object with option and levels',
 )
 
+const namedOperations = v.pipe(record(v.nullable(operation)), v.minEntries(1, 'at least one operation'))
+
 const operations = v.union(
   [
-    v.pipe(names, v.minLength(1, 'at least one operation')),
-    v.pipe(record(operation), v.minEntries(1, 'at least one operation')),
+    v.pipe(v.array(v.union([v.string(), namedOperations], 'a name')), v.minLength(1, 'at least one operation')),
+    namedOperations,
   ],
   'a request or command for each operation or, with client, a list of names',
 )
@@ -287,7 +293,7 @@ const generalFields = {
 
 const clientFields = {
   operations: described(
-    'The request or command of each operation, with {key} and {value}. With client: the names of the operations.',
+    'The request or command of each operation, with {key} and {value}. With client: their names, with settings such as fromAbsent.',
     operations,
   ),
   proto: described(
@@ -379,8 +385,8 @@ export const systemFile = object({
     v.nullish(record(v.string())),
   ),
   lists: described(
-    "Your own placeholders. With peers: '{id}={shown.http}', {all.peers} lists that string for all nodes.",
-    v.nullish(record(v.string())),
+    "Your own placeholders. With peers: '{id}={shown.http}', {all.peers} lists that string for all nodes. A list such as [--peer, '{shown.http}'] stays separate words.",
+    v.nullish(lists),
   ),
   parallel: described(
     'Whether several clusters may run at once, because the nodes keep all state in their own directories. Default: false.',

@@ -116,8 +116,8 @@ test.each([
   ['{ http: both }', '[both]', 'ports is a list; expected an object such as { http: both }'],
   [
     'request: GET /kv/{key}',
-    'value: x',
-    'operations.read is an object with value; expected one of { request, body?, headers?, port? }, { request, text',
+    'body: x',
+    'operations.read is an object with body; expected one of { request, body?, headers?, port? }, { request, text',
   ],
   [
     'request: GET /kv/{key}',
@@ -125,7 +125,7 @@ test.each([
     'operations.read is an object with body, command; expected one of',
   ],
   ['options:', 'ready: { http: http }\noptions:', 'ready is an object with http; expected one of { http, path, ok? }'],
-  ['options:', 'client: ./client\noptions:', 'expected a list of names, because client executes them'],
+  ['options:', 'client: ./client\noptions:', 'operations.read has request; expected only value'],
   ['options:', 'surelyFailed: [409, x]\noptions:', 'surelyFailed[1] is "x"; expected a number'],
   [
     'options:',

@@ -5,17 +5,17 @@
 
 import { resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
-import { extract, fill, fillEnvironment } from '../../base/placeholders.ts'
+import { extract, fill, fillEnvironment, fillWords } from '../../base/placeholders.ts'
 import type { Methods } from '../../base/proto-files.ts'
 import type { RunSettings, Variations } from '../../base/settings.ts'
 import type { AuditSettings } from '../../interfaces/audit-settings.ts'
 import type { Received } from '../../interfaces/operation.ts'
 import { loadFormats } from '../../messages/decode-file.ts'
 import { describesMaelstrom } from '../check-definition.ts'
+import { writtenInYaml } from '../clients/advice.ts'
 import { program } from '../clients/client-program.ts'
 import { conditionsOf, patternOf } from '../clients/conditions.ts'
 import { isSuccess, requireSuccess } from '../clients/http.ts'
-import { operationsFor } from '../clients/signatures.ts'
 import { fieldsWithCommands, words } from '../command-words.ts'
 import type {
   DefinedNode,
@@ -33,7 +33,9 @@ import { faultsIn } from './faults.ts'
 import { checkSharedConditions, methodsOf } from './grpc-methods.ts'
 import { type HttpAccess, httpAccess } from './http-access.ts'
 import { isolationField } from './isolation.ts'
+import { warnOfJoinedFlags, withLists } from './lists.ts'
 import { holdsFor, statusesIn } from './meaning.ts'
+import { operationsIn } from './operation-fields.ts'
 import { parseText, readFields } from './read-fields.ts'
 import { leadsOf, operationsOf, questionOf, senderOf, withExactIds } from './requests.ts'
 import {
@@ -50,10 +52,10 @@ import {
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
 export function templateDefinition(text: string, directory = process.cwd(), file?: string): SystemDefinition {
   const fields = readFields(systemFile, text, systemSchema)
-  const { hostname, hosts, logEvents, members, ports, ready } = fields
+  const { hostname, hosts, lists, logEvents, members, ports, ready } = fields
   const nodes = fields.nodes ?? (Array.isArray(hostname) ? hostname.length : undefined)
-  const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
+  warnOfJoinedFlags([...new Set([...start, ...join])], lists)
   const { expectedCrashes, projectFiles, startTimeoutMs, stopSignal, stopTimeoutMs, upgrade, workBudget } = fields
   const second = upgrade?.start === undefined ? undefined : words(upgrade.start)
   if (second && members?.start !== undefined)
@@ -67,7 +69,6 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...(hostname !== undefined && { hostname: (node) => hostnameOf(node, hostname) }),
     files: (node) =>
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
-    // Split before filling in, so that a value with spaces stays one argument.
     start: (node) => fillWords(node.joins ? join : start, withLists(node, lists)),
     ...(projectFiles && { projectFiles }),
     ...(startTimeoutMs && { startTimeoutMs }),
@@ -105,33 +106,28 @@ export function clientFields(
   directory: string,
   file = resolve(directory, 'definition.yaml'),
 ): Omit<SystemDefinition<Client>, 'nodes' | 'ports' | 'start'> {
-  const { applied, group, leads, operations, protocol, retries, servesClients, version, workload, workloads } = fields
+  const { applied, group, leads, protocol, retries, servesClients, version, workload, workloads } = fields
   const client = words(fields.client ?? '')
-  if (Array.isArray(operations) !== client.length > 0) {
-    throw new DefinitionError(
-      client.length > 0
-        ? 'operations is an object; expected a list of names, because client executes them'
-        : 'operations is a list; expected a request or command for each operation, or the field client',
-    )
-  }
+  const operations = operationsIn(fields)
   if (client.length > 0 && fields.follow)
     throw new DefinitionError('follow needs requests; a client must follow by itself')
   const access = httpAccess(fields, directory)
   const methods = methodsOf(fields, directory)
   checkSharedConditions(fields, methods)
+  const connect = (node: DefinedNode): Client =>
+    new Client(node, {
+      access,
+      directory,
+      program: program([...client.map((word) => fill(word, node)), node.address], directory),
+      surelyFailed: statusesIn(fields.surelyFailed).filter((each) => typeof each === 'number'),
+      isAlreadyRunning: !('start' in fields),
+    })
+  writtenInYaml.set(connect, { format: 'YAML', fields, operations })
   return {
-    connect: (node) =>
-      new Client(node, {
-        access,
-        directory,
-        program: program([...client.map((word) => fill(word, node)), node.address], directory),
-        surelyFailed: statusesIn(fields.surelyFailed).filter((each) => typeof each === 'number'),
-        isAlreadyRunning: !('start' in fields),
-      }),
+    connect,
     close: (client) => client.close(),
-    operations: Array.isArray(operations)
-      ? operationsFor(operations, ({ program }: Client, request) => program.call(request))
-      : operationsOf(operations, { ...fields, methods }),
+    // The statuses and conditions in `surelyFailed` describe responses of nodes, and not the lines of a client.
+    operations: operationsOf(operations, client.length > 0 ? { methods } : { ...fields, methods }),
     // YAML has no `undefined`.
     ...((workload ?? fields.defaults) !== undefined && {
       defaults: { ...(fields.defaults as RunSettings), ...(workload !== undefined && { workload }) },
@@ -224,7 +220,7 @@ function isAmong(names: readonly string[]): (node: DefinedNode) => boolean {
 }
 
 function stepsOf({ follow, lists, steps = {} }: SystemFields, methods: Methods): Record<string, StartStep<Client>> {
-  const placeholdersOf = (node: DefinedNode): object => withLists(node, lists ?? {})
+  const placeholdersOf = (node: DefinedNode): object => withLists(node, lists)
   const defined = mapValues(steps, ({ once = false, ...request }, name): StartStep<Client> => {
     // JavaScript puts such a name before all others.
     if (!/^[a-zA-Z][\w-]*$/.test(name))
@@ -258,10 +254,10 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields,
       // The tester checks the form of each list that it gets.
       return (Array.isArray(entries) ? entries.map(memberOf) : entries) as ListedMember[]
     },
-    ...(add && { add: (client, other) => add(client, {}, { other: withLists(other, lists ?? {}) }) }),
-    remove: (client, member, other) => remove(client, { member }, { other: withLists(other, lists ?? {}) }),
+    ...(add && { add: (client, other) => add(client, {}, { other: withLists(other, lists) }) }),
+    remove: (client, member, other) => remove(client, { member }, { other: withLists(other, lists) }),
     ...(promote && {
-      promote: (client, member, other) => promote(client, { member }, { other: withLists(other, lists ?? {}) }),
+      promote: (client, member, other) => promote(client, { member }, { other: withLists(other, lists) }),
     }),
   }
   noteCommands(members, [fields.list, fields.beforeList, fields.add, fields.remove, fields.promote])
@@ -270,27 +266,13 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields,
 
 function moveLeaderOf(request: Sender, { lists, surelyFailed }: SystemFields, methods: Methods) {
   const send = senderOf('moveLeader', request, { methods, surelyFailed })
-  const moveLeader = (client: Client, other: DefinedNode) => send(client, {}, { other: withLists(other, lists ?? {}) })
+  const moveLeader = (client: Client, other: DefinedNode) => send(client, {}, { other: withLists(other, lists) })
   noteCommands(moveLeader, [request])
   return moveLeader
 }
 
 function noteCommands(field: object, requests: readonly (Sender | undefined)[]): void {
   if (requests.some((request) => request?.command !== undefined)) fieldsWithCommands.add(field)
-}
-
-/** Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. */
-function withLists(node: DefinedNode, lists: Readonly<Record<string, string>>): object {
-  const add = (each: DefinedNode): object => ({
-    ...each,
-    ...mapValues(lists, (text) => fill(text, each)),
-  })
-  const members = 'members' in lists ? {} : { members: (node.members ?? node.all).map(add) }
-  return { ...add(node), ...members, all: node.all.map(add), others: node.others.map(add) }
-}
-
-function fillWords(command: readonly string[], context: object): string[] {
-  return command.map((word) => fill(word, context))
 }
 
 function mapValues<From, To>(

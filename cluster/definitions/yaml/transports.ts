@@ -1,24 +1,26 @@
-/** Sends a request of a definition in YAML to one node: over HTTP or gRPC, as a line over TCP, or by a command. */
+/** Sends a request of a definition in YAML to one node: over HTTP or gRPC, as a line over TCP, by a command, or through its client. */
 import { existsSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { stringifyExact } from '../../base/exact-json.ts'
 import { execa } from '../../base/lazy-packages.ts'
-import { contextOf, fill, fillJson, parsed, parsedExactly } from '../../base/placeholders.ts'
+import { contextOf, fill, fillJson, fillWords, parsed, parsedExactly } from '../../base/placeholders.ts'
 import type { Method, Methods } from '../../base/proto-files.ts'
 import { masked } from '../../base/secrets.ts'
 import type { Json, Received } from '../../interfaces/operation.ts'
+import { errorIn, exchangeWith } from '../clients/client-program.ts'
 import { GrpcError } from '../clients/grpc/connection.ts'
 import { decodeMessage, encodeMessage } from '../clients/grpc/messages.ts'
 import { exchangeHttp, type HttpResponse, httpLines, isSuccess, parsedLines, quotedBody } from '../clients/http.ts'
 import { exchangeLine } from '../clients/line.ts'
-import { noteResponse } from '../clients/raw-responses.ts'
+import { noteRequest, noteResponse } from '../clients/raw-responses.ts'
 import { words } from '../command-words.ts'
 import { type DefinedNode, SurelyFailed } from '../definition.ts'
 import type { Client } from './client.ts'
 import { checkedMethod } from './grpc-methods.ts'
 import { headersOf } from './http-access.ts'
 import type { Answer } from './meaning.ts'
+import { isForClient } from './operation-fields.ts'
 import type { Sender } from './schema.ts'
 
 export type Arguments = Readonly<Record<string, Json | bigint>>
@@ -52,8 +54,9 @@ export interface Transport {
 /** The status 404 never acknowledges these operations, even if they are sent with GET. */
 const changes = ['write', 'cas', 'append', 'add', 'enqueue'].map((name) => `operations.${name}`)
 
-/** `field` is the path to `fields` in the definition. The schema has checked that they have one of the four forms. */
+/** `field` is the path to `fields` in the definition. The schema has checked that they have one of the forms. */
 export function transportOf(field: string, fields: Sender, methods: Methods): Transport {
+  if (isForClient(fields)) return clientTransport(field.replace('operations.', ''))
   if (fields.grpc !== undefined) return grpcTransport(field, fields, checkedMethod(field, fields, methods))
   if (fields.command !== undefined) return commandTransport(words(fields.command))
   return fields.request === undefined ? lineTransport(field, fields) : httpTransport(field, fields)
@@ -134,6 +137,7 @@ function grpcTransport(field: string, fields: Sender, method: Method): Transport
   }
   return {
     async send(call) {
+      noteRequest(() => `${fields.grpc} ${stringifyExact(fillJson(fields.body ?? {}, call.context))}`)
       const received = await receive(call)
       const { status } = received
       const text = JSON.stringify(received.body)
@@ -156,6 +160,7 @@ function lineTransport(field: string, fields: Sender): Transport {
     async send({ client, context, node }) {
       const address = addressOf(field, fields, node)
       const sent = typeof line === 'string' ? fill(line, context) : stringifyExact(fillJson(line, context))
+      noteRequest(() => sent)
       const text = await exchangeLine(address, sent, client.signal)
       const received = { body: parsed(text) }
       noteResponse(text, address, received)
@@ -164,8 +169,19 @@ function lineTransport(field: string, fields: Sender): Transport {
   }
 }
 
+function clientTransport(f: string): Transport {
+  return {
+    async send({ args: { key, value }, client }) {
+      // The arguments of an operation are JSON.
+      const request = { f, key: String(key), ...(value !== undefined && { value: value as Json }) }
+      const body = await exchangeWith(client.program, request)
+      return { body, clientType: body.type, isSuccess: body.type === 'ok', describe: () => errorIn(body) }
+    },
+  }
+}
+
 function commandTransport(command: readonly string[]): Transport {
-  const wordsOf = ({ context }: Call): string[] => command.map((word) => fill(word, context))
+  const wordsOf = ({ context }: Call): string[] => fillWords(command, context)
   // With `cleanup`, execa would install signal handlers in a program that calls `run`.
   const optionsOf = (call: Call) =>
     ({
@@ -180,6 +196,7 @@ function commandTransport(command: readonly string[]): Transport {
   return {
     async send(call) {
       const [file = '', ...rest] = wordsOf(call)
+      noteRequest(() => [file, ...rest].join(' '))
       const exit = await execa(file, rest, optionsOf(call))
       const { exitCode: status, failed, stdout } = exit
       // The output of a command that was killed may be incomplete.

@@ -97,5 +97,6 @@ test.each([
   ['index', '17', /version 17, .*\(status 409\)\. Check operations.read.version[^\n]*$/],
   ['index', '1.5', /operations.read.version is 'index', but no string or whole number[^\n]*$/],
 ])('the trial explains a failure with the version %s of %s, and gives no other advice', async (path, version, end) => {
-  expect((await trial(operations.replace('version: index', `version: ${path}`), version, 409)).end).toMatch(end)
+  const found = await trial(operations.replace('version: index', `version: ${path}`), version, 409)
+  expect(found.end.replace(/\n {2}The last request to n1 was:\n.*\n.*$/, '')).toMatch(end)
 })

@@ -2,6 +2,7 @@
 
 import type { Options } from '../../base/settings.ts'
 import { definitionWarnings } from '../../definitions/check-definition.ts'
+import { writtenOf } from '../../definitions/clients/advice.ts'
 import { operationNames } from '../../definitions/clients/signatures.ts'
 import { commandFor } from '../../definitions/command-words.ts'
 import { type RealRuntime, type Reasons, reasonIn } from '../../interfaces/runtime.ts'
@@ -24,6 +25,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     names,
     options,
     definitionWarnings: () => definitionWarnings(definition),
+    written: writtenOf(definition),
     isBlackBox: true,
     ...(definition.promises && { promises: definition.promises }),
     ...(definition.protocol && { protocol: definition.protocol }),

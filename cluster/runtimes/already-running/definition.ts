@@ -94,14 +94,14 @@ export function clusterTemplate(text: string, directory: string, file?: string):
     ...clientFields(fields, directory, file),
     ...Object.fromEntries(commandNames.flatMap((name) => (name in fields ? [[name, fields[name]]] : []))),
   }
-  refuseSharedObjects(fields.operations)
+  if (!fields.client) refuseSharedObjects(fields.operations)
   return definition as ClusterDefinition // Only the functions of this definition use its clients.
 }
 
 /** Without the key of the run, an operation would read or change what others have stored. */
 function refuseSharedObjects(operations: object): void {
   for (const [name, operation] of Object.entries(operations)) {
-    if (typeof operation === 'string' || /\{key[|}]/.test(JSON.stringify(operation))) continue
+    if (/\{key[|}]/.test(JSON.stringify(operation))) continue
     throw new DefinitionError(`operations.${name} has no {key}, so it would touch data that is already in the cluster`)
   }
 }

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { systems } from '../../../cluster/systems/index.ts'
 import type { CoverageItem } from '../../../results/situations/coverage.ts'
 import { emptyTally } from '../../../results/situations/tally.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
@@ -19,8 +20,9 @@ import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { generalRunsFirst } from './opening.ts'
 import { Steering } from './steering.ts'
 
-/** `options` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
-export function simulatedRuns(options: PlanOptions, count: number, workloads: readonly string[] = []): PlannedRuns {
+/** `given` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
+export function simulatedRuns(given: PlanOptions, count: number, workloads: readonly string[] = []): PlannedRuns {
+  const options = withListedNodes(given)
   const idAt = (index: number): string => `seed ${seedAfter(options.seed, index)}`
   return {
     mode: 'sim',
@@ -39,6 +41,20 @@ export function simulatedRuns(options: PlanOptions, count: number, workloads: re
     },
     repertoire: () => repertoireOfAll({ ...options, isSimulated: true }, { workloads }),
   }
+}
+
+/** The size becomes an option of each run, so its command shows it, and the seed alone keeps its plan. */
+function withListedNodes<Given extends Omit<PlanOptions, 'seed'>>(options: Given): Given {
+  const name = options.system ?? defaults.system
+  if (options.nodes !== undefined || Object.hasOwn(systems, name)) return options
+  const kind = systemNamed(name)
+  const usual = Object.entries(kind.options).map(([option, spec]) => [option, spec.default])
+  const nodes = kind.listedNodes?.({
+    ...Object.fromEntries(usual),
+    ...kind.defaults?.options,
+    ...options.systemOptions,
+  })
+  return nodes === undefined ? options : { ...options, nodes }
 }
 
 function drawnRun(id: string, asked: PlanOptions, isSteered: boolean): ReturnType<PlannedRuns['at']> {
@@ -91,7 +107,7 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
 }
 
 export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): PlannedRuns {
-  if (open !== undefined) return openRuns(open)
+  if (open !== undefined) return openRuns({ ...open, common: withListedNodes(open.common) })
   const first = runs[0]?.asked
   return {
     mode: 'real',

@@ -72,6 +72,7 @@ async function checkSystem(
     seed,
     workload: withGuardedResults(workload),
     opTimeoutMs: plan.opTimeoutMs,
+    onRefusal: (text) => checklist.note(text),
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))

@@ -36,7 +36,9 @@ test.concurrent.each<[TestbedOptions['kind']]>([[raft], [{ promises: { progress:
     await measureFailover(testbed)
     expect(checklist.exitCode).toBe(1)
     expect(lines).toEqual([
-      expect.stringMatching(/^- waiting up to .* for a failover, while n2 is paused$/),
+      expect.stringMatching(
+        /^- waiting up to .* for a failover, while n2 is paused\..*\n {2}n1: not_leader\n {2}n3: not_leader$/,
+      ),
       expect.stringMatching(/^✘ no failover: .*n3: not_leader.*may tolerate no failure/s),
     ])
   },
@@ -63,6 +65,12 @@ test('a node is not paused before the previous one has rejoined', { tags: ['slow
   }
   await measureFailover(testbed)
   expect(awayAtPause).toEqual([false, false, false])
+})
+
+test('a check that has waited in vain for a failover does not wait for the recovery too', async () => {
+  const { lines, testbed } = testbedWith({ ...never, forgets: true, rejoinMs: 200 }, raft)
+  await measureFailover(testbed)
+  expect([lines.map((line) => line[0]), testbed.isBroken]).toEqual([['-', '✘'], true])
 })
 
 test('two nodes need not fail over', async () => {
@@ -111,7 +119,7 @@ test('the settings are printed as a line of a definition, and become options of 
   const { checklist, lines } = recordingChecklist()
   const options = recommend(checklist, { faultLengthMs: 16_000, timeLimitS: 96 })
   expect([options, checklist.exitCode]).toEqual([{ faultLengthMs: 16_000, durationMs: 96_000 }, 0])
-  expect(lines.join().split('\n').at(-1)).toBe('  defaults: { faultLengthMs: 16000, timeLimitS: 96 }')
+  expect(lines.join().split('\n').at(-1)).toBe('    defaults: { faultLengthMs: 16000, timeLimitS: 96 }')
 })
 
 test('the first start of a node is no restart', () => {

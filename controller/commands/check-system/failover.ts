@@ -1,10 +1,11 @@
 /** The part of `check-system` that measures how long a failover takes, and recommends settings that fit. */
 
 import type { RunSettings } from '../../../cluster/base/settings.ts'
+import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import { type NodeId, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { promisedProgress } from '../../../cluster/interfaces/system-kind.ts'
+import { promisedProgress, type SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import type { Checklist } from './checklist.ts'
 import { isRuledOut } from './faults.ts'
@@ -66,8 +67,8 @@ export async function measureFailover(testbed: Testbed): Promise<Failover | unde
     result = await measureWith(testbed, fallback)
     // Otherwise the kill did not help, and the failover is merely slower than the wait.
     if (result && 'ms' in result && result.ms < limitMsOf(testbed)) {
-      const advice = `One did once ${paused.node} was killed. Elections may wait for every node, without a timeout`
-      checklist.advise(`${outageText(testbed, paused)}. ${advice}`)
+      const cause = `One did once ${paused.node} was killed. Elections may wait for every node, without a timeout`
+      checklist.advise(`${outageText(testbed, paused)}. ${cause}`)
     }
   }
   if (result === undefined) return undefined
@@ -130,7 +131,8 @@ async function measureWith(
     const killMs = isPromised(testbed) ? limits.adviceMs : limits.adviceMs / 2
     const isCuredByKill = last !== removal && (await testbed.awaitService(others, killMs)) === undefined
     last.end(node)
-    await testbed.recovers(last.fault)
+    // The check has failed already, and a recovery could take as long again.
+    if (!(outage && awaited && !isCuredByKill)) await testbed.recovers(last.fault)
     if (outage) return { ...outage, node, removal, restarted, isCuredByKill }
     // A node may need time to rejoin. Until then, the next try would leave no majority.
     if (writers.length > 1 && writers.includes(node)) await testbed.awaitService([node], limits.adviceMs)
@@ -156,18 +158,21 @@ function reportNoFailover(testbed: Testbed, found: NoFailover): void {
   if (found.restarted.length > 0) {
     const doubt = `check-system had restarted ${found.restarted.join(', ')}, which may not have rejoined the cluster`
     const text = `${what}${found.errors}\n  ${doubt}${testbed.prepareHint()}`
-    return isPromised(testbed) ? checklist.fail(text) : checklist.advise(text)
+    if (!isPromised(testbed)) return checklist.advise(text)
+    testbed.giveUp()
+    return checklist.fail(text)
   }
   if (!isPromised(testbed)) {
-    const line = `defaults: { faultLengthMs: ${2000 * Math.round(limits.adviceMs / 1000)} }`
-    return checklist.advise(`${what}. If a failover takes longer, write \`${line}\` and check again`)
+    const longer = advice.defaults(kind, { faultLengthMs: 2000 * Math.ceil(limits.adviceMs / 1000) })
+    return checklist.advise(`${what}. A failover may take longer. ${longer}`)
   }
   const promise = kind.promises?.progress ? 'promises.progress' : 'protocol: raft'
   checklist.failStore(
     `${what}${found.errors}\n  The store may tolerate no failure, although \`${promise}\` promises that a majority serves.` +
-      `\n  If a failover takes longer, write \`defaults: { recoveryMs: ${limits.failureMs / 2} }\` to wait twice as long.` +
-      '\n  If the store is not meant to fail over, write `promises: { progress: false }`',
+      `\n  A failover may take longer. ${advice.defaults(kind, { recoveryMs: Math.ceil(limits.failureMs / 2) })}` +
+      `\n  Or the store is not meant to fail over. ${advice.noProgress(kind)}`,
   )
+  testbed.giveUp()
 }
 
 function outageText(testbed: Testbed, { node, removal }: NoFailover): string {
@@ -206,13 +211,16 @@ export function fittingPace(failover: Failover | undefined, restartMs: number, p
 }
 
 /** Prints the settings as a line for YAML or TypeScript, and returns them as options of a run. */
-export function recommend(checklist: Checklist, pace: Pace): Partial<PlanOptions> {
-  const fields = Object.entries(pace).map(([name, value]) => `${name}: ${value}`)
-  if (fields.length > 0) {
+export function recommend(
+  checklist: Checklist,
+  pace: Pace,
+  kind: Pick<SystemKind, 'written'> = {},
+): Partial<PlanOptions> {
+  if (Object.keys(pace).length > 0) {
     const problem = pace.faultLengthMs
       ? 'faults would end before a failover'
       : 'faults would begin before a restart ends'
-    checklist.advise(`${problem}. Add these settings to the definition:\n  defaults: { ${fields.join(', ')} }`)
+    checklist.advise(`${problem}. ${advice.defaults(kind, pace)}`)
   }
   const { timeLimitS, ...others } = pace
   return { ...others, ...(timeLimitS !== undefined && { durationMs: timeLimitS * 1000 }) }

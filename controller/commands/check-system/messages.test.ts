@@ -9,7 +9,7 @@ test('traffic that looks like Raft suggests the protocol, and other traffic does
   const other = new Script()
   other.send('n1', 'n2', { key: 'x', value: 1 }, { path: '/replicate' })
   expect(judgeMessages(new Script().begin().audit, {})).toEqual([
-    { works: true, text: expect.stringContaining('Add `protocol: raft`') },
+    { works: true, text: expect.stringContaining("protocol: 'raft'") },
   ])
   expect(judgeMessages(other.audit, {})).toEqual([])
 })

@@ -1,6 +1,7 @@
 /** The step of `check-system` that shows how the messages between the nodes were read, or suggests `protocol: raft`. */
 
 import { masked } from '../../../cluster/base/secrets.ts'
+import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import { type AuditSettings, messageKinds } from '../../../cluster/interfaces/audit-settings.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
@@ -23,7 +24,7 @@ const lackingProto =
 
 export function judgeMessages(
   audit: MessageAudit,
-  kind: Pick<SystemKind, 'protocol' | 'audit'>,
+  kind: Pick<SystemKind, 'protocol' | 'audit' | 'written'>,
   events: readonly SystemEvent[] = [],
 ): Verdict[] {
   // This command has no main phase, so all its times lie before the start, and none is printed.
@@ -34,8 +35,7 @@ export function judgeMessages(
   if (kind.protocol === undefined) {
     const gap = result.switchedOff.find(({ why }) => why.includes('messages.proto'))
     if (gap) return [{ works: false, text: lackingProto }]
-    const text =
-      'the messages between the nodes look like Raft. Add `protocol: raft` to the definition, and each run checks its rules'
+    const text = `the messages between the nodes look like Raft, whose rules each run can check. ${advice.raft(kind)}`
     return has('vote') && has('append') ? [{ works: true, text }] : []
   }
   if (kind.audit === false) return []
@@ -46,11 +46,11 @@ export function judgeMessages(
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
   const isKnown = kinds.some(({ example }) => example.library)
-  const advice = isKnown
+  const remedy = isKnown
     ? 'faultline knows their library'
     : 'If a kind or a field is wrong or missing, correct it with `audit` (docs/audit.md)'
   return [
-    { works: understood > 0, text: [`${share}. ${advice}:`, ...kinds.map(rowOf)].join('\n') },
+    { works: understood > 0, text: [`${share}. ${remedy}:`, ...kinds.map(rowOf)].join('\n') },
     ...notes,
     ...broken.map(({ rule, sentence }) => ({
       works: false,

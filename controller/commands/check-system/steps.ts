@@ -81,8 +81,9 @@ export async function runSteps(check: Check): Promise<void> {
   }
   const fields = fieldsToAdd(subjectOf(given), plan.system.nodes)
   if (Object.keys(fields).length > 0) checklist.note(`runs leave out these faults: ${fieldsText(fields)}`)
-  if (kind.runtimes.sim?.isolation) await trySimulation(checklist, plan)
-  const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset))
+  const isOver = testbed.isBroken && checklist.exitCode !== 0
+  if (kind.runtimes.sim?.isolation && !isOver) await trySimulation(checklist, plan)
+  const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset), kind)
   if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, ...pace })}`)
   else console.log('\nFix what has failed, and check again.')
 }
@@ -200,8 +201,8 @@ function tellMisread({ given }: Check, faults: readonly string[]): void {
   console.log(`\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults })}`)
 }
 
-function subjectOfResponses({ kind: { operations }, plan, workload }: Check): Subject {
-  return { workload, operations, timeoutMs: probesOf(plan, workload, operations).timeoutMs }
+function subjectOfResponses({ kind: { operations, written }, plan, workload }: Check): Subject {
+  return { workload, operations, written, timeoutMs: probesOf(plan, workload, operations).timeoutMs }
 }
 
 function scratchOf({ kind, workload }: Pick<Check, 'kind' | 'workload'>) {

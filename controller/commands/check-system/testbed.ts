@@ -1,17 +1,19 @@
 /** The cluster on which `check-system` tries its faults. Waits for it to serve, and knows when a fault has broken it. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { advice } from '../../../cluster/definitions/clients/advice.ts'
 import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import { type Connection, type NodeId, type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { tailOf } from '../../../cluster/machine/processes/children.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
+import { isExcluded } from '../../planning/planner/ranges/candidates.ts'
 import type { Checklist } from './checklist.ts'
 
 export interface TestbedOptions {
   readonly system: System
-  readonly kind: Pick<SystemKind, 'audit' | 'defaults' | 'lacks' | 'promises' | 'protocol' | 'vary'>
+  readonly kind: Pick<SystemKind, 'audit' | 'defaults' | 'lacks' | 'promises' | 'protocol' | 'vary' | 'written'>
   /** Whether the definition has `prepare`. */
   readonly hasPrepare: boolean
   readonly checklist: Checklist
@@ -51,6 +53,7 @@ export class Testbed {
   readonly limits: Limits
   readonly #hasPrepare: boolean
   #isBroken = false
+  #lacksLeader = false
 
   constructor(options: TestbedOptions) {
     this.system = options.system
@@ -67,14 +70,19 @@ export class Testbed {
     return this.#isBroken
   }
 
+  /** Leaves out all further faults, after a failure that has taken the long wait. */
+  giveUp(): void {
+    this.#isBroken = true
+  }
+
   /** Reports that the cluster has not recovered from a fault. That is only advice if `defaults.faults` leaves it out. */
   reportBroken(fault: string, text: string): void {
     this.#isBroken = true
-    const exclude = `\`vary: { exclude: { ${fault}: REASON } }\``
     if (this.#isDefault(fault)) this.checklist.fail(text)
+    else if (isExcluded(this.kind.vary ?? {}, fault)) this.checklist.note(text)
     else
       this.checklist.advise(
-        `${text}\n  defaults.faults leaves ${fault} out, but campaigns draw it. To prevent that, add ${exclude}`,
+        `${text}\n  defaults.faults leaves ${fault} out, but campaigns draw it. You can exclude it. ${advice.excludedFault(this.kind, fault)}`,
       )
   }
 
@@ -103,9 +111,10 @@ export class Testbed {
     return false
   }
 
-  /** Gives the nodes time to agree on a leader, at which the next fault may aim. */
+  /** Gives the nodes time to agree on a leader, at which the next fault may aim. If they never do, it waits only once. */
   async awaitLeader(): Promise<void> {
-    await until(() => this.system.hasOneLeader?.() !== false, this.limits.restartMs)
+    const limitMs = this.#lacksLeader ? 0 : this.limits.restartMs
+    this.#lacksLeader = !(await until(() => this.system.hasOneLeader?.() !== false, limitMs))
   }
 
   /**
@@ -129,6 +138,7 @@ export class Testbed {
         else errors.set(node, reply.error)
       }
     }
+    const lastErrors = (): string => nodes.map((node) => `\n  ${node}: ${errors.get(node) ?? 'no response'}`).join('')
     const servedWithin = (ms: number): Promise<boolean> => until(() => state === 'served', ms)
     try {
       // Closing the connections ends the calls that still wait.
@@ -136,11 +146,12 @@ export class Testbed {
       const firstMs = awaited === undefined ? limitMs : Math.min(quietMs, limitMs / 4)
       if (await servedWithin(firstMs)) return undefined
       if (awaited !== undefined) {
-        checklist.note(`waiting up to ${seconds(limitMs)} for ${awaited}`)
+        const sofar = 'Only a slow store will still pass. So far, no node has accepted a change'
+        checklist.note(`waiting up to ${seconds(limitMs)} for ${awaited}. ${sofar}:${lastErrors()}`)
         for (const node of nodes) void repeatAt(node, limitMs / 4)
         if (await servedWithin(limitMs - firstMs)) return undefined
       }
-      return { errors: nodes.map((node) => `\n  ${node}: ${errors.get(node) ?? 'no response'}`).join('') }
+      return { errors: lastErrors() }
     } finally {
       state = 'over'
       for (const connection of connections) connection.close()

@@ -26,6 +26,7 @@ export interface Observed<Kind = string> extends Call {
 
 export interface Laboratory {
   readonly system: Pick<System, 'connect'>
+  readonly written?: Call['written']
   readonly timeoutMs: number
   /** Time in which a change must become visible. */
   readonly visibleMs: number
@@ -115,13 +116,13 @@ class Nodes {
   }
 
   async call(node: NodeId, request: Request): Promise<Call> {
-    const { system, timeoutMs } = this.#laboratory
+    const { system, timeoutMs, written } = this.#laboratory
     const earlier = this.#timeouts.get(`${node} ${request.f}`)
     if (earlier) return { ...earlier, request }
     const connection = this.#connections.get(node) ?? system.connect(node)
     this.#connections.set(node, connection)
     const call = await new Promise<Call>((resolve) =>
-      connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response })),
+      connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response, written })),
     )
     if (call.reply.type !== 'ok' && isSilent({ node, error: call.reply.error }))
       this.#timeouts.set(`${node} ${request.f}`, call)

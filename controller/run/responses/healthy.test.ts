@@ -136,7 +136,7 @@ test.each<[string, Quirk, Record<string, string>, string, Record<string, string>
     'a refusal that reads as a mismatch',
     refusing([200, notLeader], 'cas'),
     {},
-    "add { error: '/^not the leader/' } to surelyFailed",
+    "surelyFailed: { error: '/^not the leader/' }",
     { all: "surelyFailed: { error: '/^not the leader/' }" },
   ],
   [
@@ -196,7 +196,7 @@ test('no refusal is described by a field that successful reads have too', async 
     if (op.f === 'read') return [200, { value: Object(apply(op)[1]).value, status: 'cached' }]
     return op.node === 'n2' && op.f === 'write' ? [503, { status: 'cached' }] : apply(op)
   })
-  expect(found).toContain('add { $status: 503 } to surelyFailed')
+  expect(found).toContain('surelyFailed: { $status: 503 }')
 })
 
 test('a mismatch whose response omits `false` is a mistake of the definition', async () => {
@@ -228,7 +228,12 @@ test.each<[string, Quirk, Record<string, string>, string]>([
     {},
     'n2 did not show a change that another node showed',
   ],
-  ['a refusal of unknown meaning', refusing([503, notLeader], 'write'), {}, "add { error: '/^not the leader/' } to"],
+  [
+    'a refusal of unknown meaning',
+    refusing([503, notLeader], 'write'),
+    {},
+    "surelyFailed: { error: '/^not the leader/' }",
+  ],
   ['a redirect', refusing([307, ''], 'write'), {}, 'follow: true'],
   ['a mismatch of unknown meaning', correct, { cas: 'ok: { success: true }' }, "mismatch: { error: '/^expected/' }"],
 ])('%s is a warning, and no error of the definition', async (_title, quirk, fields, text) => {

@@ -33,7 +33,7 @@ const firstNumber = 100
 /** Longer than the heartbeats with which most followers learn of a commit. */
 const visibleMs = 3_000
 
-export type Subject = Pick<ResponsesOptions, 'workload' | 'operations' | 'timeoutMs'>
+export type Subject = Pick<ResponsesOptions, 'workload' | 'operations' | 'timeoutMs' | 'written'>
 
 /** Number of further changes that advice must fit. One response does not show which of its fields vary. */
 const moreSamples = 24

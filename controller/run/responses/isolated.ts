@@ -13,7 +13,7 @@ const repeatMs = 100
 /** Cuts all links for a while, and repeats a change and two reads at each node. Does nothing if no link can be cut. */
 export async function callIsolated(
   system: System,
-  { workload, operations }: Subject,
+  { workload, operations, written }: Subject,
   signal?: AbortSignal,
 ): Promise<CutCalls> {
   const { links } = system.controls
@@ -28,7 +28,9 @@ export async function callIsolated(
       const connection = system.connect(node)
       const ask = (timeoutMs: number): Promise<Call> =>
         new Promise((resolve) =>
-          connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response })),
+          connection.call(request, timeoutMs, (reply, response) =>
+            resolve({ node, request, reply, response, written }),
+          ),
         )
       return { connection, ask }
     }),

@@ -63,7 +63,7 @@ async function startAndTest(plan: Plan, system: System, clock: Clock, signal?: A
   if (error || signal?.aborted) return []
   const probes = probesOf(plan, workload, kind.operations)
   await new Promise((done) => measureBaseline({ ...probes, system, clock, done }))
-  const subject = { workload, operations: kind.operations, timeoutMs: probes.timeoutMs }
+  const subject = { workload, operations: kind.operations, timeoutMs: probes.timeoutMs, written: kind.written }
   const findings = await checkHealthy(system, subject)
   if (signal?.aborted || findings.some(({ isEvident }) => isEvident)) return findings
   const isolated = judgeIsolated(await callIsolated(system, subject, signal))

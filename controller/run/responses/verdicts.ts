@@ -1,5 +1,6 @@
 /** Judges the experiments of `healthy.ts` and `isolated.ts`, and words what a definition lacks. */
 
+import { advice, hasClient, withClientType } from '../../../cluster/definitions/clients/advice.ts'
 import { type Call, isRefusal, namesOf, responsesOf, resultIn } from '../../../cluster/definitions/clients/calls.ts'
 import { isSuccess } from '../../../cluster/definitions/clients/http.ts'
 import { unwrittenAdvice } from '../../../cluster/definitions/clients/trial-messages.ts'
@@ -9,7 +10,6 @@ import {
   onlyIfCertain,
   refusalCondition,
   successCondition,
-  yamlAdvice,
 } from '../../../cluster/definitions/clients/yaml-advice.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { type CutCalls, claimsChange, hasEffect, isNew, type Observed } from './experiments.ts'
@@ -67,9 +67,9 @@ export function judgeReads(writes: readonly Observed[], { isRegister }: { readon
   const unwrittenReads = writes.flatMap(({ before }) => before)
   const present = unwrittenReads.find((read) => isRegister && (resultIn(read) ?? null) !== null)
   if (present) {
-    const advice = unwrittenAdvice(unwrittenReads, servedCalls(writes))
+    const remedy = unwrittenAdvice(unwrittenReads, servedCalls(writes))
     const what = `${present.node} returned ${JSON.stringify(resultIn(present))} for a key that was never written`
-    return [misread(what, [['its response', present]], advice, resultIn(present) === '' || isRefusal(present))]
+    return [misread(what, [['its response', present]], remedy, resultIn(present) === '' || isRefusal(present))]
   }
   const visible = writes.filter(hasEffect)
   const stale: Call[] = []
@@ -89,8 +89,8 @@ export function judgeReads(writes: readonly Observed[], { isRegister }: { readon
   }
   if (stale.length > 0) {
     const what = `${namesOf(stale)} did not show a change that another node showed`
-    const advice = 'Unless this is a refusal, the store serves stale reads, and a run will report them'
-    return [{ type: 'warning', text: paragraph(what, [['the last response', stale.at(-1)]], advice) }]
+    const remedy = 'Unless this is a refusal, the store serves stale reads, and a run will report them'
+    return [{ type: 'warning', text: paragraph(what, [['the last response', stale.at(-1)]], remedy) }]
   }
   const readers = namesOf(visible.flatMap(({ after }) => after))
   return readers === ''
@@ -117,9 +117,9 @@ export function judgeRegister(observed: readonly Observed<RegisterKind>[], write
 function judgeMismatch(mismatch: Observed, all: readonly Observed[]): Finding {
   if (mismatch.reply.type === 'ok') return { type: 'passed', text: `${registerKinds.mismatch} returned false` }
   const lines = swapAdvice(mismatch, all)
-  const advice = lines && `If no other error has this response, the checker can learn from it. ${lines}`
+  const remedy = lines && `If no other error has this response, the checker can learn from it. ${lines}`
   const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
-  return { type: 'warning', text: paragraph(what, [], advice) }
+  return { type: 'warning', text: paragraph(what, [], remedy) }
 }
 
 function looksAcknowledged(call: Call): boolean {
@@ -129,8 +129,8 @@ function looksAcknowledged(call: Call): boolean {
 /** `ok` is too narrow, as when it lacks the status 201 of a created key. */
 function unreadSuccess(observed: Observed<RegisterKind>): Finding {
   const what = `${registerKinds[observed.kind]} took effect, but counts as indeterminate, which weakens a run`
-  const advice = `If this response always means a success, let operations.${observed.request.f}.ok match it too`
-  return { type: 'warning', text: paragraph(what, [['its response', observed]], advice) }
+  const remedy = `If this response always means a success, let operations.${observed.request.f}.ok match it too`
+  return { type: 'warning', text: paragraph(what, [['its response', observed]], remedy) }
 }
 
 /** Nodes that forward requests refuse none while they are healthy. The calls are reads, and repetitions of one change. */
@@ -151,12 +151,7 @@ export function judgeIsolated({ healthy, isolated }: CutCalls): Finding | undefi
       ['its response', call],
       [`one of ${served[0]?.node} without a fault`, served[0]],
     ] as const
-    return misread(
-      what,
-      quotes,
-      success && yamlAdvice(`operations.${call.request.f}`, `ok: ${success}`),
-      isRefusal(call),
-    )
+    return misread(what, quotes, success && advice.success(call, success), isRefusal(call))
   }
   const refused = isolated
     .filter(isAbsent)
@@ -172,18 +167,13 @@ function refusedRead(
   const [own, others] = [responsesOf([read]), responsesOf(served)]
   const hasValue = served.some((each) => (resultIn(each) ?? null) !== null)
   const [success, refusal] = [hasValue && successCondition(others, own), refusalCondition(own, others)]
-  const line = success ? `ok: ${success}` : refusal && `surelyFailed: ${refusal}`
+  const line = success ? advice.success(read, success) : refusal && advice.refusedRead(read, refusal)
   const what = `${read.node} seems to refuse reads, but the definition takes its response for an absent key`
   const quotes = [
     ['its response', read],
     [`an absent key at ${unwritten?.node}`, unwritten],
   ] as const
-  return misread(
-    what,
-    quotes,
-    line && yamlAdvice(`operations.${read.request.f}`, line),
-    line !== undefined && isRefusal(read),
-  )
+  return misread(what, quotes, line, line !== undefined && isRefusal(read))
 }
 
 /** Compares a reply with the effect of its change. The advice fits `all` changes. */
@@ -191,11 +181,11 @@ function wrongEffect(observed: Observed, title: string, all: readonly Observed[]
   const { after, node, reply, request } = observed
   if (after.length === 0) return undefined
   if (reply.type === 'fail' && hasEffect(observed)) {
-    const advice = 'This response must not count as a certain failure. Remove it from surelyFailed'
+    const remedy = 'This response must not count as a certain failure. Remove it from surelyFailed'
     return misread(
       `${title} through ${node} took effect, although it surely failed by the definition`,
       [['its response', observed]],
-      advice,
+      remedy,
     )
   }
   if (!claimsChange(observed) || hasEffect(observed)) return undefined
@@ -203,10 +193,10 @@ function wrongEffect(observed: Observed, title: string, all: readonly Observed[]
   const [effective, lost] = [claimed.filter(hasEffect), claimed.filter((each) => !hasEffect(each))]
   const served = effective.find((each) => !isRefusal(each)) ?? effective[0]
   const success = acknowledgedCondition(responsesOf(effective), responsesOf(lost))
-  const advice =
+  const remedy =
     success !== undefined
-      ? yamlAdvice(`operations.${request.f}`, `ok: ${success}`)
-      : observed.response?.last === undefined
+      ? advice.success(observed, success)
+      : observed.response?.last === undefined || observed.written?.format === 'TypeScript' || hasClient(observed)
         ? 'An operation must throw an error if the node refuses it'
         : 'If the response is a refusal, describe a success, as in ok: { success: true }. ' +
           "If the store drops requests whose id it has seen, send a new one each time, as in id: '{requestId}'"
@@ -217,7 +207,7 @@ function wrongEffect(observed: Observed, title: string, all: readonly Observed[]
   return misread(
     `${node} acknowledged ${title}, but it had no effect`,
     responses,
-    advice,
+    remedy,
     success !== undefined && isRefusal(observed),
   )
 }
@@ -232,12 +222,12 @@ function wrongSwap(
   const title = registerKinds[kind]
   const own = ['its response', observed] as const
   const isAboutAbsent = kind === 'create' || kind === 'exists'
-  const noAbsent = `The store may be unable to expect an absent key, for which {from} is null. ${yamlAdvice('operations.cas', 'fromAbsent: false')}`
+  const noAbsent = `The store may be unable to expect an absent key, for which {from} is null. ${advice.noAbsentKey(observed)}`
   if (mustNotSwap.includes(kind) && hasEffect(observed)) {
-    const advice = isAboutAbsent
+    const remedy = isAboutAbsent
       ? noAbsent
       : 'Check that the request has the expected value under the name that the store reads'
-    return misread(`${title} replaced the value at ${node}`, [own], advice)
+    return misread(`${title} replaced the value at ${node}`, [own], remedy)
   }
   const isMalformed = observed.response?.isMalformed === true
   if (mustNotSwap.includes(kind) && (claimsChange(observed) || isMalformed) && observed.after.length > 0) {
@@ -254,17 +244,17 @@ function wrongSwap(
   if (reply.type !== 'ok' || claimsChange(observed)) return wrongEffect(observed, title, all)
   if (mustNotSwap.includes(kind)) return undefined
   const refusal = mismatch && refusalCondition(responsesOf([observed]), responsesOf([mismatch, ...servedCalls(all)]))
-  const advice = hasEffect(observed)
+  const remedy = hasEffect(observed)
     ? 'It replaced the value all the same. Check `value` and `mismatch` of operations.cas'
     : isAboutAbsent
       ? noAbsent
       : refusal === undefined
         ? 'If a refusal looks like a mismatch, describe only a success: in YAML, give operations.cas `ok`, without `value` and `mismatch`'
-        : `If this is a refusal, add ${refusal} to surelyFailed. ${onlyIfCertain}`
+        : refusalRemedy(observed, refusal)
   return misread(
     `${title} returned false at ${node}`,
     [own, [`a true mismatch at ${mismatch?.node}`, mismatch]],
-    advice,
+    remedy,
     !hasEffect(observed) && refusal !== undefined && isRefusal(observed),
   )
 }
@@ -276,37 +266,42 @@ function swapAdvice(mismatch: Observed, all: readonly Observed[]): string | unde
   const success = acknowledgedCondition(swaps, responsesOf([mismatch, ...others]))
   const refusal = refusalCondition(responsesOf([mismatch]), [...swaps, ...refused])
   if (success === undefined || refusal === undefined) return undefined
-  const { status = 0 } = mismatch.response?.last ?? {}
+  const { status } = mismatch.response?.last ?? {}
   const needsStatus = status !== swaps[0]?.status && !refusal.includes('$status')
   const condition = needsStatus ? `{ $status: ${status},${refusal.slice(1)}` : refusal
-  return yamlAdvice('operations.cas', `ok: ${success}`, `mismatch: ${condition}`)
+  return advice.mismatch(mismatch, success, withClientType(mismatch, mismatch.response?.last, condition))
 }
 
 /** Indeterminate operations cause no false alarm, but they hide anomalies and slow the checker down. */
 function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
   const { status = 0 } = write.response?.last ?? {}
   const refusal = refusalCondition(responsesOf([write]), responsesOf(servedCalls(all)))
-  const advice =
-    typeof status === 'number' && status >= 300 && status < 400
-      ? yamlAdvice('the definition', 'follow: true')
-      : refusal && `If this is a refusal, add ${refusal} to surelyFailed. ${onlyIfCertain}`
+  // A client program says `info` after any error of which it is unsure.
+  const isOnlyType = hasClient(write) && refusal?.startsWith('{ type:')
+  const remedy = /^30[1278]$/.test(String(status))
+    ? advice.follow(write)
+    : refusal && !isOnlyType && refusalRemedy(write, refusal)
   const what = `${write.request.f} through ${write.node} had no effect, but counts as indeterminate, which weakens a run`
-  return { type: 'warning', text: paragraph(what, [['its response', write]], advice) }
+  return { type: 'warning', text: paragraph(what, [['its response', write]], remedy || undefined) }
+}
+
+function refusalRemedy(call: Call, condition: string): string {
+  return `This may be a refusal. ${advice.refusal(call, condition)}\n  ${onlyIfCertain}`
 }
 
 type Quote = readonly [label: string, call: Call | undefined]
 
-function misread(what: string, quotes: readonly Quote[], advice: string | undefined, isEvident = false): Finding {
+function misread(what: string, quotes: readonly Quote[], remedy: string | undefined, isEvident = false): Finding {
   const doubt = 'The store may also be at fault. If the definition is right, this is a bug in the store'
-  return { type: 'misread', text: `${paragraph(what, quotes, advice)}\n  ${doubt}`, isEvident }
+  return { type: 'misread', text: `${paragraph(what, quotes, remedy)}\n  ${doubt}`, isEvident }
 }
 
-function paragraph(what: string, quotes: readonly Quote[], advice: string | undefined): string {
+function paragraph(what: string, quotes: readonly Quote[], remedy: string | undefined): string {
   const responses = quotes.flatMap(([label, call]) => {
     const text = call?.response?.texts?.at(-1)
     return text === undefined ? [] : [`${label}: ${readable(text).trim()}`]
   })
-  return [what, ...responses, ...(advice ? [advice] : [])].join('\n  ')
+  return [what, ...responses, ...(remedy ? [remedy] : [])].join('\n  ')
 }
 
 /**

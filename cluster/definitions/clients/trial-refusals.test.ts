@@ -1,0 +1,69 @@
+import { createServer } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { expect, test, vi } from 'vitest'
+import { workload as base } from '../../interfaces/workload.fixture.ts'
+import { definedNodes } from '../nodes.ts'
+import { listening } from '../yaml/client.fixture.ts'
+import { templateDefinition } from '../yaml/template.ts'
+import { prepareSystem } from './trial.ts'
+
+type Respond = (value: unknown, count: number) => readonly [status: number, body: string]
+
+/** Tries a write at one node. Returns the error, the early messages, and the number of requests. */
+async function tried(respond: Respond, request = "request: PUT /k, body: { value: '{value}' }") {
+  let requests = 0
+  const server = createServer(async (given, response) => {
+    const [status, body] = respond(Object(await json(given)).value, ++requests)
+    response.writeHead(status).end(body)
+  })
+  const ports = { n1: { api: await listening(server) } }
+  const definition = templateDefinition(`ports: { api: both }\nstart: store\noperations: { write: { ${request} } }`)
+  const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })
+  const workload = { ...base, trial: () => [{ request: { f: 'write', key: 'k', value: 5 } }] }
+  const shown: string[] = []
+  const error = await prepareSystem({ definition, workload, onRefusal: (text) => shown.push(text) }, nodes).catch(
+    String,
+  )
+  return { error, requests, shown }
+}
+
+test('a store that keeps strings is recognized in the first attempt', async () => {
+  const { error, requests } = await tried((value) => (typeof value === 'string' ? [200, ''] : [400, 'no']))
+  expect(error).toMatch(/→ PUT \/k \{"value":5\}\n.*← status 400 no\n.*body: \{ value: '\{value\|json\}' \}/s)
+  expect(requests).toBe(17)
+})
+
+test('so is one that names the wrong type before it has a leader', async () => {
+  const { error } = await tried((value) => (typeof value === 'string' ? [503, ''] : [400, 'cannot unmarshal number']))
+  expect(error).toContain("body: { value: '{value|json}' }")
+})
+
+test('a request that the store cannot decode ends the trial after one attempt', async () => {
+  const { error, requests } = await tried(() => [400, 'json: unknown field "value"'])
+  expect(error).toMatch(/n1 rejects the request itself.*→ PUT \/k \{"value":5\}\n.*← status 400 json: unknown/s)
+  expect(requests).toBe(2)
+})
+
+test.each([1, 2, 3, 4, 5, 6])('a store that sends a bare 400 to the first %i requests passes', async (refused) => {
+  const { error, shown } = await tried((_value, count) => (count > refused ? [200, ''] : [400, '']))
+  expect([error, shown]).toEqual([undefined, [expect.stringContaining('→ PUT /k {"value":5}')]])
+})
+
+test('a refusal that names the election is neither shown at once nor final', async () => {
+  const refusal = [400, 'cannot parse the address of the leader'] as const
+  expect(await tried((_value, count) => (count > 1 ? [200, ''] : refusal))).toEqual({ requests: 2, shown: [] })
+})
+
+test('a node that cannot parse the address to which it forwards gets more time', async () => {
+  const { error } = await tried((_value, count) => (count > 4 ? [200, ''] : [400, 'parse "http://": no host']))
+  expect(error).toBeUndefined()
+})
+
+test('the quoted request and the advice have no secret', async () => {
+  vi.stubEnv('TRIAL_TOKEN', 'made-up-token')
+  const request = "request: 'PUT /k?t={env.TRIAL_TOKEN}', body: { value: '{value}', password: made-up-word }"
+  const { error } = await tried((value) => (typeof value === 'string' ? [200, ''] : [400, '']), request)
+  vi.unstubAllEnvs()
+  expect(error).toContain('{value|json}')
+  expect(error).not.toContain('made-up')
+})
