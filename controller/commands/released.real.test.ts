@@ -13,7 +13,6 @@ import { type Recovered, Storage } from '../../cluster/raft-kv/node/storage.ts'
 import { run as runOnce } from '../../index.ts'
 import { type Site, serving } from '../../results/serve/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
-import { sampled } from '../../scripts/case-count.ts'
 import { CampaignResults } from '../campaign/results.ts'
 import { readDefinition, realRuns } from '../campaign/schedule/planned-runs.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
@@ -52,7 +51,7 @@ function jsonIn(...path: readonly string[]) {
   return JSON.parse(readFileSync(join(...path), 'utf8'))
 }
 
-const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b']
+const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e']
 
 describe.each(archives)('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
@@ -86,7 +85,9 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  test('gives the same reports again, and the same runs', sampled(archives.indexOf(archive)), async () => {
+  test('gives the same reports again, and the same runs', {
+    tags: archive === interrupted ? [] : ['slow'],
+  }, async () => {
     for (const run of runs) {
       const [summary, text] = [summaryOf(run), read(run, 'report.txt')]
       const wasRewound =
@@ -112,7 +113,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  if (['cef6248', '934e25d', 'd69619b'].includes(archive)) return // Their nodes write the formats of 4cf280b.
+  if (['cef6248', '934e25d', 'd69619b', '70bc53e'].includes(archive)) return // Their nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -405,7 +406,36 @@ describe('the project that d69619b has left', { tags: ['slow'] }, () => {
   })
 })
 
-describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b'])('programs for %s', (release) => {
+describe('the project that 70bc53e has left', { tags: ['slow'] }, () => {
+  const left = projectOf('70bc53e')
+  const { project, typedThere, command, runNamed } = left
+  const staleRead = 'raft/illegal/stale-read-from-deposed-leader'
+
+  test('has findings, each with its reproducer', () => expectFindings(left, 2))
+
+  test('has a Node.js simulation, which replays', async ({ skip }) => {
+    const dir = runNamed('raft-try-109')
+    requireNodeOf(dir, skip)
+    expect(await command('replay', dir)).toMatchObject({ code: 1, out: expect.stringMatching(/^identical: /m) })
+  })
+
+  test('has a simulation whose printed command gives the same plan and history', () =>
+    expectRepeat(runNamed('blind-v5-11'), join(cwd, 'blind-v5-11'), typedThere))
+
+  test('has a real run, for which check exits with 0', async () => {
+    expect(await command('check', runNamed('v5-plain-12'))).toMatchObject({ code: 0 })
+  })
+
+  test('has a saved reproducer, which save writes again and verify sees fail', async () => {
+    expect(await command('save', staleRead, 'again.yaml')).toMatchObject({ code: 0 })
+    const { plan, finding } = readReproducer(join(project, 'stale-read.yaml'))
+    expect(readReproducer(join(project, 'again.yaml'))).toMatchObject({ plan, finding })
+    const { code, out } = await command('verify', 'stale-read.yaml', '--jobs', '1')
+    expect([code, out]).toEqual([1, expect.stringContaining(`still failing: ${staleRead}`)])
+  })
+})
+
+describe.each(archives.slice(archives.indexOf('b6601e8')))('programs for %s', (release) => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
     readFileSync(join(released, `surface-${release}.json`), 'utf8'),
   )
@@ -433,7 +463,7 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b'])(
+test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e'])(
   'a program written for %s, which also calls run, gets the same results',
   { tags: ['slow'] },
   async (release) => {
@@ -479,6 +509,16 @@ describe.each([
     finding: 'raft/illegal/',
     valid: '20261229-145116-append-raft-kv-blind-v4-11',
     illegal: '20261229-143904-register-raft-try-6',
+  },
+  {
+    release: '70bc53e',
+    file: 'shapes-70bc53e.json',
+    bug: 'Stale read',
+    differs: 'name',
+    campaign: '20261230T125205',
+    finding: 'store/runaway/',
+    valid: '20261230-125302-append-raft-kv-blind-v5-11',
+    illegal: '20261230-134614-register-raft-try-109',
   },
 ])(
   'other programs for $release find',
