@@ -66,8 +66,14 @@ export class Part {
   readonly asked = new Set<NodeId>()
   /** The node has asked for votes, perhaps before a wipe. */
   hasCampaigned = false
-  /** It asked a node again although it had a majority. */
+  /** When the replies of a majority had reached it. */
+  majorityUs: number | undefined
+  /** Exists once it has asked for votes after that: the voters whose reply has reached it since. */
+  secondGrants: Set<NodeId> | undefined
+  /** One of these requests went to a node that it had asked before. */
   hasAskedAgain = false
+  /** Its vote request was the first message of the term, and followed a known term that it had not won. */
+  hasOpened = false
   hasPreVoted = false
   /** It has accepted an append. */
   hasFollowed = false
@@ -95,6 +101,8 @@ export class Term {
   leader: Leader | undefined
   /** A wipe may have deleted a vote, so the term may get a second leader. */
   hasLostVote = false
+  /** A vote request or a reply has named the term. */
+  isShown = false
 
   constructor(term: number) {
     this.election = new Election(term)

@@ -116,6 +116,10 @@ export class Followers {
     const term = this.#cluster.term(termOf(reply))
     this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
     this.#cluster.habits.refusesWithOwnTerm ||= (reply.fields.term ?? none) > (reply.request?.fields.term ?? Number.NaN)
+    if (reply.isYes && termOf(reply) === undefined) {
+      const doubt = { why: 'some replies to appends named neither their term nor their request' }
+      this.#cluster.assumptions.weaken('undated', ['term-went-back', ...needing('acknowledgements')], doubt)
+    }
     if (term === undefined) return
     if (reply.isYes === undefined && (reply.fields.success ?? reply.fields.match) !== undefined) {
       const doubt = { why: 'some replies to appends had no clear answer', fix: { roles: ['success'] } } as const
@@ -316,9 +320,9 @@ function isCompacted(index: number, { fields, wire }: RaftMessage, knownCommit: 
 
 /** Whether an unread value of a reply is that of exactly one request, so that the leader may pair them. */
 function echoesId(reply: RaftMessage, appends: readonly RaftMessage[]): boolean {
-  const has = ({ fields }: RaftMessage, id: unknown): boolean => fields.unread.some(({ value }) => value === id)
-  const ids = reply.fields.unread.filter(({ value }) => value !== reply.wire.from && value !== reply.wire.to)
-  return ids.some(({ value }) => appends.filter((append) => has(append, value)).length === 1)
+  const valuesOf = ({ fields }: RaftMessage) => [...fields.callIds, ...fields.unread.map(({ value }) => value)]
+  const ids = valuesOf(reply).filter((value) => value !== reply.wire.from && value !== reply.wire.to)
+  return ids.some((id) => appends.filter((append) => valuesOf(append).includes(id)).length === 1)
 }
 
 function previousOf({ fields: { prevIndex, prevTerm } }: RaftMessage): Position | undefined {

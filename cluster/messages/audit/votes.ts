@@ -1,8 +1,9 @@
 /** The rules of terms and votes. Raft 5.1, 5.2 and 5.4.1. */
 
 import type { NodeId } from '../../interfaces/system.ts'
+import { datedUs } from '../../interfaces/wire.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
+import { type Cluster, isPromise, none, type Part, pushRecent, type Term, termOf } from './cluster.ts'
 import { needing } from './doubts/assumptions.ts'
 import { isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
@@ -48,6 +49,7 @@ export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term
   const { habits } = cluster
   const [part, number] = [term.of(from), term.election.term]
   cluster.members.voted(from)
+  habits.hasLastTerm ||= request.fields.lastTerm !== undefined
   habits.hasLastIndex ||= request.fields.lastIndex !== undefined
   habits.lacksLastIndex ||= request.fields.lastIndex === undefined && Boolean(request.fields.lastTerm)
   if (request.kind === 'pre-vote') {
@@ -58,11 +60,16 @@ export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term
     const isBehind = cluster.terms.get(number - 1)?.parts.get(from)?.hasPreVoted === true
     if (part.candidacy === undefined && part.hasPreVoted !== isBehind)
       habits[isBehind ? 'preVotesBehind' : 'preVotesAhead']++
+    if (part.candidacy === undefined) part.hasOpened = opensTerm(cluster, from, term)
     part.candidacy ??= request
     part.hasCampaigned = true
-    part.hasAskedAgain ||= part.asked.has(to) && mayHaveWon(cluster, from, term)
+    if (followsMajority(request, part)) {
+      part.secondGrants ??= new Set()
+      part.hasAskedAgain ||= part.asked.has(to)
+    }
     habits.asksAgain ||= part.hasAskedAgain
     part.asked.add(to)
+    term.isShown = true
     cluster.node(from).campaigned = Math.max(cluster.node(from).campaigned, number)
   }
   checkTerm(cluster, request)
@@ -115,6 +122,14 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   const mayBePre = reply.request === undefined && habits.hasPreVotes && !habits.marksPreVoteReplies
   const term = cluster.term(termOf(reply))
   const request = reply.request ?? term?.of(from).voteRequests.get(to)
+  if (term) term.isShown = true
+  habits.hasGrantTerms ||= reply.isYes === true && termOf(reply) !== undefined
+  // A bare `success` is trusted only after it has been `false`, so the votes before that were not counted.
+  habits.hasDoubtedGrants ||= reply.isYes === undefined && reply.fields.success === true
+  if (habits.hasDoubtedGrants && reply.isYes && reply.request && reply.fields.granted === undefined) {
+    const doubt = { why: 'the first replies to votes had no clear answer', fix: { roles: ['success'] } } as const
+    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], doubt)
+  }
   if (reply.isYes !== false && (mayBePre || reply.isYes === undefined) && reply.fields.term !== undefined) {
     const doubt = mayBePre
       ? ({ why: 'the replies to votes and to pre-votes look alike', fix: { roles: ['isPre'] } } as const)
@@ -153,7 +168,11 @@ function checkCandidateLog(cluster: Cluster, vote: { request: RaftMessage; reply
 export function grantDelivered(cluster: Cluster, reply: RaftMessage): void {
   const { from, to } = reply.wire
   const term = cluster.term(termOf(reply) ?? cluster.node(to).campaigned)
-  term?.of(to).grants.set(from, reply)
+  if (term === undefined) return
+  const part = term.of(to)
+  part.grants.set(from, reply)
+  part.secondGrants?.add(from)
+  if (part.majorityUs === undefined && areMajority(cluster, to, term, part.grants)) part.majorityUs = reply.deliveredUs
 }
 
 export function refusalDelivered(cluster: Cluster, reply: RaftMessage): void {
@@ -169,7 +188,7 @@ export function refusalDelivered(cluster: Cluster, reply: RaftMessage): void {
 export function elected(cluster: Cluster, first: RaftMessage, term: Term): void {
   const { from } = first.wire
   const number = term.election.term
-  const { candidacy, grants, hasAskedAgain, refusal } = term.of(from)
+  const { candidacy, grants, refusal } = term.of(from)
   const before = cluster.terms.get(number - 1)
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
   const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]
@@ -185,17 +204,37 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   } else if (candidacy !== undefined) {
     const refused = broken && refusal && { ...broken, sentence: `${broken.sentence}. ${refusal.wire.from} had refused` }
     cluster.suspect(refused ?? broken, [candidacy, ...grants.values(), ...(refusal ? [refusal] : []), first])
-    const hadMajority = before && earlier?.candidacy && mayHaveWon(cluster, from, before)
-    cluster.habits[hasAskedAgain || hadMajority ? 'doubleRounds' : 'singleRounds']++
+    const { hasAskedAgain, secondGrants = new Set() } = term.of(from)
+    const isDouble =
+      (hasAskedAgain && areMajority(cluster, from, term, secondGrants)) ||
+      (earlier?.candidacy !== undefined && !earlier.hasOpened && followsMajority(candidacy, earlier))
+    cluster.habits[isDouble ? 'doubleRounds' : 'singleRounds']++
   }
   const conflict = term.election.voted(from, from, first)
   if (conflict)
     cluster.suspect({ ...conflict, sentence: `${conflict.sentence}, which it led` }, [conflict.earlier, first])
 }
 
-function mayHaveWon(cluster: Cluster, candidate: NodeId, term: Term): boolean {
-  const supporters = [candidate, ...term.of(candidate).grants.keys()]
-  return cluster.members.heldBy(candidate, term.election.term).mayBeMajority(supporters)
+/**
+ * With pre-votes, a candidate makes its real requests after the replies of a majority have reached it. Without them, a
+ * stall can give it two majorities too: it times out in term 4, asks in term 5, and then receives the votes of both terms.
+ */
+function followsMajority(request: RaftMessage, { majorityUs = Number.POSITIVE_INFINITY }: Part): boolean {
+  return datedUs(request.wire) >= majorityUs
+}
+
+/**
+ * A pre-vote may name the current term of its sender. That is the initial term, or one that an earlier message has shown,
+ * or one that the sender entered after a majority of pre-votes. A request that opens any other term is no such pre-vote.
+ */
+function opensTerm(cluster: Cluster, candidate: NodeId, term: Term): boolean {
+  const before = cluster.terms.get(term.election.term - 1)
+  const hasWon = before?.leader?.node !== candidate && before?.parts.get(candidate)?.majorityUs !== undefined
+  return before !== undefined && !hasWon && !term.isShown
+}
+
+function areMajority(cluster: Cluster, candidate: NodeId, term: Term, voters: { keys(): Iterable<NodeId> }): boolean {
+  return cluster.members.heldBy(candidate, term.election.term).mayBeMajority([candidate, ...voters.keys()])
 }
 
 /** An encoding may omit an index 0. Without a term, the request may have no position at all. */

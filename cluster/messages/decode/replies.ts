@@ -20,6 +20,8 @@ interface OpenRequest {
   readonly message: WireMessage
   readonly connection: object
   readonly bytes: number
+  /** The number of open requests with this id on the connection, once there have been several. No reply tells them apart. */
+  readonly sharers?: number
 }
 
 /** Beyond these limits, the oldest requests are forgotten. Each counts as at least a kilobyte. */
@@ -43,7 +45,9 @@ export class OpenRequests {
     const key = `${link} ${id}`
     this.#latest.set(link, request.message)
     const others = (this.#byId.get(key) ?? []).filter(({ message }) => message !== request.message)
-    this.#set(key, [...others, request].slice(-requestsPerIdAtMost))
+    const twin = others.find(({ connection }) => connection === request.connection)
+    const added = twin ? { ...request, sharers: (twin.sharers ?? 1) + 1 } : request
+    this.#set(key, [...others.filter((other) => other !== twin), added].slice(-requestsPerIdAtMost))
     if (this.#bytes <= bytesAtMost) return
     for (const oldest of this.#byId.keys()) {
       this.#set(oldest, [])
@@ -60,7 +64,7 @@ export class OpenRequests {
     const link = `${reply.to} ${reply.from}`
     const isEcho = !mayBeCounter || this.#skips >= manySkips
     this.#hasCounters ||= !isEcho && !this.#byId.has(`${link} ${replyTo}`)
-    const request = this.#takeOnly(`${link} ${replyTo}`, connection)
+    const request = this.#takeOnly(`${link} ${replyTo}`, connection, isEcho)
     if (request === undefined || isEcho) return request && { request, isGuessed: false }
     if (this.#hasCounters) return undefined
     const number = Number(String(replyTo).replace(/^\D*/, ''))
@@ -69,17 +73,20 @@ export class OpenRequests {
     return { request, isGuessed: this.#latest.get(link) !== request }
   }
 
-  /** Ids often start again on each connection, so requests on the reply's own connection come first. */
-  #takeOnly(key: string, connection: object): WireMessage | undefined {
+  /**
+   * Ids often start again on each connection, so requests on the reply's own connection come first. A client may also give
+   * all requests the same id. It pairs again once each of them has got a reply.
+   */
+  #takeOnly(key: string, connection: object, isEcho: boolean): WireMessage | undefined {
     const all = this.#byId.get(key) ?? []
     const own = all.filter((request) => request.connection === connection)
     const [found, second] = own.length > 0 ? own : all
     if (found === undefined || second !== undefined) return undefined
-    this.#set(
-      key,
-      all.filter((request) => request !== found),
-    )
-    return found.message
+    const { sharers } = found
+    if (sharers !== undefined && (!isEcho || own.length === 0)) return undefined
+    const remaining = sharers !== undefined && sharers > 1 ? [{ ...found, sharers: sharers - 1 }] : []
+    this.#set(key, [...all.filter((request) => request !== found), ...remaining])
+    return sharers === undefined ? found.message : undefined
   }
 
   #set(key: string, requests: OpenRequest[]): void {
@@ -110,7 +117,12 @@ export function idsIn(body: unknown): Ids {
   }
   if (id === undefined) return {}
   if (!looksLikeReply(body)) return { id }
-  return { replyTo: id, mayBeCounter: !('jsonrpc' in body) && /^\D*\d+$/.test(String(id)) }
+  return { replyTo: id, mayBeCounter: !isJsonRpc(body) && /^\D*\d+$/.test(String(id)) }
+}
+
+/** Version 1.0, which Go's net/rpc/jsonrpc uses, has no field `jsonrpc`. */
+export function isJsonRpc(body: object): boolean {
+  return 'jsonrpc' in body || ('method' in body && 'params' in body) || ('result' in body && 'error' in body)
 }
 
 function looksLikeReply(body: Readonly<Record<string, unknown>>, depth = 0): boolean {

@@ -207,6 +207,18 @@ test.each<[string, [string, object][], (number | undefined)[]]>([
     [undefined, undefined, undefined, undefined],
   ],
   [
+    'one id for all requests, of which two overlap',
+    [
+      ['n1 a', { id: 1, method: 'a', params: [] }],
+      ['n1 a', { id: 1, method: 'b', params: [] }],
+      ['n2 a', { id: 1, result: 1, error: null }],
+      ['n2 a', { id: 1, result: 2, error: null }],
+      ['n1 a', { id: 1, method: 'c', params: [] }],
+      ['n2 a', { id: 1, result: 3, error: null }],
+    ],
+    [undefined, undefined, undefined, undefined, undefined, 4],
+  ],
+  [
     'a batch of JSON-RPC',
     [
       ['n1 a', [1, 2].map((id) => ({ jsonrpc: '2.0', id, params: { term: 1, prevIndex: id } }))],

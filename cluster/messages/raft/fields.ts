@@ -1,6 +1,7 @@
 /** Finds the fields of Raft in a message, in any envelope. It also reports what it could not read, or read in two ways. */
 import { isSecretName } from '../../base/secrets.ts'
 import type { FieldRole, RaftMapping } from '../../interfaces/audit-settings.ts'
+import { isJsonRpc } from '../decode/replies.ts'
 import { plain, Roles, valueAs, wholeNumber } from './roles.ts'
 
 /** The fields of one message. `type` has a line for each field that names its kind. */
@@ -35,7 +36,9 @@ export interface Fields {
   mayRefuse: boolean
   /** The path of a term or an index such as `"1a"`, which shows that `"20"` is not twenty. */
   hexadecimal: string | undefined
-  /** The first fields without a role. */
+  /** The values that identify or date the call, such as the `id` of JSON-RPC. They say nothing about Raft. */
+  callIds: readonly unknown[]
+  /** The first other fields without a role. */
   readonly unread: Unread[]
   /** The number of objects that have a term together with a position, entries or an answer. */
   messageCount: number
@@ -54,6 +57,7 @@ export interface Path {
   readonly text: string
   readonly isGiven: boolean
   readonly mentionsCommit: boolean
+  readonly namesCall: boolean
   readonly envelope: string
   readonly children: Map<string, Path>
   /** A guess is withdrawn once a message also has the field that the definition names. */
@@ -73,6 +77,9 @@ export const argumentLists = /^(params|args|arguments)$/i
 
 const contentRoles = new Set<FieldRole | undefined>(['lastTerm', 'granted', 'prevIndex', 'entries', 'success', 'match'])
 const refusals = /^(no$|not|reject|den|refus|fail|mismatch|conflict|stale)/i
+const ofCalls =
+  /^((correlation|corr|request|req|rpc|call|msg|message|trace|span)id|inreplyto|responseto|replytoid|traceparent|nonce|sentat)$/
+const noIds: readonly unknown[] = []
 const maxDepth = 8
 const maxScalars = 32
 /** Keys may be the user's data, so the number of remembered paths is limited. */
@@ -98,6 +105,8 @@ export class FieldFinder {
     this.found.length = 0
     if (this.rivals.length > 0) this.rivals.length = 0
     if (typeof body === 'object' && body !== null) this.#visit(body, this.#root, fields)
+    // A response may be only `true` or `false`.
+    else if (typeof body === 'boolean') this.#visit({ success: body }, this.#root, fields)
     else if (body !== undefined) leaveUnread(this.#root, body, fields)
     return fields
   }
@@ -128,6 +137,10 @@ export class FieldFinder {
         if (path.role === 'term') term = { path, value }
         // An envelope may have its own `ok`.
         hasContent ||= contentRoles.has(path.role) && key !== 'ok'
+        continue
+      }
+      if (typeof value !== 'object' && (path.namesCall || (key === 'id' && isJsonRpc(object)))) {
+        fields.callIds = [...fields.callIds, value]
         continue
       }
       const before = this.found.length
@@ -183,11 +196,26 @@ export class FieldFinder {
     const { role, isGiven = false } = this.#roles.of(names) ?? {}
     const envelope = parent?.text ?? ''
     const text = envelope === '' ? key : `${envelope}.${key}`
-    const mentionsCommit = /commit/i.test(key)
-    const path: Path = { names, text, role, isGiven, mentionsCommit, envelope, isUsed: false, children: new Map() }
+    const [mentionsCommit, namesCall] = [/commit/i.test(key), isCallId(key)]
+    const path: Path = {
+      names,
+      text,
+      role,
+      isGiven,
+      mentionsCommit,
+      namesCall,
+      envelope,
+      isUsed: false,
+      children: new Map(),
+    }
     if (this.#paths++ < maxPaths) parent?.children.set(key, path)
     return path
   }
+}
+
+/** Whether a field, a header or a parameter has a name such as `requestId` or `X-Trace-Id`. */
+export function isCallId(name: string): boolean {
+  return ofCalls.test(plain(name.replace(/^x-/i, '')))
 }
 
 /** Chooses between two fields with one role. `undefined` if either may be meant. */
@@ -267,6 +295,7 @@ export function noFields(): Fields {
     otherNumber: none,
     mayRefuse: false,
     hexadecimal: none,
+    callIds: noIds,
     unread: [],
     messageCount: 0,
   }

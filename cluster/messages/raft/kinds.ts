@@ -8,7 +8,7 @@ export function topicOf({ topic, isGiven, isPre }: Label, fields: Fields): Topic
   const { commit, entries, granted, lastIndex, lastTerm, prevIndex, snapshotIndex, success, term } = fields
   if (isGiven || topic === 'other') return topic === 'other' ? undefined : topic
   if (term === undefined && !hasFlag(fields)) return undefined
-  if (topic === 'heartbeat' && prevIndex !== undefined && !hasFlag(fields)) return 'append'
+  if (topic === 'heartbeat' && (prevIndex !== undefined || entries?.length) && !hasFlag(fields)) return 'append'
   if (topic !== undefined) return topic
   const isAppend = prevIndex !== undefined || (entries !== undefined && commit !== undefined)
   const isVote =

@@ -9,6 +9,7 @@ import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
 import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
 import { type Label, Labels, type Topic } from './labels.ts'
 import { LibraryReader } from './libraries.ts'
+import { PlainRequests } from './plain-requests.ts'
 import { Roles, rolesOfKind } from './roles.ts'
 import { TermPosition } from './term-position.ts'
 
@@ -76,6 +77,7 @@ export class RaftReader {
   readonly #finder: FieldFinder
   readonly #labels: Labels
   readonly #libraries = new LibraryReader()
+  readonly #plainRequests = new PlainRequests()
   readonly #read = new MessageMap<RaftMessage>()
   readonly #seen = new Map<MessageKind, Seen>()
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }
@@ -139,8 +141,9 @@ export class RaftReader {
 
   #interpret(wire: WireMessage, paired: RaftMessage | undefined): RaftMessage {
     const fields = this.#finder.fieldsOf(wire.body)
-    const label = this.#labels.of(wire.path, fields.type ?? eventOf(wire.body), fields.envelope)
-    const request = paired && this.#answers(wire, paired, label, fields) ? paired : undefined
+    const own = this.#labels.of(wire.path, fields.type ?? eventOf(wire.body), fields.envelope)
+    const request = paired && this.#answers(wire, paired, own, fields) ? paired : undefined
+    const label = paired ? own : this.#plainRequests.labelOf(wire, own, fields)
     const topic = request ? requestTopics[request.kind] : topicOf(label, fields)
     const isReceipt = request && topic && this.#replies[topic].areSeparate && !label.topic && isBare(fields)
     const kind = topic === undefined || isReceipt ? 'other' : kindOf(topic, label, fields, request)

@@ -110,6 +110,10 @@ export class Habits {
   beginsTwice = false
   hasAppends = false
   hasGrants = false
+  /** A granted vote had a term or a request. */
+  hasGrantTerms = false
+  /** A reply to a vote request had a `success` that may have been a receipt. */
+  hasDoubtedGrants = false
   /** A candidate asked a node again although it had a majority. */
   asksAgain = false
   hasPreVotes = false
@@ -133,6 +137,7 @@ export class Habits {
   /** A vote request had an index, and one named the term of an entry without an index. */
   hasLastIndex = false
   lacksLastIndex = false
+  hasLastTerm = false
   /** A refusal had a higher term than its request. Other stores repeat the term of the request. */
   refusesWithOwnTerm = false
   /** A new leader continued its log at the last position of its vote request. */
@@ -221,10 +226,12 @@ export class Assumptions {
         return unless(habits.hasAppends, 'no append was recognized', 'prevIndex', 'prevTerm', 'entries')
       case 'real-votes':
         // Late replies make some elections look double, and a transfer or the first election may skip the pre-vote.
-        return unless(
-          (habits.doubleRounds === 0 && !habits.asksAgain) || habits.doubleRounds < habits.singleRounds,
-          'candidates collect two majorities, so some vote requests seem to be pre-votes',
-          'isPre',
+        return (
+          unless(
+            (habits.doubleRounds === 0 && !habits.asksAgain) || habits.doubleRounds < habits.singleRounds,
+            'candidates collect two majorities, so some vote requests seem to be pre-votes',
+            'isPre',
+          ) ?? unless(habits.hasGrantTerms || !habits.hasGrants, 'no granted vote named its term or its request')
         )
       case 'grants':
         return unless(habits.hasGrants, 'no granted vote was recognized', 'granted')
@@ -239,7 +246,9 @@ export class Assumptions {
       case 'last-position':
         return unless(
           habits.agreesOnLast && (habits.hasLastIndex || !habits.lacksLastIndex),
-          'no leader continued its log at the last position of its vote request',
+          habits.hasLastTerm
+            ? 'no leader continued its log at the last position of its vote request'
+            : 'no last entry was recognized in the vote requests',
           'lastIndex',
           'lastTerm',
         )

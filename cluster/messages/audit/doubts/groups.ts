@@ -7,6 +7,7 @@
  */
 
 import type { NodeId } from '../../../interfaces/system.ts'
+import { isCallId } from '../../../messages/raft/fields.ts'
 import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
 
 interface Sample {
@@ -145,7 +146,7 @@ function marksOf({ fields, wire }: RaftMessage): Map<string, string> {
   const prefix = `${fields.envelope}.`
   for (const { path, shape, value } of fields.unread) {
     const name = path.startsWith(prefix) ? `inner field ${path.slice(prefix.length)}` : `field ${path}`
-    if (shape !== 'data' && typeof value !== 'object' && !/term$|commit/i.test(path))
+    if (shape !== 'data' && typeof value !== 'object' && !/term$|commit|timestamp$/i.test(path))
       add(`the ${name}`, String(value).slice(0, 100))
   }
   const [path = '', query] = wire.path?.split('?') ?? []
@@ -153,8 +154,8 @@ function marksOf({ fields, wire }: RaftMessage): Map<string, string> {
   addParts('the path', path)
   addParts('the type', fields.type ?? '')
   addParts('the envelope', fields.envelope)
-  for (const [name, value] of new URLSearchParams(query)) add(`the parameter ${name}`, value)
+  for (const [name, value] of new URLSearchParams(query)) if (!isCallId(name)) add(`the parameter ${name}`, value)
   for (const [, name = '', value = ''] of wire.headers?.matchAll(/^([\w-]+): *(.*)/gm) ?? [])
-    if (!usualHeaders.test(name)) add(`the header ${name.toLowerCase()}`, value)
+    if (!usualHeaders.test(name) && !isCallId(name)) add(`the header ${name.toLowerCase()}`, value)
   return marks
 }
