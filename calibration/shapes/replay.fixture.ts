@@ -1,6 +1,7 @@
 /** Sends recorded messages as bytes of another shape through the decoder, and audits them. */
 import assert from 'node:assert/strict'
 import { seededRandom } from '../../cluster/base/random.ts'
+import type { AuditSettings } from '../../cluster/interfaces/audit-settings.ts'
 import type { TappedConnection } from '../../cluster/interfaces/wire.ts'
 import { MessageAudit, type MessageAuditResult } from '../../cluster/messages/audit/audit.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
@@ -58,8 +59,8 @@ export function drawShape(seed: number): Shape {
 }
 
 /** Several recordings are several groups on the same nodes. */
-export function audited(recordings: readonly Recording[], shape: Shape): MessageAuditResult {
-  const audit = new MessageAudit()
+export function audited(recordings: readonly Recording[], shape: Shape, settings?: AuditSettings): MessageAuditResult {
+  const audit = new MessageAudit(settings)
   const tap = decodingTap(audit)
   const steps = recordings.flatMap(({ events }) =>
     events.map((event) => ({ timeUs: event.timeUs, run: () => audit.observe(event) })),

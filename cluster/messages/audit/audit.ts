@@ -16,6 +16,8 @@ import { datedUs, type Gap, type WireListener, type WireMessage } from '../../in
 import { typeOfEntry } from '../../messages/raft/facts.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../messages/raft/roles.ts'
+import { Adviser } from './advice/adviser.ts'
+import { Samples } from './advice/samples.ts'
 import { Cluster, none, type Suspicion, termOf } from './cluster.ts'
 import { type Assumption, assumptionsOf, rolesOf } from './doubts/assumptions.ts'
 import { type BlindSpot, blindness, blindSpots, uncertainty } from './doubts/blind-spots.ts'
@@ -70,6 +72,7 @@ export class MessageAudit implements WireListener {
   readonly #listeners: OnSuspicion[] = []
   readonly #understanding: Understanding
   readonly #events: Events
+  readonly #samples = new Samples()
   /** Why the first messages that are missing were not decoded, as a clause. */
   #gapDetail: string | undefined
   /** The highest index of an entry that changes the members. */
@@ -110,6 +113,7 @@ export class MessageAudit implements WireListener {
     this.#events.reach(wire.sentUs)
     const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
+    if (!wire.library) this.#samples.sent(message)
     // A message from before a wipe does not bind the new node. Its delivery still excuses its receiver.
     if (cluster.node(wire.from).isFromBeforeWipe(message)) return
     cluster.hints.sent(message, cluster.members.isSettled(wire.from))
@@ -176,10 +180,14 @@ export class MessageAudit implements WireListener {
     const messages = kinds.reduce((sum, { count }) => sum + count, 0)
     const understood = messages - (kinds.find(({ kind }) => kind === 'other')?.count ?? 0)
     const checked = messageRules.filter((rule) => !this.#settings.skip?.includes(rule))
+    const adviser = new Adviser(this.#settings, this.reader, this.#samples.all())
     const spots =
       understood > 0
-        ? [...blindSpots(assumptions, checked, this.reader), ...uncertainty(assumptions, checked, members.uncertain)]
-        : [blindness(checked, this.reader, this.#gapDetail)]
+        ? [
+            ...blindSpots(assumptions, checked, this.reader, adviser),
+            ...uncertainty(assumptions, checked, members.uncertain),
+          ]
+        : [blindness(checked, this.reader, adviser, this.#gapDetail)]
     const switchedOff = spots.map((spot) => ({
       ...spot,
       ...(spot.fromUs !== undefined && { fromUs: spot.fromUs - startUs }),

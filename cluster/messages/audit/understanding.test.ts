@@ -31,7 +31,7 @@ test.each<[string, unknown]>([
 test.each<[string, (s: Script) => unknown]>([
   [
     '{ fields: { snapshotIndex: snap_idx, snapshotTerm: snap_term } }',
-    (s) => tell(s, { term: 1, snap_idx: 12, snap_term: 1 }, { path: '/snapshot' }),
+    (s) => [tell(s, { term: 1, snap_idx: 12, snap_term: 1 }, { path: '/snapshot' }), tell(s, append)],
   ],
   ['{ kinds: { other: "gossip" } }', (s) => tell(s, { type: 'gossip', term: 1 })],
   ['{ kinds: { append: "append" } }', (s) => tell(s, { ...append, type: 'append', load: { cpu: 1 } })],

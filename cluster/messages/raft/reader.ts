@@ -36,8 +36,8 @@ export interface KindSummary {
   readonly kind: MessageKind
   readonly count: number
   readonly fields: Readonly<Partial<Record<FieldRole, string>>>
-  /** The first fields without a role, each with a value. */
-  readonly unread: ReadonlyMap<string, unknown>
+  /** A field without a role was a number. */
+  readonly hasNumbers: boolean
   readonly example: WireMessage
 }
 
@@ -53,7 +53,7 @@ interface Seen {
   count: number
   example: WireMessage
   readonly paths: Set<Path>
-  readonly unread: Map<string, unknown>
+  hasNumbers: boolean
 }
 
 const requestTopics: Partial<Record<MessageKind, Topic>> = {
@@ -71,7 +71,6 @@ const replyKinds = {
 } as const
 const noTerms: readonly number[] = []
 const usualRoles = new Roles()
-const maxUnread = 16
 
 export class RaftReader {
   readonly #finder: FieldFinder
@@ -118,11 +117,11 @@ export class RaftReader {
   summary(): KindSummary[] {
     const position = this.termPosition?.isFound ? String(this.termPosition.position) : undefined
     const { entryTermName = position } = this.#finder
-    return [...this.#seen].map(([kind, { count, example, paths, unread }]) => {
+    return [...this.#seen].map(([kind, { count, example, paths, hasNumbers }]) => {
       const found = [...paths].flatMap((path) => (path.role === undefined ? [] : [[roleIn(kind, path), path.text]]))
       const ofEntries = kind === 'append' && entryTermName !== undefined && { entryTerm: entryTermName }
       const fields = { ...Object.fromEntries(found), ...ofEntries, ...this.#libraries.paths.get(kind) }
-      return { kind, count, example, unread, fields }
+      return { kind, count, example, hasNumbers, fields }
     })
   }
 
@@ -237,22 +236,14 @@ export class RaftReader {
   }
 
   #count({ kind, fields, wire, isOpaque }: RaftMessage): void {
-    const seen = this.#seen.get(kind) ?? { count: 0, example: wire, paths: new Set(), unread: new Map() }
+    const seen = this.#seen.get(kind) ?? { count: 0, example: wire, paths: new Set(), hasNumbers: false }
     if (seen.count++ === 0) this.#seen.set(kind, seen)
     // The most telling example has the most fields, or may matter although it was not understood.
     const pathsBefore = seen.paths.size
     if (kind !== 'other' && !wire.library) for (const path of this.#finder.found) seen.paths.add(path)
-    if (seen.count <= 1_000 && seen.unread.size < maxUnread)
-      for (const { path, value } of withoutStoredKeys(fields.unread))
-        if (seen.unread.size < maxUnread) seen.unread.set(path, value)
+    seen.hasNumbers ||= fields.otherNumber !== undefined
     if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire
   }
-}
-
-/** A snapshot may hold the store's data as an object. The keys of a test show which one that is. */
-function withoutStoredKeys(unread: Fields['unread']): Fields['unread'] {
-  const maps = unread.flatMap(({ path }) => /^(.+?\.)(k\d+(\.|$)|faultline-|recovery-probe)/.exec(path)?.[1] ?? [])
-  return unread.filter(({ path }) => !maps.some((map) => path.startsWith(map)))
 }
 
 /** hashicorp/raft has `LastLogIndex` in snapshots and in vote requests. Naming it for the first leaves it to the second too. */

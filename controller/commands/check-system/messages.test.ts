@@ -22,7 +22,7 @@ test('with the protocol, the mapping is shown, and so is what is missing in it',
   expect(mapping?.text).toMatch(/^3 of 3 messages.*\n +vote +1 +term, lastIndex: lastLogIndex, lastTerm: lastLogTerm\n/)
   expect(problems).toContainEqual({
     works: false,
-    text: expect.stringContaining('`audit: { fields: { success: FIELD, prevIndex: before, prevTerm: FIELD } }`'),
+    text: expect.stringContaining('a field for prevIndex or prevTerm, name it in `audit.fields`'),
   })
 })
 
@@ -40,7 +40,7 @@ test('gRPC without its schema gets the line that names it', () => {
   s.send('n1', 'n2', undefined, { path: '/Raft/Vote' })
   expect(judgeMessages(s.audit, {})).toEqual([{ works: false, text: expect.stringMatching(/use gRPC.* proto: FILE/) }])
   expect(judgeMessages(s.audit, { protocol: 'raft' })).toEqual([
-    { works: false, text: expect.stringMatching(/^the audit .* any rule, .*`messages: \{ proto: FILE.proto \}`$/) },
+    { works: false, text: expect.stringMatching(/^the audit .* any rule, .*\.proto file .*`messages\.proto`/) },
   ])
 })
 
@@ -96,6 +96,6 @@ test.each(['port', 'reply_port', 'responsePort'])('the field %s is never propose
   s.answer(s.ask('n1', 'n2', 1, '0/0'))
   s.send('n1', 'n2', { term: 1, [name]: 8001, entries: [{ term: 1 }] }, { path: '/append' })
   const [, ...problems] = judgeMessages(s.audit, { protocol: 'raft' })
-  expect(problems.map(({ text }) => text).join()).toContain('prevIndex: FIELD')
+  expect(problems.map(({ text }) => text).join()).toContain('a field for prevIndex')
   expect(problems.map(({ text }) => text).join()).not.toContain(`: ${name}`)
 })

@@ -1,12 +1,10 @@
 /** The step of `check-system` that shows how the messages between the nodes were read, or suggests `protocol: raft`. */
 
-import { masked } from '../../../cluster/base/secrets.ts'
 import { advice } from '../../../cluster/definitions/clients/advice.ts'
-import { type AuditSettings, messageKinds } from '../../../cluster/interfaces/audit-settings.ts'
+import { messageKinds } from '../../../cluster/interfaces/audit-settings.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
-import type { MessageAudit, MessageAuditResult } from '../../../cluster/messages/audit/audit.ts'
-import { auditLine, withProposals } from '../../../cluster/messages/audit/doubts/audit-line.ts'
+import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
 import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
@@ -41,7 +39,7 @@ export function judgeMessages(
   if (kind.audit === false) return []
   const own = ownBlindSpots(audit, events)
   const switchedOff = result.switchedOff.filter(({ why }) => !own.includes(why))
-  const texts = withOneLine({ ...result, switchedOff }, kind.audit ?? {})
+  const texts = auditNotes({ ...result, switchedOff })
   const notes = texts.map((text) => ({ works: false, text: visible(text) }))
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
@@ -56,22 +54,6 @@ export function judgeMessages(
       works: false,
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,
     })),
-  ]
-}
-
-/** A definition has only one field `audit`. If several notes or the definition have a part of it, a last note joins them. */
-function withOneLine(result: MessageAuditResult, settings: AuditSettings): string[] {
-  const proposals = result.switchedOff.flatMap(({ mapping }) => mapping ?? [])
-  const isJoined = proposals.length > (Object.keys(settings).length > 0 ? 0 : 1)
-  if (!isJoined) return auditNotes(result)
-  const switchedOff = result.switchedOff.map(({ advice, ...spot }) => {
-    const line = spot.mapping && auditLine(spot.mapping)
-    return { ...spot, ...(advice && { advice: line ? advice.replace(line, 'the line below') : advice }) }
-  })
-  const line = masked(auditLine(withProposals(settings, proposals)))
-  return [
-    ...auditNotes({ ...result, switchedOff }),
-    `a definition has only one \`audit\`, so this line has all its settings. Remove those that do not apply: ${line}`,
   ]
 }
 

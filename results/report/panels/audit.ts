@@ -9,7 +9,7 @@ import { type Html, html } from '../wording/html.ts'
 type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
 
 const inMemory =
-  'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition.'
+  'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition, or `durable: false` to the `audit` that it has.'
 
 interface Entry {
   /** Absent if the headline of the report has the sentence. */

@@ -5,7 +5,7 @@ import { auditNotes, coverageOf } from './message-notes.ts'
 test('a note gives the reason and the remedy before the rules', () => {
   const { audit } = Object.assign(new Script(), { entryOf: () => ['x'] }).begin()
   expect(auditNotes(audit.result())).toEqual([
-    expect.stringMatching(/^[^-]* no entry had a term\. [^-]*entryTerm: POSITION[^-]* vote-for-stale-log, /),
+    expect.stringMatching(/^[^-]* no entry had a term\. [^-]*audit\.fields\.entryTerm[^-]* vote-for-stale-log, /),
   ])
 })
 

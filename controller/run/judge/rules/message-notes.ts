@@ -22,7 +22,16 @@ export function coverageOf({ mapping, messages, reached, understood, switchedOff
 /** The corrections of the definition that matched nothing, and the rules that were not checked in full. */
 export function auditNotes({ switchedOff, understood, unseenRoles }: MessageAuditResult): string[] {
   const unseen = unseenRoles.map((role) => `no message of Raft had the field that audit.fields.${role} names`)
-  return [...(understood > 0 ? unseen : []), ...switchedOff.map((spot) => textOf(spot, periodOf(spot)))]
+  const [line, again] = switchedOff.flatMap((spot) => spot.line ?? [])
+  const notes = switchedOff.map((spot) => textOf(spot, periodOf(spot)))
+  // Several notes quote the same line, so it is printed once.
+  const joined = again && [
+    ...notes.map((note) => note.replace(masked(again), 'the line below')),
+    masked(
+      `a definition has only one \`audit\`, so this line has all its settings. Remove those that do not apply: ${line}`,
+    ),
+  ]
+  return [...(understood > 0 ? unseen : []), ...(joined || notes)]
 }
 
 function periodOf({ fromUs = 0, toUs }: BlindSpot): string {

@@ -5,21 +5,33 @@ import type { AuditSettings, RaftMapping } from '../../../interfaces/audit-setti
 export function auditLine({ fields, kinds, ...others }: AuditSettings): string {
   const parts = [
     ...(fields ? [`fields: ${flow(fields, nameText)}`] : []),
-    ...(kinds ? [`kinds: ${flow(kinds, (label) => JSON.stringify(label))}`] : []),
+    ...(kinds ? [`kinds: ${flow(kinds, quoted)}`] : []),
     ...entriesOf(others, nameText),
   ]
   return `\`audit: { ${parts.join(', ')} }\``
 }
 
-/** Adds proposals to the settings of a definition. A kind collects its labels, and a field gets its last proposal. */
+/** Adds proposals to the settings of a definition. A kind collects its labels, and a role its names. */
 export function withProposals(settings: AuditSettings, proposals: readonly RaftMapping[]): AuditSettings {
   const all = [settings, ...proposals]
-  const fields = Object.fromEntries(all.flatMap((each) => Object.entries(each.fields ?? {})))
+  const byRole = Map.groupBy(
+    all.flatMap((each) => Object.entries(each.fields ?? {})),
+    ([role]) => role,
+  )
+  const fields = Object.fromEntries(
+    [...byRole].map(([role, entries]) => {
+      const names = [...new Set(entries.flatMap(([, given]) => given))]
+      return [role, names.includes(false) ? false : names.length === 1 ? names[0] : names]
+    }),
+  )
   const byKind = Map.groupBy(
     all.flatMap((each) => Object.entries(each.kinds ?? {})),
     ([kind]) => kind,
   )
-  const kinds = [...byKind].map(([kind, entries]) => [kind, [...new Set(entries.flatMap(([, labels]) => labels))]])
+  const kinds = [...byKind].map(([kind, entries]) => {
+    const labels = [...new Set(entries.flatMap(([, given]) => given))]
+    return [kind, labels.length === 1 ? labels[0] : labels]
+  })
   return {
     ...settings,
     ...(Object.keys(fields).length > 0 && { fields }),
@@ -39,6 +51,13 @@ function entriesOf(record: object, textOf: TextOf): string[] {
   )
 }
 
+/** YAML would read a name such as `null`, `false` or `1e3` as another type. */
 function nameText(value: unknown): string {
-  return /^[\w$][\w$.-]*$/.test(String(value)) ? String(value) : JSON.stringify(value)
+  const isPlain = /^(?!(true|false|null)$)[a-z_$][\w$.-]*$/i.test(String(value))
+  return typeof value === 'string' && isPlain ? value : quoted(value)
+}
+
+/** A backtick would end the line, and a terminal would change other characters. */
+function quoted(value: unknown): string {
+  return JSON.stringify(value).replace(/[^ -_a-~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
