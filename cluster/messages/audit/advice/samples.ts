@@ -1,4 +1,5 @@
 /** Keeps a bounded sample of the traffic, on which advice is tested before it is given. */
+import { unreadParts } from '../../../messages/raft/kinds.ts'
 import type { RaftMessage } from '../../../messages/raft/reader.ts'
 
 export interface Sample {
@@ -40,10 +41,13 @@ export class Samples {
       this.#waiting.delete(link)
     }
     const flags = fields.unread.reduce((bits, { value }) => (2 * bits + Number(value === true)) % 1021, 1)
-    const isLarge = (fields.entries?.length ?? 0) > 8 || kind === 'snapshot'
+    const mayHoldState = kind !== 'append' && unreadParts(fields).length > 0 && fields.unread.length > 16
+    const isLarge = (fields.entries?.length ?? 0) > 8 || kind === 'snapshot' || mayHoldState
     const key = `${kind} ${(message.request?.label ?? label).name} ${isYes} ${flags} ${!fields.entries?.length} ${isLarge}`
     const form = this.#forms.get(key) ?? { count: 0, stride: 1, samples: [] }
-    if (form.count === 0 && this.#forms.size >= maxForms) return
+    // Forwarded requests of clients may have a path for each key, and must leave room for the messages of Raft.
+    const limit = kind === 'other' && !message.isOpaque ? maxForms / 2 : maxForms
+    if (form.count === 0 && this.#forms.size >= limit) return
     if (form.count === 0) this.#forms.set(key, form)
     if (form.count++ % form.stride !== 0) return
     const sample = { message, previous, request: message.request ?? this.#latest.get(`${wire.to} ${wire.from} append`) }
