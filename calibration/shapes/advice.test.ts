@@ -66,13 +66,15 @@ const roleOf: Readonly<Record<string, string>> = {
 }
 const oddNames = ['null', 'false', '1e3', 'a b', 'x#y', 'q', 'zed', 'w_1']
 
-/** Renames or drops some fields, and adds fields that have the type of a role but not its behaviour. */
+/** Renames or drops some fields, may replace flags by their opposite, and adds fields that have the type of a role but not its behaviour. */
 function dialect(recording: Recording, seed: number): { recording: Recording; truth: Record<string, string> } {
   const random = seededRandom(seed)
   const unknown = random.shuffle(oddNames)
   const changed = random.shuffle(Object.keys(roleOf)).slice(0, random.between(1, 4))
   const names = new Map(changed.map((field, at) => [field, random.chance(0.25) ? undefined : unknown[at]]))
   const decoys = random.shuffle(['version', 'shardIndex', 'termLimit', 'seq', 'who', 'alive', 'busy', 'at']).slice(0, 4)
+  const isInverted = seed % 4 === 2
+  if (isInverted) for (const flag of ['voteGranted', 'success']) names.set(flag, undefined)
   const copies = new Map<unknown, Recording['messages'][number]>()
   for (const [count, message] of recording.messages.entries()) {
     const who = Number(message.from.slice(1))
@@ -88,6 +90,7 @@ function dialect(recording: Recording, seed: number): { recording: Recording; tr
     }
     const fields = Object.entries(message.body).flatMap(([field, value]) => {
       const name = names.has(field) ? names.get(field) : field
+      if (isInverted && typeof value === 'boolean') return [['nay', !value]]
       return name === undefined ? [] : [[name, value]]
     })
     const body = Object.fromEntries([...decoys.map((name) => [name, values[name]]), ...fields])

@@ -4,6 +4,7 @@ import type { FieldRole, MessageKind } from '../../../interfaces/audit-settings.
 import type { Unread } from '../../../messages/raft/fields.ts'
 import type { RaftMessage } from '../../../messages/raft/reader.ts'
 import { valueAs, wholeNumber } from '../../../messages/raft/roles.ts'
+import { termOf } from '../cluster.ts'
 import { endOf } from '../leaders.ts'
 import type { Sample } from './samples.ts'
 
@@ -19,7 +20,7 @@ interface Test {
   readonly kinds: readonly MessageKind[]
   /** The names that suggest the role. */
   readonly named: RegExp
-  readonly fits: (seen: readonly Seen[]) => boolean
+  readonly fits: (seen: readonly Seen[], all: readonly Sample[]) => boolean
 }
 
 const [ofIndex, ofTerm] = [/index|idx|len/i, /term|epoch/i]
@@ -53,16 +54,14 @@ const tests: Readonly<Partial<Record<FieldRole, Test>>> = {
   granted: {
     kinds: ['vote-reply'],
     named: ofYes,
-    fits: (seen) =>
-      agreesWithTerms(seen) &&
-      seen.some(({ value }) => value === 1) &&
-      seen.filter(({ value }) => value).length * 2 >= seen.length,
+    fits: (seen, all) => agreesWithTerms(seen) && electsLeaders(seen, all),
   },
   success: {
     kinds: ['append-reply'],
     named: ofYes,
     // Most replies accept, so an inverted flag fails.
-    fits: (seen) => agreesWithTerms(seen) && seen.filter(({ value }) => value).length * 2 > seen.length,
+    fits: (seen) =>
+      agreesWithTerms(seen) && seen.reduce((sum, { value, weight }) => sum + (value ? weight : -weight), 0) > 0,
   },
   prevIndex: {
     kinds: ['append'],
@@ -163,8 +162,8 @@ export function candidates(role: FieldRole, all: readonly Sample[]): string[] {
     const mayBeConstant =
       test.named.test(name) &&
       hasOneTerm(seen) &&
-      !typed.some((other) => varies(other.seen) && test.fits(other.seen) && !namesNode(other.seen))
-    return (varies(seen) || mayBeConstant) && test.fits(seen)
+      !typed.some((other) => varies(other.seen) && test.fits(other.seen, all) && !namesNode(other.seen))
+    return (varies(seen) || mayBeConstant) && test.fits(seen, all)
   })
   const named = fitting.filter(({ name }) => test.named.test(name))
   return (named.length > 0 ? named : fitting).map(({ name }) => name)
@@ -240,6 +239,16 @@ function agreesWithTerms(seen: readonly Seen[]): boolean {
   return seen.every(
     ({ message: { fields, request }, value }) => !value || (fields.term ?? 0) <= (request?.fields.term ?? Infinity),
   )
+}
+
+/** Whether each leader got a yes, which is not so with an inverted flag. Without leaders, no reply may be a no. */
+function electsLeaders(seen: readonly Seen[], all: readonly Sample[]): boolean {
+  const ofLeaders = all.filter(({ message: { kind } }) => kind === 'append' || kind === 'heartbeat')
+  const leaders = new Set(ofLeaders.map(({ message: { fields, wire } }) => `${wire.from} ${fields.term}`))
+  const byCandidate = Map.groupBy(seen, ({ message }) => `${message.wire.to} ${termOf(message)}`)
+  const won = [...byCandidate].filter(([candidate]) => leaders.has(candidate))
+  if (won.length === 0) return seen.every(({ value }) => value)
+  return mostly(0.8, won, ([, replies]) => replies.some(({ value }) => value))
 }
 
 /** The vote requests whose sender then led their term. */

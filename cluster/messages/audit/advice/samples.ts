@@ -8,6 +8,8 @@ export interface Sample {
   readonly previous: RaftMessage | undefined
   /** Its request, or else the latest append in the other direction. */
   readonly request: RaftMessage | undefined
+  /** The number of messages that it stands for. */
+  weight: number
   /** The next append on its link. */
   nextAppend?: RaftMessage
 }
@@ -50,11 +52,13 @@ export class Samples {
     if (form.count === 0 && this.#forms.size >= limit) return
     if (form.count === 0) this.#forms.set(key, form)
     if (form.count++ % form.stride !== 0) return
-    const sample = { message, previous, request: message.request ?? this.#latest.get(`${wire.to} ${wire.from} append`) }
+    const request = message.request ?? this.#latest.get(`${wire.to} ${wire.from} append`)
+    const sample = { message, previous, request, weight: form.stride }
     this.#waiting.set(link, [...(this.#waiting.get(link) ?? []).slice(-3), sample])
     if (form.samples.push(sample) <= (isLarge ? maxLargeSamples : maxSamples)) return
     form.samples = form.samples.filter((_, at) => at % 2 === 0)
     form.stride *= 2
+    for (const kept of form.samples) kept.weight = form.stride
   }
 
   /** In the order in which they were sent. */
