@@ -82,6 +82,12 @@ test('a refusal that is only a term is not taken for a request', () => {
   expect(s.audit.reader.read(s.send('n2', 'n1', { type: 'vote', term: 1 })).kind).toBe('other')
 })
 
+test('a reply whose id names no request is not offered as a message of another protocol', () => {
+  const s = new Script().begin()
+  s.send('n2', 'n1', { jsonrpc: '2.0', id: 1, result: { term: 1, success: true } })
+  expect(s.audit.result().switchedOff).toMatchObject([{ advice: expect.stringContaining('its own id') }])
+})
+
 type Envelope = (id: unknown, method: string, params: object, result: object) => [request: object, reply: object]
 
 const envelopes: Readonly<Record<string, Envelope>> = {

@@ -128,6 +128,8 @@ export class Adviser {
       )
       return (isPlain && as('plain-kind', 'If that part holds no entries and no snapshot', kind)) || general
     }
+    if (messages.some(({ fields, label, request }) => label.isReply && !request && fields.callIds.length > 0))
+      return 'Their ids name no single request, so give each request its own id'
     const hasVotes = this.#samples.some(({ message }) => message.kind === 'vote')
     if (!hasVotes && messages.some(({ fields, request }) => request && fields.granted))
       return as('kind', 'If they ask for votes', 'vote') || general
