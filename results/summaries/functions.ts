@@ -119,14 +119,14 @@ function functionRecords(functions: readonly CoveredFunction[]): string[] {
 }
 
 /**
- * Only certain lines are listed: the first of a function that ran, and the body of one that did not. The first and last
- * lines of an anonymous function may also belong to the statement around it.
+ * Lists the first line of each function, without which `genhtml` rejects the file, and the body of one that did not run.
+ * The last line of an anonymous function is left out, as it may also belong to the statement around it.
  */
 function lineRecords(functions: readonly CoveredFunction[]): string[] {
   const hits = new Map<number, number>()
   for (const { name, line, endLine } of functions.filter(({ hasRun }) => !hasRun)) {
-    const margin = name === undefined ? 1 : 0
-    for (let at = line + margin; at <= endLine - margin; at++) hits.set(at, 0)
+    const lastLine = name === undefined ? Math.max(line, endLine - 1) : endLine
+    for (let at = line; at <= lastLine; at++) hits.set(at, 0)
   }
   for (const { line } of functions.filter(({ hasRun }) => hasRun)) hits.set(line, 1)
   const lines = [...hits].sort(([a], [b]) => a - b)

@@ -125,6 +125,18 @@ test('a source in two bundles does not count as edited', () => {
   expect(tally.summary()).toEqual({ runs: 1, total: 1, neverRanCount: 0, neverRan: [] })
 })
 
+test('each function in lcov.info has a record for its first line, which genhtml demands', () => {
+  const tally = new FunctionTally()
+  const functions = [
+    { line: 1, column: 1, endLine: 9, hasRun: true },
+    { line: 1, column: 20, endLine: 1, hasRun: false },
+    { line: 3, column: 9, endLine: 3, hasRun: false },
+    { line: 5, column: 9, endLine: 7, hasRun: false },
+  ]
+  tally.add([{ file: 'x.js', compiled: 'x.js', lengths: [1], functions }])
+  expect(tally.lcov()).toContain('\nDA:1,1\nDA:3,0\nDA:5,0\nDA:6,0\nLF:4\nLH:1\n')
+})
+
 test('a function without a name is called a callback, as the rest of its line may have run', () => {
   const summary = { runs: 1, total: 2, neverRanCount: 1, neverRan: [{ file: 'x.ts', line: 7 }] }
   expect(neverRanTexts(summary)).toEqual(['a callback (x.ts:7)'])
