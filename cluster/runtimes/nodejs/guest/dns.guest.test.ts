@@ -29,6 +29,11 @@ test.each(['os.hostname()', "'0.0.0.0'"])('nodes that share a port at %s reach e
   expect(await run(main)).toEqual(['raft-1 raft-2', 'raft-1 raft-2'])
 })
 
+test('each node has an interface with its own address', async () => {
+  const main = 'console.log(Object.values(os.networkInterfaces()).flat().find(({ internal }) => !internal).address)'
+  expect(await run(main)).toEqual(['127.1.0.1', '127.1.0.2'])
+})
+
 test('a machine that the definition does not name keeps the name of earlier versions', async () => {
   expect(await onTwo({ 'main.cjs': "console.log(require('os').hostname())" })).toEqual(['simulated', 'simulated'])
 })

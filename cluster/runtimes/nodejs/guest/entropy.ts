@@ -177,5 +177,13 @@ export function hideMachine(): void {
   replace(os, 'loadavg', () => [0, 0, 0])
   replace(os, 'cpus', () => [cpu(), cpu()])
   replace(os, 'availableParallelism', () => 2)
-  replace(os, 'networkInterfaces', () => ({ lo: [{ ...loopback, internal: true, cidr: '127.0.0.1/8' }] }))
+  replace(os, 'networkInterfaces', ({ machine: { id, names } }) => {
+    const address = names?.addresses.get(id) ?? loopback.address
+    const mac = `02:00:00:00:00:${Number(address.split('.').at(-1)).toString(16).padStart(2, '0')}`
+    const own = { address, netmask: '255.255.255.0', family: 'IPv4', mac, internal: false, cidr: `${address}/24` }
+    return {
+      lo: [{ ...loopback, internal: true, cidr: '127.0.0.1/8' }],
+      ...(address !== loopback.address && { eth0: [own] }),
+    }
+  })
 }
