@@ -3,10 +3,11 @@
  * serve. `bug` makes a node run wild after the tenth write. `habit` makes the store wasteful, but it stays correct.
  */
 import { appendFileSync, existsSync, readFileSync, realpathSync, truncateSync, writeFileSync } from 'node:fs'
-import { appendFile } from 'node:fs/promises'
+import { appendFile, stat } from 'node:fs/promises'
 import { Agent, createServer, request } from 'node:http'
 import { connect } from 'node:net'
 import { json } from 'node:stream/consumers'
+import { setImmediate } from 'node:timers/promises'
 
 const [index, listen, addresses, bug, habit] = process.argv.slice(2)
 const [primary, ...backups] = addresses.split(',')
@@ -19,6 +20,10 @@ const log = stored.split('\n').slice(0, -1).map(JSON.parse)
 if (stored !== '') truncateSync('log', stored.lastIndexOf('\n') + 1)
 const kept = habit === 'large-cache' ? [Buffer.alloc(400e6, 1)] : []
 for (const cache of kept) for (let at = 0; at < cache.length; at += 2) cache[at] = at
+/** A habit such as `pool-512` has a size in MiB. */
+const sizeOf = (name) => (habit.startsWith(`${name}-`) ? Number(habit.slice(name.length + 1)) : 0)
+for (let page = 0; page < sizeOf('pool'); page++) kept.push(Buffer.alloc(1 << 20, 1))
+const pages = []
 let heardMs = Date.now()
 let saving = Promise.resolve()
 
@@ -65,9 +70,23 @@ function remember(entry) {
   if (isWild('leak-strings')) kept.push(Buffer.alloc(6_000_000).toString('base64'))
 }
 
+/** Fills a cache of pages within two seconds, and then replaces the oldest one. */
+function cachePages(size, newPage) {
+  for (let added = 0; added < size / 20; added++) if (pages.push(newPage()) > size) pages.shift()
+}
+
+/** Waits for its turn without a timer. */
+async function pollMember(member, pause) {
+  for (let dueMs = 0; ; await pause()) {
+    if (Date.now() < dueMs) continue
+    await call(member, '/lease', {}).catch(() => undefined)
+    dueMs = Date.now() + 20
+  }
+}
+
 function poll() {
-  setTimeout(poll, 10)
-  if (isWild('timers')) setTimeout(poll, 10)
+  // Each timer sets the next one, or two of them.
+  for (let left = isWild('timers') ? 2 : 1; left > 0; left--) setTimeout(poll, 10)
 }
 
 /** A backup keeps its copy in memory, so after each restart it catches up one entry at a time. */
@@ -124,6 +143,12 @@ createServer(async (incoming, response) => {
 }).listen(Number(port), host)
 
 poll()
+if (sizeOf('cache') > 0) setInterval(() => cachePages(sizeOf('cache'), () => Buffer.alloc(1 << 20)), 100)
+if (sizeOf('heap-cache') > 0) setInterval(() => cachePages(sizeOf('heap-cache'), () => new Array(1 << 17).fill(0)), 100)
+for (const member of [primary, ...backups]) {
+  if (habit === 'polls-immediates') void pollMember(member, setImmediate)
+  if (habit === 'polls-files') void pollMember(member, () => stat('.'))
+}
 if (isPrimary) setInterval(heartbeat, heartbeatMs)
 else if (habit === 'reconnects') watchPrimary()
 else if (habit === 'asks-again' && index === '1') void renewLease()

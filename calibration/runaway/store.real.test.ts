@@ -55,11 +55,15 @@ describe('a store that runs wild', () => {
     ['leak-small-buffers', 'memory-leak', `store.mjs:${lineOf("isWild('leak-small-buffers')")}\\b`, 'long'],
     ['leak-strings', 'memory-leak', 'n1 kept growing', 'long'],
     ['leak', 'memory-leak', 'n1 kept growing, .* in remember \\(', 'long'],
-    ['leak-buffers', 'memory-leak', `n1 kept growing, .*store.mjs:${lineOf("isWild('leak-buffers')")}\\)`, 'slow'],
+    ['leak-buffers', 'memory-leak', `n1 kept growing, .*store.mjs:${lineOf("isWild('leak-buffers')")}\\)`, 'long'],
   ] as const) {
     test(`by the bug ${bug} fails as ${name}, also in a new process`, { tags: tag ? [tag] : [] }, async () => {
       if (bug.includes('spin')) vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
-      const { outcome } = await runSimulated(planFor({ systemOptions: { bug } }), tag ? {} : { repeats: 'never' })
+      const long = name === 'memory-leak' && { durationMs: 20_000 }
+      const { outcome } = await runSimulated(
+        planFor({ systemOptions: { bug }, ...long }),
+        tag ? {} : { repeats: 'never' },
+      )
       expect(failuresOf(system, outcome).map(({ signature }) => signature)).toEqual([`store/runaway/${name}`])
       expect(outcome.cause).toMatch(new RegExp(cause))
       expect(outcome.cause).toContain('No fault was active')
@@ -133,6 +137,50 @@ describe('a store that runs wild', () => {
   )
 })
 
+describe('the advice of a report raises its limit', () => {
+  const limitIn = (cause: string) => Number(/The limit is (?:about )?([\d,.]+)/.exec(cause)?.[1]?.replaceAll(',', ''))
+  const allocate = 'for (let page = 0; isPrimary && page < 1700; page++) kept.push(Buffer.alloc(1 << 20, 1))'
+
+  test.each([
+    ['callbacks of one node', { bug: 'timers' }],
+    ['messages beyond the usual 300 a second', { bug: 'flood' }],
+    ['messages beyond the usual 10 for each', { bug: 'resend' }],
+    ['messages beyond the usual 10 for each', { bug: 'forward' }],
+    ['growth in the memory of one node', { bug: 'leak-buffers' }],
+    ['processor time in one callback', { bug: 'spin' }],
+  ])('of %s, and %j still fails', { tags: ['long'] }, async (limit, systemOptions) => {
+    const [before = '', after = ''] = await causesAroundAdvice(systemOptions)
+    expect([before, after]).toEqual([expect.stringContaining(limit), expect.stringContaining('The limit is')])
+    expect(limitIn(after) / limitIn(before)).toBeGreaterThan(3)
+  })
+
+  test('of new memory in one callback, and a large pool then passes', { tags: ['long'] }, async () => {
+    vi.stubEnv('FAULTLINE_LOOP_LIMIT', '100')
+    const outcomeWith = async (fields: string) => {
+      const system = join(copy({ code: (text) => `${text}${allocate}\n`, fields }), 'store.yaml')
+      return (await runSimulated(planFor({ system, durationMs: 2000 }))).outcome
+    }
+    const { cause } = await outcomeWith('')
+    expect(cause).toContain('kept allocating memory. The limit is 1,200 MB of new memory in one callback')
+    expect((await outcomeWith(/set `(.*?)` in the definition/.exec(cause)?.[1] ?? '')).outcome).toBe('valid')
+  })
+
+  /** Both runs load the same file, so the second one knows the endless loop of the first. */
+  async function causesAroundAdvice(systemOptions: Record<string, string>): Promise<string[]> {
+    vi.stubEnv('FAULTLINE_LOOP_LIMIT', systemOptions.bug === 'spin' ? '1.5' : '100')
+    const directory = copy()
+    const causeWith = async (name: string, fields: string): Promise<string> => {
+      writeFileSync(join(directory, name), `${readFileSync(system, 'utf8')}${fields}\n`)
+      const plan = planFor({ system: join(directory, name), systemOptions })
+      return (await runSimulated(plan, { repeats: 'never' })).outcome.cause
+    }
+    const before = await causeWith('before.yaml', 'workBudget: 0.1')
+    const [, variable, value] = /set the variable `(\w+)=(.*?)`/.exec(before) ?? []
+    if (variable) vi.stubEnv(variable, value)
+    return [before, await causeWith('after.yaml', /set `(.*?)` in the definition/.exec(before)?.[1] ?? '')]
+  }
+})
+
 describe('a correct store passes', () => {
   for (const [habit, options, note, tag] of [
     ['none', { faults: ['disk:full:n1'] }, `repeated a write on its full disk in a loop at save`, 'slow'],
@@ -143,6 +191,11 @@ describe('a correct store passes', () => {
     // Its loop catches the error that unwinds a killed process.
     ['none', { faults: ['crash-point:before-write:n1'] }, undefined, undefined],
     ['large-cache', { faults: ['kill'] }, undefined, 'long'],
+    ['pool-512', { faults: ['kill'], durationMs: 4000 }, undefined, 'long'],
+    ['cache-500', { faults: ['kill'] }, undefined, 'long'],
+    ['heap-cache-128', { faults: ['kill'], nodes: 5 }, undefined, 'long'],
+    ['polls-immediates', { faults: ['kill'], nodes: 5, durationMs: 3000 }, undefined, 'long'],
+    ['polls-files', { faults: ['kill'], durationMs: 8000 }, undefined, 'long'],
     [
       'fast-heartbeats',
       { faults: ['partition:isolate-one', 'pause:n2', 'kill:n3'], nodes: 5, faultLengthMs: 3000 },

@@ -132,7 +132,12 @@ export interface EarlyEnding {
   /** The run must end at once, because the tester was interrupted. */
   onInterrupt(): void
   /** The run has ended within a callback that does not return. This function must hand over the result and end the process. */
-  onAbandoned(end: { readonly steps: number; readonly loop: SourceLine | undefined }): void
+  onAbandoned(end: { readonly steps: number; readonly loop: EndlessLoop | undefined }): void
+}
+
+/** The line of an endless loop, and the description of the limit that it has exceeded. */
+export interface EndlessLoop extends SourceLine {
+  readonly limit: string
 }
 
 /** The number of events after which a run was interrupted, or after which the memory leak of a node was certain. */
@@ -141,6 +146,8 @@ export interface Cutoff {
   readonly leaker?: NodeId
   /** The step from which the memory of that node was measured. */
   readonly measuredFrom?: number | undefined
+  /** The description of the limit that it exceeded. Absent in runs of 0.5.0, whose limit was lower. */
+  readonly limit?: string | undefined
   /** A sentence about the node whose callback had not returned when the run was interrupted. */
   readonly inCallback?: string
 }

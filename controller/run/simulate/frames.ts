@@ -1,8 +1,7 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../../cluster/base/usage.ts'
-import type { Cutoff, Inspection } from '../../../cluster/interfaces/runtime.ts'
-import type { SourceLine } from '../../../cluster/interfaces/stacks.ts'
+import type { Cutoff, EndlessLoop, Inspection } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
@@ -21,7 +20,7 @@ export interface Job {
   readonly inspect: Inspection | undefined
   readonly cutoff: Cutoff | undefined
   /** The endless loops that earlier runs have found. */
-  readonly knownLoops: readonly SourceLine[]
+  readonly knownLoops: readonly EndlessLoop[]
 }
 
 /** The descriptors of the simulating process for these messages, and for the thread of its watchdog. */
@@ -40,7 +39,7 @@ export type Response =
       readonly run: SimulatedRun
       readonly observed: readonly Observed[]
       readonly isLast: boolean
-      readonly loop?: SourceLine | undefined
+      readonly loop?: EndlessLoop | undefined
     }
   | { readonly findings: readonly Finding[] }
   | { readonly refusal: string }

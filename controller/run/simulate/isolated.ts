@@ -1,7 +1,7 @@
 /**
- * Simulates plans in child processes. A program can leave state behind in one, or read
- * something that the simulation does not control. So a failure is repeated in a new process before it is returned. That
- * repetition also takes the stacks for the report.
+ * Simulates plans in child processes. A program can leave state behind in one, or read something that the simulation does
+ * not control. So a failure is repeated in a new process before it is returned, unless it is a costly storm. That repetition
+ * also takes the stacks for the report.
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
@@ -26,6 +26,11 @@ type PlainJob = Omit<Job, 'knownLoops'>
 
 /** The hashes of the runs that a new process has repeated. */
 const repeated = new Set<string>()
+/** A storm that took more processor time is reported after one play. Its counts prove it, and its report needs no stacks. */
+const repeatedStormS = 8
+
+const stopped = 'the run was stopped before its failure could be repeated in a new process'
+const costly = 'the run took too long to be repeated in a new process'
 
 /**
  * Rejects with `SimulationRefused` if a program leaves the simulation, or if a failure does not repeat. Rejects with
@@ -68,11 +73,12 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
     try {
       return await confirmed(first, again, inNewProcess)
     } catch (error) {
-      if (error instanceof Interrupted && keepsInterrupted) return unrepeated(first)
+      if (error instanceof Interrupted && keepsInterrupted) return unrepeated(first, stopped)
       throw error
     }
   }
-  const { run, observed } = isCutShort ? unrepeated(first) : isRepeated ? await repetition() : first
+  const whyUnrepeated = isCutShort ? stopped : repeats !== 'never' && isCostlyStorm(first.run) ? costly : undefined
+  const { run, observed } = whyUnrepeated ? unrepeated(first, whyUnrepeated) : isRepeated ? await repetition() : first
   if (inspect) simulator.close()
   else simulator.release()
   for (const each of observed) {
@@ -94,10 +100,18 @@ export async function testResponsesIsolated(
   return response.findings
 }
 
-function unrepeated({ run, ...others }: Simulated): Simulated {
+/** Endless loops and leaks are measured, not counted, so they need their repetition. */
+export function isCostlyStorm({ cpuSeconds = 0, events, outcome }: SimulatedRun): boolean {
+  const storms = ['message loop', 'message flood', 'callback storm']
+  const isStorm = events.some(
+    (event) => event.type === 'node-dead' && event.cause === 'runaway' && storms.includes(event.error ?? ''),
+  )
+  return outcome.outcome === 'runaway' && isStorm && cpuSeconds > repeatedStormS
+}
+
+function unrepeated({ run, ...others }: Simulated, why: string): Simulated {
   const { outcome } = run
-  const note = 'the run was stopped before its failure could be repeated in a new process. `replay` does that'
-  const notes = isFailure(outcome.outcome) ? [...outcome.notes, note] : outcome.notes
+  const notes = isFailure(outcome.outcome) ? [...outcome.notes, `${why}. \`replay\` does that`] : outcome.notes
   return { ...others, run: { ...run, outcome: { ...outcome, notes }, isUnrepeated: true } }
 }
 

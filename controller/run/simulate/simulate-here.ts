@@ -5,8 +5,8 @@ import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { masked } from '../../../cluster/base/secrets.ts'
 import type { CoveredFile } from '../../../cluster/interfaces/functions.ts'
-import type { Cutoff, Observers, Simulation } from '../../../cluster/interfaces/runtime.ts'
-import type { SourceLine, Stacks } from '../../../cluster/interfaces/stacks.ts'
+import type { Cutoff, EndlessLoop, Observers, Simulation } from '../../../cluster/interfaces/runtime.ts'
+import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type Plan, setupOf } from '../../../nemesis/plan/plan.ts'
@@ -49,7 +49,7 @@ export interface SimulatedRun extends SessionResult {
   readonly cpuSeconds?: number
   /** Present if the run has ended at a moment that its plan does not determine. */
   readonly cutoff?: Cutoff
-  /** The signal has cut the run short, or has left no time to repeat its failure in a new process. */
+  /** The signal has cut the run short, or there was no time to repeat its failure in a new process. */
   readonly isUnrepeated?: boolean
 }
 
@@ -85,7 +85,7 @@ export interface SimulateOptions extends Observers {
 
 interface HereOptions extends SimulateOptions {
   /** Gets the run instead of the caller if it has ended within an endless loop, or has a cutoff. It must end this process. */
-  readonly onAbandoned?: (run: SimulatedRun, loop: SourceLine | undefined) => void
+  readonly onAbandoned?: (run: SimulatedRun, loop: EndlessLoop | undefined) => void
 }
 
 export async function simulateHere(plan: Plan, options: HereOptions = {}): Promise<SimulatedRun> {

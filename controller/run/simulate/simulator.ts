@@ -6,8 +6,7 @@ import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
-import type { SourceLine } from '../../../cluster/interfaces/stacks.ts'
+import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { channelFd, frameOf, frameReader, isLast, type Job, type Request, type Response, watchdogFd } from './frames.ts'
 import type { SimulateOptions } from './simulate-here.ts'
 
@@ -17,13 +16,16 @@ export type Watching = Pick<SimulateOptions, 'signal' | 'keepsInterrupted' | 'on
 /** The signal of a simulation was aborted before its end. */
 export class Interrupted extends Error {}
 
-/** Only flags that leave `v8.cachedDataVersionTag` unchanged, so that the compiled code of Node.js and of the tester is reused. */
-const heapFlags = ['--min-semi-space-size=32', '--max-semi-space-size=32']
+/**
+ * Only flags that leave `v8.cachedDataVersionTag` unchanged, so that the compiled code of Node.js and of the tester is reused.
+ * The budget of work limits the heap. V8's own limit would crash the process first, as it is meant for a single program.
+ */
+const heapFlags = ['--min-semi-space-size=32', '--max-semi-space-size=32', '--max-old-space-size=65536']
 /** An interrupted run gets this time to check its history. */
 const stopMs = 5000
 
 /** The endless loops that runs have found. Later runs need not wait for the whole limit again. */
-const knownLoops = new Map<string, SourceLine>()
+const knownLoops = new Map<string, EndlessLoop>()
 
 /** The processes that wait for a plan. There are never more than have been busy at once. */
 let idle: Simulator[] = []

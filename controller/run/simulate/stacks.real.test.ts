@@ -127,6 +127,20 @@ test.each(['tsx', 'a built bundle'])(
   },
 )
 
+test('the frames of a bundle with `webpack://` sources are those of the source, also for a runaway', {
+  tags: ['slow'],
+}, async () => {
+  const source = store({ onWrite: 'if (++writes > 3) for (;;) setTimeout(onPeer, 1)' })
+  const system = project({ 'src/store.mjs': source }, 'node dist/store.js')
+  const outfile = join(system, '../dist/store.js')
+  const esbuild = createRequire(createRequire(import.meta.url).resolve('tsx/package.json'))('esbuild')
+  const build = { bundle: true, minifyWhitespace: true, platform: 'node', sourcemap: true, outfile }
+  esbuild.buildSync({ ...build, entryPoints: [join(system, '../src/store.mjs')] })
+  writeFileSync(`${outfile}.map`, readFileSync(`${outfile}.map`, 'utf8').replace('"../src/', '"webpack://kv/./src/'))
+  const { outcome } = await runSimulated(planFor(system), { repeats: 'never' })
+  expect(JSON.stringify(outcome.problems)).toMatch(/scheduling callbacks at onWrite \(\S*src\/store.mjs:12\)/)
+})
+
 test.each([
   ['at once', "if (++writes > 3) throw new Error('bad')"],
   [

@@ -91,7 +91,7 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
 /** Repeats a run that has not recorded its messages. They may add to its cause. */
 async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<Pick<SimulatedRun, 'messages' | 'outcome'>> {
   const { outcome, events, startUs, frozen } = run
-  // An interrupted run has no time left for that.
+  // An interrupted run has no time left for that, and a costly storm is played only once.
   if (outcome.outcome === 'valid' || run.isUnrepeated) return run
   const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
   const again = await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })

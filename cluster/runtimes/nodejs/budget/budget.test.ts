@@ -21,3 +21,13 @@ test.each([
   }
   expect(runaways.map(({ kind }) => kind)).toEqual(kinds)
 })
+
+test('each node has its own limit of callbacks, so pollers on many nodes are no storm', () => {
+  const budget = new Budget(new Scheduler(), { nodes: 5, scale: 0.01 })
+  const runaways: (Runaway & { node: string })[] = []
+  for (const [id, callbacks] of Object.entries({ n1: 1900, n2: 1900, n3: 3000, n4: 1900, n5: 1900 })) {
+    const self = bareProcess(id, runaways)
+    for (let at = 0; at < callbacks; at++) budget.onScheduled(self)
+  }
+  expect(runaways).toMatchObject([{ node: 'n3', limit: '2,000 callbacks of one node in a second' }])
+})

@@ -6,8 +6,8 @@ import type { Clock } from '../../../base/clock.ts'
 import type { Link } from '../../../interfaces/controls.ts'
 import type { Cutoff } from '../../../interfaces/runtime.ts'
 import type { FailedCall, Meter } from '../guest/meter.ts'
-import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
+import { callerText } from '../guest/user-frames.ts'
 import type { Socket } from '../machine/socket.ts'
 import { Calm } from './calm.ts'
 import { figure } from './figure.ts'
@@ -23,7 +23,7 @@ export interface BudgetOptions {
   readonly cutoff?: Cutoff | undefined
 }
 
-/** A program that polls with `setImmediate` schedules 10,000 callbacks in a second. */
+/** For each node. A loop that polls with `setImmediate` schedules 10,000 callbacks in a second, and a node may have several. */
 const callbacksPerSecond = 200_000
 const callbacksPerOperationAndNode = 200
 /** Node.js repeats an interval without the program's code. So many further callbacks get the chance to show a line. */
@@ -36,7 +36,7 @@ export class Budget implements Meter<Process> {
   readonly #retries = new Retries()
   readonly #clock: Clock
   readonly #options: BudgetOptions
-  #second = { endUs: 0, allowed: 0, callbacks: 0 }
+  #second = { endUs: 0, allowed: 0, callbacksByNode: new Map<string, number>() }
 
   constructor(clock: Clock, options: BudgetOptions) {
     this.#clock = clock
@@ -61,14 +61,19 @@ export class Budget implements Meter<Process> {
 
   onScheduled(self: Process): void {
     if (self.isDead) return
-    const second = this.#currentSecond()
-    const excess = ++second.callbacks - second.allowed
+    const { allowed, callbacksByNode } = this.#currentSecond()
+    const callbacks = (callbacksByNode.get(self.machine.id) ?? 0) + 1
+    callbacksByNode.set(self.machine.id, callbacks)
+    const excess = callbacks - allowed
     if (excess <= 0) return
     const caller = callerText('at')
     if (caller === '' && excess < callbacksForLine) return
-    const what = `kept scheduling callbacks${caller}. The nodes scheduled over ${figure(second.allowed)} within a second.`
-    second.callbacks = 0
-    self.options.onRunaway?.({ kind: 'callback storm', what })
+    callbacksByNode.delete(self.machine.id)
+    self.options.onRunaway?.({
+      kind: 'callback storm',
+      what: `kept scheduling callbacks${caller}.`,
+      limit: `${figure(allowed)} callbacks of one node in a second`,
+    })
   }
 
   onCallback(): void {
@@ -103,10 +108,14 @@ export class Budget implements Meter<Process> {
     return this.#retries.delayUs(self, this.#messages.causeOf(self).origin, call)
   }
 
-  #currentSecond(): { allowed: number; callbacks: number } {
+  #currentSecond(): { allowed: number; readonly callbacksByNode: Map<string, number> } {
     const nowUs = this.#clock.monotonicUs()
     if (nowUs >= this.#second.endUs)
-      this.#second = { endUs: nowUs + 1e6, allowed: callbacksPerSecond * this.#options.scale, callbacks: 0 }
+      this.#second = {
+        endUs: nowUs + 1e6,
+        allowed: callbacksPerSecond * this.#options.scale,
+        callbacksByNode: new Map(),
+      }
     return this.#second
   }
 }

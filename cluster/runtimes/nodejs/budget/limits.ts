@@ -1,16 +1,16 @@
 /** Ends a simulated run early: when a node exceeds the budget of work, or when the tester interrupts the run. */
 import { basename } from 'node:path'
 import type { EventWithoutTime } from '../../../interfaces/events.ts'
-import type { Cutoff, EarlyEnding } from '../../../interfaces/runtime.ts'
+import type { Cutoff, EarlyEnding, EndlessLoop } from '../../../interfaces/runtime.ts'
 import type { NodeId } from '../../../interfaces/system.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { Limits, Loop } from '../guest/loop.ts'
 import type { Runaway } from '../guest/meter.ts'
-import { type Frame, frameText } from '../guest/own-code.ts'
+import { frameText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
 import { outside } from '../guest/replace.ts'
 import { Budget } from './budget.ts'
-import { nextCallback, state } from './watchdog.ts'
+import { adviceFactor, nextCallback, scaleWatchdog, state } from './watchdog.ts'
 
 interface LimitsOptions {
   readonly loop: Loop
@@ -30,7 +30,7 @@ export class RunLimits implements Limits {
   readonly #options: LimitsOptions
   /** The deaths of runaway nodes that the tester has not seen yet. */
   readonly #deaths: EventWithoutTime[] = []
-  #loop: Frame | undefined
+  #loop: EndlessLoop | undefined
   #isClosed = false
 
   constructor(options: LimitsOptions) {
@@ -38,6 +38,7 @@ export class RunLimits implements Limits {
     this.#options = options
     this.budget = new Budget(loop.clock, { nodes, scale, cutoff: ending?.cutoff })
     loop.limits = this
+    scaleWatchdog(scale)
   }
 
   notes(): string[] {
@@ -45,15 +46,17 @@ export class RunLimits implements Limits {
     return notes.flat().map((note) => readable(note, 500))
   }
 
-  onRunaway(node: NodeId, { kind, frame, what }: Runaway, logEnd: string | undefined): void {
+  onRunaway(node: NodeId, runaway: Runaway, logEnd: string | undefined): void {
+    const { kind, frame, limit, what } = runaway
+    const { advice = `set \`workBudget: ${this.#options.scale * adviceFactor}\` in the definition` } = runaway
     if (kind === 'memory leak')
       this.cutoff ??= {
         step: this.#options.loop.clock.events,
         leaker: node,
         measuredFrom: this.budget.memory.measuredFrom,
+        limit,
       }
-    this.#loop ??= frame
-    const advice = kind === 'endless loop' ? '' : ' If that is intended, raise `workBudget` in the definition.'
+    this.#loop ??= frame && { ...frame, limit }
     this.#deaths.push({
       type: 'node-dead',
       node,
@@ -62,7 +65,7 @@ export class RunLimits implements Limits {
       cause: 'runaway',
       error: kind,
       ...(frame && { frame: frameText({ ...frame, file: basename(frame.file) }) }),
-      what: readable(what, 1000) + advice,
+      what: `${readable(what, 1000)} The limit is ${limit}. If the work is intended, ${advice}.`,
       ...(logEnd !== undefined && { logEnd }),
     })
     // The callback that has exceeded the budget may never return.

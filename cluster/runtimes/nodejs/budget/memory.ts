@@ -2,32 +2,41 @@
  * Finds a node whose memory keeps growing. All nodes share one heap with the tester, so its size only says when to look.
  * From then on, V8's sampling profiler tells which living process has allocated the objects that survive, and in which
  * function. It does not see the contents of buffers, so their constructors are watched meanwhile. Other memory outside the
- * heap, such as long strings and files, counts only if there is a lot of it, for the processes during whose callbacks it grew.
+ * heap, such as long strings and files, counts for the processes during whose callbacks it grew.
+ *
+ * A cache that is still filling looks exactly like a leak, and each restart fills it again. So the limit holds for each node,
+ * and is above the usual sizes of caches. The largest step of a process does not count, because it may be a pool.
  */
 import Inspector from 'node:inspector'
-import { findSourceMap } from 'node:module'
 import { getHeapStatistics } from 'node:v8'
 import { compileFunction } from 'node:vm'
 import type { Cutoff } from '../../../interfaces/runtime.ts'
-import { type Frame, frameText, isInPackage, ownCode, pathOfUrl, stack } from '../guest/own-code.ts'
+import { type Frame, frameText, isInPackage, ownCode, pathOfUrl } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
 import { outside } from '../guest/replace.ts'
+import { sourceFrame, stack } from '../guest/user-frames.ts'
 import { watchBuffers } from './buffers.ts'
 import { figure } from './figure.ts'
 
 /** The heap of an ordinary run stays below this, with its garbage. */
 const suspiciousBytes = 256e6
+/** The memory is measured again when it has grown by this much, or by this share. Each time collects all garbage. */
 const stepBytes = 48e6
-/** Processes that have grown in each of the last steps may together keep this much of what they have allocated since. */
-const limitBytes = 96e6
-const growthBytes = 2e6
-const growingSteps = 2
+const stepShare = 0.25
+/** What processes may keep of the memory that they have allocated since the profiler began. */
+const limits: readonly Limit[] = [
+  // A cache of 512 MiB is below it.
+  { bytes: 560e6, of: 'one node' },
+  // A leak on many nodes must not exhaust the machine.
+  { bytes: 1700e6, of: 'all nodes' },
+]
+/** The limit of 0.5.0, whose stored leaks must still repeat. */
+const formerLimit: Limit = { bytes: 96e6, of: 'all nodes' }
 /** A log that is never compacted grows with the operations, and a partition keeps requests waiting on their sockets. */
 const bytesPerOperationAndNode = 2000
 const bytesPerSocket = 64_000
 const eventsPerLook = 32
 const sampleBytes = 65_536
-const leastUnexplainedBytes = 300e6
 
 /** Memory that a process has allocated at one place, and still holds. */
 interface Held {
@@ -36,13 +45,23 @@ interface Held {
   readonly bytes: number
 }
 
+interface Limit {
+  readonly bytes: number
+  readonly of: 'one node' | 'all nodes'
+}
+
+interface Leak {
+  readonly leaker: Watched
+  readonly limit: Limit
+}
+
 interface Watched {
   readonly process: Process
   /** Calls its argument. The profile shows this frame below all others of the process. */
   readonly marker: (run: () => void) => void
   bytes: number
-  /** The number of steps in a row in which it has grown. */
-  growing: number
+  /** Its largest growth between two measurements. */
+  jumpBytes: number
   /** By how much the memory outside the heap has grown during its callbacks, apart from the watched buffers. */
   otherBytes: number
 }
@@ -50,7 +69,6 @@ interface Watched {
 export class MemoryBudget {
   /** The step at which the profiler began. */
   measuredFrom: number | undefined
-  readonly #nodes: number
   readonly #scale: number
   /** Where an earlier run of the same plan has found the leak. Garbage shifts that moment from run to run. */
   readonly #known: Cutoff | undefined
@@ -64,8 +82,7 @@ export class MemoryBudget {
   #createdBytes = 0
   #firstExternalBytes: number | undefined
 
-  constructor(options: { readonly nodes: number; readonly scale: number; readonly cutoff?: Cutoff | undefined }) {
-    this.#nodes = options.nodes
+  constructor(options: { readonly scale: number; readonly cutoff?: Cutoff | undefined }) {
     this.#scale = options.scale
     this.#known = options.cutoff
   }
@@ -82,7 +99,7 @@ export class MemoryBudget {
     if (watched === undefined) {
       // The proxy prevents inlining, which would remove the frame.
       const marker = new Proxy(outside(() => compileFunction('run()', ['run'], { filename })) as Watched['marker'], {})
-      watched = { process, marker, bytes: 0, growing: 0, otherBytes: 0 }
+      watched = { process, marker, bytes: 0, jumpBytes: 0, otherBytes: 0 }
       this.#watched.set(filename, watched)
       process.onDeath(() => this.#watched.delete(filename))
     }
@@ -98,18 +115,20 @@ export class MemoryBudget {
     const isKnownStep = step === known?.step && known.leaker !== undefined
     const firstStep = known?.measuredFrom ?? 0
     const isDue = step === firstStep && step > 0
-    if (step < firstStep || !(isKnownStep || isDue || (step % eventsPerLook === 0 && usedBytes() >= this.#nextBytes)))
-      return
+    if (step < firstStep || !(isKnownStep || isDue || (step % eventsPerLook === 0 && this.#hasGrown()))) return
     this.measuredFrom ??= step
     const held = this.#measure()
-    this.#nextBytes = Math.max(suspiciousBytes, usedBytes() + stepBytes)
+    this.#nextBytes = nextAfter(usedBytes())
     const all = [...this.#watched.values()].sort((a, b) => b.bytes - a.bytes)
-    const suspects = isKnownStep ? all : all.filter(({ growing }) => growing >= growingSteps)
-    const excess = suspects.reduce((sum, { bytes, process }) => sum + bytes - this.#usualBytes(process), 0)
-    // A repetition measures between the same two steps, and needs less at the second, so that it ends exactly like the first run.
-    const share = isKnownStep ? 0.3 : known !== undefined && step <= known.step ? 4 : 1
-    const leaker = (isKnownStep && suspects.find(({ process }) => process.machine.id === known.leaker)) || suspects[0]
-    if (leaker !== undefined && excess >= limitBytes * this.#scale * share) report(leaker, held, suspects)
+    // A repetition must end at the same step as the first run, so it allows more before that step.
+    const leak = isKnownStep ? this.#knownLeak(all, known) : this.#leak(all, known && step <= known.step ? 2 : 1)
+    if (leak === undefined) return
+    const { leaker, limit } = leak
+    leaker.process.options.onRunaway?.({
+      kind: 'memory leak',
+      what: growthText(leaker, held, all),
+      limit: limitText(limit),
+    })
   }
 
   close(): void {
@@ -118,6 +137,42 @@ export class MemoryBudget {
     this.#profiler?.session.disconnect()
     this.#profiler = undefined
     this.#nextBytes = Number.POSITIVE_INFINITY
+  }
+
+  /** The death of a node frees memory, so the next measurement follows the lowest size since the last one. */
+  #hasGrown(): boolean {
+    const bytes = usedBytes()
+    this.#nextBytes = Math.min(this.#nextBytes, nextAfter(bytes))
+    return bytes >= this.#nextBytes
+  }
+
+  #leak(all: readonly Watched[], factor: number): Leak | undefined {
+    const growths = all
+      .map((each) => ({ each, bytes: Math.max(0, each.bytes - each.jumpBytes - this.#usualBytes(each.process)) }))
+      .sort((a, b) => b.bytes - a.bytes)
+    const [largest] = growths
+    const limit = this.#scaled(limits).find(
+      ({ bytes, of }) => sum(of === 'one node' ? growths.slice(0, 1) : growths) >= bytes * factor,
+    )
+    return largest && limit && { leaker: largest.each, limit }
+  }
+
+  /** Garbage shifts the measurements, so a share of the limit confirms the leak that an earlier run has found. */
+  #knownLeak(all: readonly Watched[], known: Cutoff): Leak | undefined {
+    const leaker = all.find(({ process }) => process.machine.id === known.leaker)
+    const [limit] =
+      known.limit === undefined
+        ? this.#scaled([formerLimit])
+        : this.#scaled(limits).filter((each) => limitText(each) === known.limit)
+    if (leaker === undefined || limit === undefined) return undefined
+    const held = (limit.of === 'one node' ? [leaker] : all).map(({ bytes, process }) => ({
+      bytes: bytes - this.#usualBytes(process),
+    }))
+    return sum(held) >= limit.bytes * (known.limit === undefined ? 0.3 : 0.7) ? { leaker, limit } : undefined
+  }
+
+  #scaled(given: readonly Limit[]): Limit[] {
+    return given.map(({ bytes, of }) => ({ bytes: bytes * this.#scale, of }))
   }
 
   #usualBytes({ resources }: Process): number {
@@ -148,9 +203,7 @@ export class MemoryBudget {
     const all = [...held, ...this.#buffers, ...this.#unexplained()]
     for (const watched of this.#watched.values()) {
       const bytes = sum(all.filter(({ process }) => process === watched.process))
-      if (bytes >= watched.bytes + growthBytes) watched.growing++
-      else if (bytes < watched.bytes - growthBytes) watched.growing = 0
-      else continue
+      watched.jumpBytes = Math.max(watched.jumpBytes, bytes - watched.bytes)
       watched.bytes = bytes
     }
     return all
@@ -160,7 +213,7 @@ export class MemoryBudget {
     const { external_memory: externalBytes } = getHeapStatistics()
     this.#firstExternalBytes ??= externalBytes
     const bytes = externalBytes - this.#firstExternalBytes - sum(this.#buffers)
-    if (bytes < leastUnexplainedBytes * this.#scale * (this.#known?.leaker ? 0.5 : 1)) return []
+    if (bytes <= 0) return []
     const watched = [...this.#watched.values()]
     const share = Math.min(1, bytes / watched.reduce((all, { otherBytes }) => all + otherBytes, 0))
     return watched.map(({ process, otherBytes }) => ({ process, frame: undefined, bytes: share * otherBytes }))
@@ -190,7 +243,15 @@ export function usedBytes(): number {
   return heap + external
 }
 
-function sum(held: readonly Held[]): number {
+function nextAfter(bytes: number): number {
+  return Math.max(suspiciousBytes, bytes + Math.max(stepBytes, bytes * stepShare))
+}
+
+function limitText({ bytes, of }: Limit): string {
+  return `${figure(bytes / 1e6)} MB of growth in the memory of ${of}`
+}
+
+function sum(held: readonly { readonly bytes: number }[]): number {
   return held.reduce((bytes, each) => bytes + each.bytes, 0)
 }
 
@@ -199,22 +260,23 @@ function isOwn(frame: CallFrame | undefined): boolean {
 }
 
 /** The profile has the place at which a function begins in the compiled code. */
-function originalFrame({ url, functionName, lineNumber, columnNumber }: CallFrame): Frame {
-  const entry = findSourceMap(url)?.findEntry(lineNumber, columnNumber)
-  const [source, line] =
-    entry && 'originalSource' in entry ? [entry.originalSource, entry.originalLine] : [url, lineNumber]
-  return { name: functionName || undefined, file: pathOfUrl(source), line: line + 1 }
+function originalFrame({ url, functionName, lineNumber, columnNumber }: CallFrame): Frame | undefined {
+  return sourceFrame({
+    name: functionName || undefined,
+    file: pathOfUrl(url),
+    line: lineNumber + 1,
+    column: columnNumber + 1,
+  })
 }
 
-function report({ process, bytes }: Watched, held: readonly Held[], suspects: readonly Watched[]): void {
+function growthText({ process, bytes }: Watched, held: readonly Held[], all: readonly Watched[]): string {
   const byPlace = Map.groupBy(
     held.filter((each) => each.process === process),
     ({ frame }) => (frame ? frameText(frame) : ''),
   )
   const [place = '', largest = []] = [...byPlace].sort(([, a], [, b]) => sum(b) - sum(a))[0] ?? []
   const where = place === '' ? '' : ` It allocated ${figure((100 * sum(largest)) / bytes)} % of that in ${place}.`
-  const allBytes = suspects.reduce((all, each) => all + each.bytes, 0)
+  const allBytes = sum(all)
   const together = allBytes > 1.1 * bytes ? ` All nodes together held ${figure(allBytes / 1e6)} MB more.` : ''
-  const what = `kept growing, and held at least ${figure(bytes / 1e6)} MB more than before.${where}${together}`
-  process.options.onRunaway?.({ kind: 'memory leak', what })
+  return `kept growing, and held at least ${figure(bytes / 1e6)} MB more than before.${where}${together}`
 }

@@ -97,6 +97,7 @@ describe('messages from timers', () => {
       {
         node: 'n1',
         kind: 'message flood',
+        limit: expect.stringMatching(/^about 4,000 messages beyond the usual 3,000 a second on each link/),
         what: expect.stringMatching(/^kept sending `POST \/append` to n2\. The nodes/),
       },
     ])

@@ -17,6 +17,7 @@ import type { Cause, Origin } from '../guest/meter.ts'
 import type { Process } from '../guest/process.ts'
 import type { Socket } from '../machine/socket.ts'
 import type { Calm } from './calm.ts'
+import { figure } from './figure.ts'
 import { type Message, type Reason, Storm } from './storm.ts'
 
 const freePerOrigin = 100
@@ -173,7 +174,11 @@ export class MessageBudget {
     const isForwarded = forwards >= loopLength
     if (this.#options.calm.isReached) {
       this.#waiting = undefined
-      if (!hasProgress) chain.storm?.report('That went on when no fault was active, and the cluster served.')
+      if (!hasProgress)
+        chain.storm?.report(
+          this.#limitText('chained'),
+          'That went on when no fault was active, and the cluster served.',
+        )
     } else if (this.#waiting && !isForwarded && (!hasProgress || origin.messages > longChain)) {
       chain.storm = this.#waiting
       // Loops that multiply exceed the limit of their link all the same.
@@ -196,9 +201,17 @@ export class MessageBudget {
     storm.add(message, reason, { nowUs, isSerious: this.#spent > this.#credit / 2 })
     if (this.#spent <= this.#credit) return
     this.#refill(Number.POSITIVE_INFINITY)
-    if (storm.reason !== 'chained' || this.#options.calm.isReached) return storm.report()
+    if (storm.reason !== 'chained' || this.#options.calm.isReached) return storm.report(this.#limitText(storm.reason))
     this.#waiting = storm
     this.note ??= `${storm.text()} without a pause, so the simulation let each further message take more time`
+  }
+
+  #limitText(reason: Reason): string {
+    const { scale } = this.#options
+    const onLink =
+      reason === 'frequent' ? `${figure((freePerPeriod * scale * 1e6) / periodUs)} a second on each link and ` : ''
+    const usual = `${onLink}${figure(freePerOrigin * scale)} for each timer or request of a client`
+    return `about ${figure(this.#credit / charges[reason].repeated)} messages beyond the usual ${usual}`
   }
 
   #refill(messages: number): void {

@@ -5,8 +5,8 @@
  */
 
 import type { FailedCall, Origin } from '../guest/meter.ts'
-import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
+import { callerText } from '../guest/user-frames.ts'
 
 /** An origin with more failures than this is a loop. */
 const freePerOrigin = 100

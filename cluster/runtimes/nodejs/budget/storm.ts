@@ -2,8 +2,8 @@
 
 import type { Link } from '../../../interfaces/controls.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
-import { callerText } from '../guest/own-code.ts'
 import type { Process } from '../guest/process.ts'
+import { callerText } from '../guest/user-frames.ts'
 import { figure } from './figure.ts'
 
 /** A write to a socket, or an attempt to connect, which has no bytes. */
@@ -75,7 +75,7 @@ export class Storm {
   }
 
   /** Stops the sender of the most frequent request. `more` is a further sentence. */
-  report(more?: string): void {
+  report(limit: string, more?: string): void {
     const [top, ...others] = this.#ranked()
     if (top === undefined) return
     const isLoop = this.reason === 'forwarded'
@@ -94,6 +94,7 @@ export class Storm {
     top.sender.options.onRunaway?.({
       kind: isLoop ? 'message loop' : 'message flood',
       what: sentences.flat().join(' '),
+      limit,
     })
   }
 

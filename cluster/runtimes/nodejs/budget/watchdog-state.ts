@@ -9,6 +9,8 @@ export interface Shared {
   readonly isStopAsked: Int32Array
   /** A long callback is probably endless, so the samples of its stack begin early. */
   readonly hasSuspicion: Int32Array
+  /** The memory that one callback may allocate. */
+  readonly limitMb: Int32Array
 }
 
 /** Why a callback is interrupted. With `sample`, it is only slow so far. */
@@ -25,5 +27,5 @@ export interface WatchdogData {
 
 export function sharedState(): Shared {
   const cell = (): Int32Array => new Int32Array(new SharedArrayBuffer(4))
-  return { event: cell(), simulatedMs: cell(), isStopAsked: cell(), hasSuspicion: cell() }
+  return { event: cell(), simulatedMs: cell(), isStopAsked: cell(), hasSuspicion: cell(), limitMb: cell() }
 }

@@ -10,8 +10,6 @@ const pollMs = 50
 const sampleMs = 3
 /** A callback is long after this processor time. */
 const longS = 0.3
-/** An array that grows for ever would crash the process at about a gigabyte. */
-const maxGrowthBytes = 300e6
 
 const tester = new Socket({ fd })
 tester.on('data', () => Atomics.store(state.isStopAsked, 0, 1)).on('error', () => undefined)
@@ -44,7 +42,7 @@ function poll(): void {
 function alarmAfter(spentS: number, grownBytes: number): Alarm | undefined {
   if (spentS >= limitS) return 'limit'
   if (spentS >= longS && Atomics.load(state.isStopAsked, 0) === 1) return 'stop'
-  if (grownBytes > maxGrowthBytes) return 'memory'
+  if (grownBytes > Atomics.load(state.limitMb, 0) * 1e6) return 'memory'
   if (spentS < longS) return undefined
   return spentS >= limitS / 2 || Atomics.load(state.hasSuspicion, 0) === 1 ? 'sample' : undefined
 }

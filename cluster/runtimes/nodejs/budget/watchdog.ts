@@ -4,13 +4,26 @@
  */
 import { promiseHooks } from 'node:v8'
 import { Worker } from 'node:worker_threads'
-import { type Frame, frameText, isInPackage, stack } from '../guest/own-code.ts'
+import type { EndlessLoop } from '../../../interfaces/runtime.ts'
+import { type Frame, frameText, isInPackage } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
 import { outside } from '../guest/replace.ts'
+import { stack } from '../guest/user-frames.ts'
+import { figure } from './figure.ts'
 import { usedBytes } from './memory.ts'
 import { type Alarm, type Shared, sharedState, type WatchdogData } from './watchdog-state.ts'
 
 export const state: Shared = sharedState()
+
+/** A report advises to multiply the limit that was exceeded by this factor. */
+export const adviceFactor = 4
+/** A pool that a program fills at its start is usually smaller. An array that grows for ever reaches its largest length later. */
+const limitMb = 1200
+
+/** Applies `workBudget` to the memory of one callback. The size of the process is too coarse a measure for a lower limit. */
+export function scaleWatchdog(scale: number): void {
+  state.limitMb[0] = Math.min(1e9, limitMb * Math.max(1, scale))
+}
 
 let callbacks = 0
 
@@ -21,9 +34,9 @@ export function nextCallback(): void {
 }
 
 /** A loop in one of these functions is endless after a short time, because an earlier run has waited for the whole limit. */
-let knownLoops: readonly Frame[] = []
+let knownLoops: readonly EndlessLoop[] = []
 
-export function setKnownLoops(loops: readonly Frame[]): void {
+export function setKnownLoops(loops: readonly EndlessLoop[]): void {
   knownLoops = loops
   state.hasSuspicion[0] = Number(loops.length > 0)
 }
@@ -38,6 +51,7 @@ const furtherBytes = 100e6
 
 export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
   const name = 'faultline.interrupt'
+  scaleWatchdog(1)
   let seen = { event: 0, samples: [] as Frame[][], interrupts: 0, bytes: 0 }
   let stopHook: ReturnType<typeof promiseHooks.onInit> | undefined
   const sample = (): boolean => {
@@ -57,20 +71,29 @@ export function startWatchdog({ onRefusal, ...data }: WatchdogOptions): void {
         stopHook = undefined
       })
     if (seen.samples.length < leastSamples && ++seen.interrupts < 20 * leastSamples) return
-    const known = knownLoops.find((loop) => isInAll(loop, seen.samples) && isOnLine(loop, seen.samples))
+    const timeLimit = `${data.limitS} s of processor time in one callback`
+    const memoryLimit = `${figure(state.limitMb[0] ?? 0)} MB of new memory in one callback`
+    const known = knownLoops
+      .filter(({ limit }) => limit === timeLimit || limit === memoryLimit)
+      .find((loop) => isInAll(loop, seen.samples) && isOnLine(loop, seen.samples))
     // A program may well begin with one large allocation.
     const keepsGrowing = alarm === 'memory' && outside(usedBytes) - seen.bytes > furtherBytes
-    const isEndless = alarm === 'limit' || keepsGrowing || known !== undefined
+    const limit = known?.limit ?? (keepsGrowing ? memoryLimit : alarm === 'limit' ? timeLimit : undefined)
     if (self?.options.program) {
       const frame = loopIn(seen.samples, known)
       const what = `did not return to its event loop${frame ? ` from ${frameText(frame)}` : ''}`
-      if (isEndless)
+      if (limit !== undefined)
         self.options.onRunaway?.({
           kind: 'endless loop',
           frame,
-          what: `${what}. One callback kept ${keepsGrowing ? 'allocating memory' : 'running there'}.`,
+          what: `${what}. One callback kept ${limit === memoryLimit ? 'allocating memory' : 'running there'}.`,
+          limit,
+          advice:
+            limit === timeLimit ? `set the variable \`FAULTLINE_LOOP_LIMIT=${data.limitS * adviceFactor}\`` : undefined,
         })
-      host?.abandon(alarm === 'stop' && !isEndless ? `${self.machine.id} ${what} when the run was stopped` : undefined)
+      host?.abandon(
+        alarm === 'stop' && limit === undefined ? `${self.machine.id} ${what} when the run was stopped` : undefined,
+      )
     }
     // The simulator may be at work for a program, and then returns to it.
     if (alarm !== 'limit' || (self === undefined && ++seen.interrupts < 20 * leastSamples)) return

@@ -33,6 +33,10 @@ export interface Runaway {
   readonly kind: 'endless loop' | 'message loop' | 'message flood' | 'callback storm' | 'memory leak'
   /** Completes a sentence about the node. Further sentences may follow. */
   readonly what: string
+  /** Completes "The limit is". */
+  readonly limit: string
+  /** How to raise that limit. Default: with `workBudget`. */
+  readonly advice?: string | undefined
   /** Becomes part of the failure's name, so it must be the same in each run that shows this bug. */
   readonly frame?: Frame | undefined
 }

@@ -24,13 +24,13 @@ export function isInPackage(file: string): boolean {
 export type Frame = SourceLine
 
 /** The frames of the current callback, innermost first. Source maps apply if the program has them. */
-function allFrames(): Frame[] {
+export function allFrames(): (Frame & { readonly column: number })[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   Object.assign(Error, { prepareStackTrace: undefined, stackTraceLimit: 200 })
   const { stack = '' } = new Error()
   Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   const [callback = ''] = stack.split(/^ +at (?:Process\.)?#run /m)
-  return positionsIn(callback).map(({ name, file, line }) => ({ name, file, line }))
+  return positionsIn(callback)
 }
 
 /** The frames in the text of a stack trace. */
@@ -61,11 +61,6 @@ export function frames(): string[] {
     .map(({ file, line }) => `${file}:${line}`)
 }
 
-/** The frames of the program and its packages. */
-export function stack(): Frame[] {
-  return allFrames().filter(({ file }) => !file.startsWith('node:') && !ownCode.test(file))
-}
-
 /** `save (src/store.js:12)`. */
 export function frameText(frame: Frame): string {
   return sourceText({ ...frame, file: shownPath(frame.file) })
@@ -73,12 +68,6 @@ export function frameText(frame: Frame): string {
 
 export function shownPath(file: string): string {
   return file.startsWith(`${project}/`) ? file.slice(project.length + 1) : file
-}
-
-/** The innermost line of the program's own code, after a space and the preposition. Empty if that is not on the stack. */
-export function callerText(preposition: string): string {
-  const frame = stack().find(({ file }) => !isInPackage(file))
-  return frame === undefined ? '' : ` ${preposition} ${frameText(frame)}`
 }
 
 /** The end of a sentence, which says where the program is now. Empty if its code is not on the stack. */

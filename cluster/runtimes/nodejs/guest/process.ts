@@ -82,6 +82,8 @@ export interface Task {
   position: number
   /** Absent if it is an origin of work. */
   readonly causes?: Cause[] | undefined
+  /** The number of jobs of the thread pool in a row that have led to it. */
+  readonly jobs?: number
 }
 
 /** Unwinds the stack of a process that has exited or was killed in the middle of a callback. */
@@ -91,6 +93,8 @@ export const exited = new Error('the process has exited')
 const freeClockReads = 100_000
 const freeImmediates = 1000
 const immediateUs = 100
+/** A longer chain of jobs in the thread pool is a program's way to poll a file, and stands for a timer. */
+const jobsPerCause = 30
 /** Timers run up to this much late. Otherwise nodes with equal timeouts would stay in step for ever. */
 const maxLatenessUs = 500
 
@@ -145,6 +149,7 @@ export class Process {
   #blockedUntilUs = 0
   #clockReads = 0
   #immediateRounds = 0
+  #jobs = 0
   #wake: { readonly dueUs: number; readonly cancel: Cancel } | undefined
 
   constructor(options: ProcessOptions) {
@@ -211,9 +216,9 @@ export class Process {
   }
 
   /** Delivers an I/O event. Called by the scheduler, it runs at once if the process can run. */
-  post(run: () => void, causes?: Cause[]): void {
+  post(run: () => void, causes?: Cause[], jobs = 0): void {
     if (this.isDead) return
-    this.#events.push({ run, dueUs: 0, sequence: 0, position: 0, causes })
+    this.#events.push({ run, dueUs: 0, sequence: 0, position: 0, causes, jobs })
     if (Process.current === undefined && this.options.host.isInEvent) this.step()
     else if (Process.current !== this) this.#sleep()
   }
@@ -222,12 +227,18 @@ export class Process {
   inPool(complete: () => void, us = this.#timing.between(20, 300), stall?: (done: () => void) => void): void {
     const context = new AsyncResource('SimulatedWork')
     const work = { hasRef: () => true }
-    const { causes } = this
+    // A loop of failed calls keeps its origin, which counts the failures.
+    const isPolling = this.#jobs >= jobsPerCause && this.causes.every(({ origin }) => origin.failures === 0)
+    const [causes, jobs] = isPolling ? [undefined, 0] : [this.causes, this.#jobs + 1]
     const deliver = (): void =>
-      this.post(() => {
-        this.resources.delete(work)
-        context.runInAsyncScope(complete)
-      }, causes)
+      this.post(
+        () => {
+          this.resources.delete(work)
+          context.runInAsyncScope(complete)
+        },
+        causes,
+        jobs,
+      )
     this.resources.add(work)
     this.budget?.onScheduled(this)
     if (us === 0) deliver()
@@ -322,6 +333,7 @@ export class Process {
       this.callbacks++
       this.budget?.onCallback()
       this.causes = task.causes ?? []
+      this.#jobs = task.jobs ?? 0
       if (task.run) this.#run(task.run)
       if (this.needsRealLoop) break
     }

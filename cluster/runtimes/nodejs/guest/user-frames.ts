@@ -1,7 +1,17 @@
 /** Finds the frames of the user's own files in a stack, and maps them to the source that the user has written. */
 import type { SourceLine, Stack } from '../../../interfaces/stacks.ts'
 import { builtin } from './internals.ts'
-import { functionName, isInPackage, ownCode, pathOfUrl, positionsIn, shownPath } from './own-code.ts'
+import {
+  allFrames,
+  type Frame,
+  frameText,
+  functionName,
+  isInPackage,
+  ownCode,
+  pathOfUrl,
+  positionsIn,
+  shownPath,
+} from './own-code.ts'
 import { outside } from './replace.ts'
 import { type Position, SourceMaps } from './source-maps.ts'
 
@@ -32,9 +42,7 @@ export class UserFrames {
   /** Node.js has already mapped the frames of TypeScript files. */
   of({ stack = '' }: Error): Stack | undefined {
     const own = positionsIn(String(stack)).filter(({ file }) => this.#isOwnFile(file))
-    return outside(() =>
-      stackOf(own.map((each) => (/\.[cm]?tsx?$/.test(each.file) ? each : this.#maps.original(each)))),
-    )
+    return outside(() => stackOf(own.map((each) => (isTypeScript(each) ? each : this.#maps.original(each)))))
   }
 
   #isOwnFile(file: string): boolean {
@@ -42,6 +50,35 @@ export class UserFrames {
     this.#isOwn.set(file, isOwn)
     return isOwn
   }
+}
+
+const maps = new SourceMaps()
+
+/** The frames of the program and its packages in the current callback, innermost first. */
+export function stack(): Frame[] {
+  const positions = allFrames().filter(({ file }) => !file.startsWith('node:') && !ownCode.test(file))
+  // Node.js has already mapped the frames of TypeScript files.
+  return positions.flatMap((each) => (isTypeScript(each) ? frameAt(each) : (sourceFrame(each) ?? [])))
+}
+
+/** Takes a position in the code that runs. Returns `undefined` for code that the compiler has added. */
+export function sourceFrame(position: Position): Frame | undefined {
+  const original = isInPackage(position.file) ? position : outside(() => maps.original(position))
+  return original && frameAt(original)
+}
+
+/** The innermost line of the program's own code, after a space and the preposition. Empty if that is not on the stack. */
+export function callerText(preposition: string): string {
+  const frame = stack().find(({ file }) => !isInPackage(file))
+  return frame === undefined ? '' : ` ${preposition} ${frameText(frame)}`
+}
+
+function frameAt({ name, file, line }: Position): Frame {
+  return { name, file, line }
+}
+
+function isTypeScript({ file }: Position): boolean {
+  return /\.[cm]?tsx?$/.test(file)
 }
 
 /** The program's own `Error.prepareStackTrace` is not called. */
