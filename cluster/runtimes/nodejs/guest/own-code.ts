@@ -27,7 +27,12 @@ export type Frame = SourceLine
 export function allFrames(): (Frame & { readonly column: number })[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   Object.assign(Error, { prepareStackTrace: undefined, stackTraceLimit: 200 })
-  const { stack = '' } = new Error()
+  let { stack = '' } = new Error()
+  // Node.js does not find the files behind names such as `webpack://`, so those frames must keep their places in the bundle.
+  if (/[ (](?!file:)[\w-]+:\/\//.test(stack)) {
+    Error.prepareStackTrace = (_error, sites) => sites.map((site) => `    at ${site}`).join('\n')
+    stack = new Error().stack ?? ''
+  }
   Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   const [callback = ''] = stack.split(/^ +at (?:Process\.)?#run /m)
   return positionsIn(callback)
