@@ -12,6 +12,7 @@ import { summaryReporter } from './scripts/summary-reporter.ts'
  */
 const withoutNodes = [
   '{checker,results,scripts/bench}/**/*.real.test.ts',
+  'cluster/definitions/project/**/*.real.test.ts',
   'controller/run/simulate/*.real.test.ts',
   'controller/commands/**/{cli,platforms,runs,verify}.real.test.ts',
   'controller/investigate/verify/{edits,many-bugs}.real.test.ts',

@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander'
 import pc from 'picocolors'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
+import { asOneCommand } from '../cluster/definitions/project/scratch.ts'
 import { reasonOf } from '../results/store/disk.ts'
 import { outcomes } from '../results/store/outcome.ts'
 import { DamagedRunError, StoreError } from '../results/store/store.ts'
@@ -79,7 +80,7 @@ for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
 }
 
 try {
-  await program.parseAsync()
+  await asOneCommand(() => program.parseAsync())
 } catch (error) {
   process.exitCode = explain(error)
 }

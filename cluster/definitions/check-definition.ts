@@ -8,8 +8,9 @@ import { isObject, problemOf, unknownFields } from '../base/schema.ts'
 import { nearest } from '../base/usage.ts'
 import { warn } from '../base/warnings.ts'
 import { describeThrown } from '../interfaces/user-code.ts'
-import type { CommandLine, DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
+import type { DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
 import { assignPorts, definedNodes, fixedPorts, servingNodes } from './nodes.ts'
+import { commandsOf, startOf } from './project/node-start.ts'
 import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
 
 /** Checks the form of a definition, as far as it can be seen without starting anything. Throws a `DefinitionError`. */
@@ -159,7 +160,7 @@ function schemaOf(value: unknown) {
 export function checkCommands(
   definition: Pick<
     SystemDefinition,
-    'ports' | 'hostname' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages'
+    'ports' | 'hostname' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages' | 'members'
   >,
   options: DefinedNode['options'],
   count: number,
@@ -174,17 +175,22 @@ export function checkCommands(
   described('servesClients', () => servingNodes(definition, nodes))
   for (const node of nodes) {
     described('files', () => definition.files?.(node))
-    for (const [name, command] of Object.entries(described('start', () => commandsOf(definition.start(node))))) {
+    const given = described('start', () => definition.start(node))
+    for (const [name, command] of Object.entries(commandsOf(given))) {
       const what = name === '' ? 'start' : `start.${name}`
       if (!Array.isArray(command)) throw new DefinitionError(`${what} is not a list of words`)
       for (const [at, word] of command.entries()) {
         if (typeof word === 'string' || typeof word === 'number') continue
         throw new DefinitionError(`word ${at + 1} of ${what} is ${word}: ${command.slice(0, at + 1).join(' ')}`)
       }
-      const [file = ''] = command
-      if (!isInstalled(String(file))) {
+    }
+    const { commands, warnings } = startOf(definition, node, given)
+    warnings.forEach(warn)
+    for (const [name, { words }] of Object.entries(commands)) {
+      const [file = ''] = words
+      if (!isInstalled(file)) {
         const { install } = definition
-        const advice = /^\w+=/.test(String(file))
+        const advice = /^\w+=/.test(file)
           ? '. It runs without a shell, so put `env` before variables'
           : install && `. Install it: ${install}`
         throw new DefinitionError(`the command '${file}' is not installed${advice ?? ''}`)
@@ -197,6 +203,11 @@ export function checkCommands(
       }
     }
   }
+  if (definition.members === undefined) return
+  // A node that joins may have another script, which must be built and checked before the run.
+  const roster = { generations: new Map([['n1', 1]]) }
+  const [joining] = definedNodes({ definition, directory: '/', ports, shared: {}, options, roster })
+  if (joining) described('start', () => startOf(definition, joining))
 }
 
 /** Calls a function of the definition. Its exceptions are mistakes of the definition, not of the tester. */
@@ -207,11 +218,6 @@ function described<Result>(name: string, call: () => Result): Result {
     if (cause instanceof DefinitionError) throw cause
     throw new DefinitionError(`${name} threw ${describeThrown(cause)}`, { cause })
   }
-}
-
-/** Several processes have names; a single one has the name ''. */
-export function commandsOf(start: ReturnType<SystemDefinition['start']>): Readonly<Record<string, CommandLine>> {
-  return Array.isArray(start) ? { '': start } : (start as Readonly<Record<string, CommandLine>>)
 }
 
 /** The checks of the process with this name, or that it accepts connections on all ports of the node. */

@@ -4,9 +4,9 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
-import { commandsOf } from './check-definition.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
 import { assignPorts, definedNodes, fixedPorts } from './nodes.ts'
+import { commandsOf, startOf } from './project/node-start.ts'
 
 const mostNodes = 9
 const maxConfigurationSize = 65_536
@@ -41,10 +41,19 @@ function describedNodes(
   try {
     const ports = assignPorts(definition, ids, (count) => Array.from({ length: count }, (_none, at) => 61_231 + at))
     return definedNodes({ definition, directory: '/', ports, shared: {}, options }, '127.61.23.').map((node) => {
-      const words = Object.values(commandsOf(definition.start(node))).flat()
-      if (words.some((word) => word === undefined)) throw new Error('a list has no element for this node')
-      const texts = [...words.map(String), ...Object.values(definition.files?.(node) ?? {})]
-      return { node, tokens: [...texts, ...words.map(configurationIn)].join(' ').split(/[^\w.-]+/) }
+      const given = definition.start(node)
+      const isShort = Object.values(commandsOf(given)).some((command) => command.some((word) => word === undefined))
+      if (isShort) throw new Error('a list has no element for this node')
+      const { commands, files } = startOf(definition, node, given)
+      const words = Object.values(commands).flatMap((command) => [
+        ...command.words,
+        ...Object.values(command.env ?? {}),
+      ])
+      const texts = [...words, ...Object.values(definition.files?.(node) ?? {})]
+      return {
+        node,
+        tokens: [...texts, ...[...words, ...files.values()].map(configurationIn)].join(' ').split(/[^\w.-]+/),
+      }
     })
   } catch {
     return undefined
@@ -54,7 +63,8 @@ function describedNodes(
 /** The contents of the configuration file that a word names. */
 function configurationIn(word: unknown): string {
   const path = String(word).replace(/^-[\w-]+=/, '')
-  const isFile = isAbsolute(path) && /\.(json|ya?ml|toml|conf|cfg|ini|txt|properties)$/.test(path) && existsSync(path)
+  const isFile =
+    isAbsolute(path) && /\.(json|ya?ml|toml|conf|cfg|ini|txt|properties|env)$/.test(path) && existsSync(path)
   return isFile && statSync(path).size <= maxConfigurationSize ? readFileSync(path, 'utf8') : ''
 }
 

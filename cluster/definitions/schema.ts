@@ -239,6 +239,11 @@ export const projectFiles = described(
   v.optional(v.array(v.string(), 'a list of paths')),
 )
 
+export const allowOutside = described(
+  "The variables of .env or a script that may lead to a folder outside the node's own, or to another machine.",
+  v.optional(v.array(v.string(), 'a list of names')),
+)
+
 export const stopFields = {
   stopSignal: described('The signal that asks a node to shut down. Default: SIGTERM.', v.optional(oneOf(stopSignals))),
   stopTimeoutMs: described(
@@ -285,6 +290,7 @@ export const systemSchema = object({
   moveLeader: v.optional(v.function()),
   messages: v.optional(messages),
   projectFiles,
+  allowOutside,
   ...stopFields,
   upgrade: v.optional(upgradeField(v.function(), clientFields.version)),
   needs: v.nullish(names),

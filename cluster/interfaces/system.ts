@@ -205,7 +205,7 @@ export interface System {
   messageCounts?(): MessageCounts | undefined
   /** Audits what the nodes have recorded about themselves. `startUs` becomes time 0. */
   audited?(startUs?: number): AuditResult
-  /** The mistakes in the setup that real nodes have shown, such as the lookup of an unknown host. Also works after `stop`. */
+  /** The mistakes in the setup that the nodes have shown, such as the lookup of an unknown host. Also works after `stop`. */
   setupWarnings?(): readonly string[]
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
   addresses(): Readonly<Record<NodeId, string>>

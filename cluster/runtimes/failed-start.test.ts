@@ -5,7 +5,7 @@ import { missingFileAdvice } from './failed-start.ts'
 import { simulatedNodes } from './nodejs/views.ts'
 
 function adviceFor(log: string, files: Record<string, string> = { 'config.json': '', 'data/.keep': '' }) {
-  const directory = projectWith(files)
+  const directory = projectWith({ ...files, 'proto/kv.proto': '' })
   const definition = { ports: {}, start: () => ['store'], projectFiles: ['proto'], [definedIn]: directory }
   const [node] = simulatedNodes(definition, { nodes: ['n1'], options: {} })
   return missingFileAdvice(log.replace('~', directory), definition, node!)?.replaceAll(directory, '~')

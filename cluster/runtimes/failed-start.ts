@@ -1,8 +1,8 @@
 /** Hints for a start that has failed, on real processes and in the simulation: a missing file, or too little time. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path'
-import { commandsOf } from '../definitions/check-definition.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
+import { startOf } from '../definitions/project/node-start.ts'
 import { type InProject, projectDirectories } from '../definitions/project/project-files.ts'
 
 type Timed = Pick<SystemDefinition, 'defaults' | 'startTimeoutMs'>
@@ -32,7 +32,8 @@ const missingModule = /Cannot find (?:module|package) '([^']+)'/
 
 /** Names a file of the project that the end of a node's log shows as missing. */
 export function missingFileAdvice(log: string, definition: InProject, node: DefinedNode): string | undefined {
-  const directories = projectDirectories(definition, commandsOf(definition.start(node)))
+  const commands = Object.values(startOf(definition, node).commands).map(({ words }) => words)
+  const directories = projectDirectories(definition, commands)
   if (directories.length === 0) return undefined
   const inProject = (name: string) => directories.map((directory) => resolve(directory, name)).find(existsSync)
   const place = directories.join(' or ')
@@ -40,8 +41,10 @@ export function missingFileAdvice(log: string, definition: InProject, node: Defi
     [node.dir, ...directories]
       .map((directory) => relative(directory, resolve(node.dir, path)))
       .find((name) => !name.startsWith('..')) ?? path
+  const listed = (name: string): string =>
+    `\`projectFiles: [${[...(definition.projectFiles ?? []), name].join(', ')}]\``
   const listing = (name: string): string =>
-    `${node.id} runs in its own directory, and does not find ${inProject(name)} there. If nodes only read it, write \`projectFiles: [${[...(definition.projectFiles ?? []), name].join(', ')}]\`.`
+    `${node.id} runs in its own directory, and does not find ${inProject(name)} there. If nodes only read it, write ${listed(name)}.`
 
   const ofModule = (path: string): string | undefined => {
     if (path.startsWith('.')) return undefined // The error names the module that imports it.
@@ -58,7 +61,9 @@ export function missingFileAdvice(log: string, definition: InProject, node: Defi
     if (isOwn && found && statSync(found).isFile()) return listing(name)
     const folder = found ? name : dirname(name)
     if (!isOwn || folder === '.' || !inProject(folder)) return found ? undefined : `there is no ${name} in ${place}.`
-    return `${node.id} runs in its own directory, which has no folder ${folder}. For an empty one, write \`files: { ${folder}/.keep: '' }\`. If nodes read its files, write \`projectFiles: [${folder}]\`.`
+    const hasFiles = Object.keys(definition.files?.(node) ?? {}).length > 0
+    const empty = hasFiles ? `add \`'${folder}/.keep': ''\` to \`files\`` : `write \`files: { ${folder}/.keep: '' }\``
+    return `${node.id} runs in its own directory, which has no folder ${folder}. For an empty one, ${empty}. If nodes read its files, write ${listed(folder)}.`
   }
 
   const [, module] = missingModule.exec(log) ?? []

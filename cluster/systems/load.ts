@@ -7,10 +7,9 @@ import { storedOption, storedOptions } from '../base/secrets.ts'
 import { type Options, optionsToUse } from '../base/settings.ts'
 import { warn } from '../base/warnings.ts'
 import { parseYaml } from '../base/yaml-text.ts'
-import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
-import type { CommandLine, MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
+import { checkDefinition, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
+import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { definedIn, type InProject } from '../definitions/project/project-files.ts'
-import { commandInProject } from '../definitions/project/start-command.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
 import type { MessageFormats } from '../interfaces/message-formats.ts'
 import type { SystemKind } from '../interfaces/system-kind.ts'
@@ -113,25 +112,10 @@ export function withSecrets(kind: SystemKind): SystemKind {
   }
 }
 
-/** Lets the commands find the files of the project, although each node runs in its own directory. */
+/** Lets the nodes find the files of the project, although each runs in its own directory. */
 function withFilesOf(directory: string, definition: SystemDefinition): SystemDefinition & InProject {
-  const { upgrade, messages } = definition
-  const second = upgrade?.start && withFilesOf(directory, { ...definition, start: upgrade.start, upgrade: {} })
-  return {
-    ...definition,
-    [definedIn]: directory,
-    ...(messages && { messages: checkedFormats(directory, messages) }),
-    ...(second && { upgrade: { ...upgrade, start: second.start } }),
-    start(node) {
-      const written = definition.files?.(node) ?? {}
-      const fullLine = (words: CommandLine) => commandInProject(words, { directory, written })
-      const commands = Object.entries(commandsOf(definition.start(node)))
-      const [first] = commands
-      return first?.[0] === ''
-        ? fullLine(first[1])
-        : Object.fromEntries(commands.map(([name, command]) => [name, fullLine(command)]))
-    },
-  }
+  const { messages } = definition
+  return { ...definition, [definedIn]: directory, ...(messages && { messages: checkedFormats(directory, messages) }) }
 }
 
 function checkedFormats(directory: string, formats: MessageFormats): MessageFormats {

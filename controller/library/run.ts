@@ -2,6 +2,7 @@
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
+import { asOneCommand } from '../../cluster/definitions/project/scratch.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { escapeWorkflowCommands } from '../../results/report/wording/html.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
@@ -43,7 +44,7 @@ export async function run(options: RunOptions = {}, terminal?: Terminal): Promis
   if (terminal !== undefined) return runChecked(checkedOptions(options), terminal)
   const warnings: string[] = []
   try {
-    const result = await collectingWarnings(warnings, () => runChecked(checkedOptions(options)))
+    const result = await collectingWarnings(warnings, () => asOneCommand(() => runChecked(checkedOptions(options))))
     const notes = [...new Set(warnings)].map(masked).filter((note) => !result.notes.includes(note))
     const text = escapeWorkflowCommands([result.text, ...notes].join('\n'))
     return { ...result, notes: [...result.notes, ...notes], text }

@@ -5,6 +5,7 @@ import { isObject } from '../../cluster/base/schema.ts'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
+import { asOneCommand } from '../../cluster/definitions/project/scratch.ts'
 import { escapeWorkflowCommands } from '../../results/report/wording/html.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { readReproducer } from '../investigate/verify/reproducer-file.ts'
@@ -51,7 +52,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   checkedAgainst(verifySchemas, options)
   const warnings: string[] = []
   try {
-    const result = await collectingWarnings(warnings, () => verifyChecked(options))
+    const result = await collectingWarnings(warnings, () => asOneCommand(() => verifyChecked(options)))
     return { ...result, text: escapeWorkflowCommands([result.text, ...[...new Set(warnings)].map(masked)].join('\n')) }
   } catch (error) {
     throw error instanceof UsageError ? inOptions(error) : error

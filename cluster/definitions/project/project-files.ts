@@ -2,22 +2,22 @@
  * Decides which files of its project a node finds in its own directory: the `.env` files of a Node.js program, and those in
  * `projectFiles`. Other files may be data from an earlier start by hand, which a new node must not see.
  */
-import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync, readdirSync, statSync, symlinkSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, normalize } from 'node:path'
-import { parseEnv } from 'node:util'
 import { DefinitionError } from '../../base/definition-error.ts'
-import { addSecret, isSecretName } from '../../base/secrets.ts'
-import type { CommandLine, SystemDefinition } from '../definition.ts'
-import { directoryWith } from './package-scripts.ts'
-import { nodeProgram } from './start-command.ts'
+import type { SystemDefinition } from '../definition.ts'
+import { nodeProgram } from './project-paths.ts'
+import { directoryWith } from './scripts/package-manager.ts'
 
 /** The key of the directory in a definition that was loaded. Built-in systems have no project. */
 export const definedIn = Symbol('definedIn')
 
-export type InProject = Pick<SystemDefinition, 'projectFiles' | 'start'> & { readonly [definedIn]?: string }
+export type InProject = Pick<SystemDefinition, 'allowOutside' | 'files' | 'projectFiles' | 'start'> & {
+  readonly [definedIn]?: string
+}
 
-/** The commands of one node, by name. */
-type Commands = Readonly<Record<string, CommandLine>>
+/** The words of each command of one node. */
+type Commands = readonly (readonly string[])[]
 
 /** The directories in which the files of the project are searched: that of the definition, and the script's package. */
 export function projectDirectories(definition: InProject, commands: Commands): string[] {
@@ -30,8 +30,8 @@ export function projectDirectories(definition: InProject, commands: Commands): s
 }
 
 /**
- * The path of each file or folder, by its name in the node's directory. The secrets in `.env` files are masked from now on.
- * Throws a `DefinitionError` if one of `projectFiles` is missing.
+ * The path of each file or folder, by its name in the node's directory. Throws a `DefinitionError` if one of
+ * `projectFiles` is missing.
  */
 export function projectFilesOf(definition: InProject, commands: Commands): Map<string, string> {
   const directories = projectDirectories(definition, commands)
@@ -48,31 +48,53 @@ export function projectFilesOf(definition: InProject, commands: Commands): Map<s
       throw new DefinitionError(`projectFiles has '${name}', which is not in ${directories.join(' or ')}`)
     for (const [each, source] of filesBelow(normalize(name), path)) found.set(each, source)
   }
-  const named = words.map((word) => word.replace(/^--env-file[\w-]*=/, '')).filter(isAbsolute)
-  for (const path of [...found.values(), ...named]) if (/(^|\.)env(\.|$)/.test(basename(path))) maskSecretsIn(path)
   return found
 }
 
+/**
+ * The files of variables that a node may read: those among its `files`, those that its commands name, and the `.env` of the
+ * project, which libraries of all languages find from the program's own file. A template has only examples.
+ */
+export function envFilesOf(definition: InProject, commands: Commands, files: ReadonlyMap<string, string>): string[] {
+  const directories = projectDirectories(definition, commands)
+  const named = wordsOf(commands)
+    .map((word) => word.replace(/^--env-file[\w-]*=/, ''))
+    .filter(isAbsolute)
+  const programs = named.filter((path) => directories.some((directory) => path.startsWith(`${directory}/`)))
+  const beside =
+    programs.length === 0 ? [] : [...directories, ...programs.map(dirname)].map((each) => join(each, '.env'))
+  return [...new Set([...files.values(), ...named, ...beside])].filter(
+    (path) =>
+      /(^|\.)env(\.|$)/.test(basename(path)) &&
+      !/\.(example|sample|template|dist|[cm]?[jt]s)$/.test(path) &&
+      isFile(path),
+  )
+}
+
 /** Leaves existing files alone. Links keep the content out of the run's directory, and are removed before it is stored. */
-export function linkProjectFiles(definition: InProject, commands: Commands, directory: string): void {
-  for (const [name, source] of projectFilesOf(definition, commands)) {
+export function linkProjectFiles(files: ReadonlyMap<string, string>, directory: string): void {
+  for (const [name, source] of files) {
     const path = join(directory, name)
     mkdirSync(dirname(path), { recursive: true })
     if (lstatSync(path, { throwIfNoEntry: false }) === undefined) symlinkSync(source, path)
   }
 }
 
+export function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile()
+}
+
 /** Also splits the line of a shell. */
 function wordsOf(commands: Commands): string[] {
-  return Object.values(commands).flatMap((command) =>
-    command.flatMap((word, at) => (command[at - 1] === '-c' ? String(word).split(/[\s'"();&|<>]+/) : String(word))),
+  return commands.flatMap((command) =>
+    command.flatMap((word, at) => (command[at - 1] === '-c' ? word.split(/[\s'"();&|<>]+/) : word)),
   )
 }
 
 /** A folder with such a name is an environment of Python. */
 function envFilesIn(directory: string): string[] {
-  const isFile = (name: string) => statSync(join(directory, name), { throwIfNoEntry: false })?.isFile()
-  return existsSync(directory) ? readdirSync(directory).filter((name) => /^\.env(\.|$)/.test(name) && isFile(name)) : []
+  const names = existsSync(directory) ? readdirSync(directory) : []
+  return names.filter((name) => /^\.env(\.|$)/.test(name) && isFile(join(directory, name)))
 }
 
 /** Each node gets its own folders, so the files that it adds to them stay separate. */
@@ -80,11 +102,4 @@ function filesBelow(name: string, path: string): (readonly [name: string, path: 
   if (!statSync(path).isDirectory()) return [[name, path]]
   const names = readdirSync(path).filter((each) => existsSync(join(path, each)))
   return names.flatMap((each) => filesBelow(join(name, each), join(path, each)))
-}
-
-/** The values in a template, such as `.env.example`, are ordinary words. */
-function maskSecretsIn(path: string): void {
-  if (/\.(example|sample|template|[cm]?[jt]s)$/.test(path) || !existsSync(path) || !statSync(path).isFile()) return
-  for (const [name, value = ''] of Object.entries(parseEnv(readFileSync(path, 'utf8'))))
-    if (isSecretName(name) || name.endsWith('_KEY')) addSecret(value, `{${name} in ${basename(path)}}`)
 }

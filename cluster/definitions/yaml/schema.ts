@@ -9,6 +9,7 @@ import { grpcStatuses } from '../clients/grpc-statuses.ts'
 import type { LogEventName } from '../definition.ts'
 import {
   addresses,
+  allowOutside,
   audit,
   commandFields,
   maelstromProtocol,
@@ -355,6 +356,7 @@ export const systemFile = object({
     v.optional(wholeAbove0),
   ),
   projectFiles,
+  allowOutside,
   ports: described(
     'The ports of each node by name. Each value says who connects (clients, peers or both), or is a port number, or lists the port of each node on localhost. With numbers, the first port serves clients.',
     ports,

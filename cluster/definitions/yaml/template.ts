@@ -71,6 +71,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
     start: (node) => fillWords(node.joins ? join : start, withLists(node, lists)),
     ...(projectFiles && { projectFiles }),
+    ...(fields.allowOutside && { allowOutside: fields.allowOutside }),
     ...(startTimeoutMs && { startTimeoutMs }),
     ...(stopSignal && { stopSignal }),
     ...(stopTimeoutMs && { stopTimeoutMs }),

@@ -63,7 +63,7 @@ export function startChild({ entry, name, prefix = [], ...options }: ChildOption
 /** Starts any command as the leader of a new session. */
 export function startProcess(
   command: readonly string[],
-  options: ProcessOptions & { readonly directory?: string; readonly env?: Readonly<Record<string, string>> },
+  options: ProcessOptions & { readonly directory?: string; readonly env?: Readonly<Record<string, string | null>> },
 ): Child {
   const log = openSync(options.log, 'a')
   if (!hasSetpriv()) writeSync(log, 'setpriv is missing: a paused node may outlive its controller\n')
@@ -76,7 +76,7 @@ export function startProcess(
     stdout: options.onLine ? 'pipe' : (log as 9), // execa's types allow only low descriptors, but any open one works.
     stderr: options.onErrorLine ? 'pipe' : (log as 9),
     ...(options.directory === undefined ? {} : { cwd: options.directory }),
-    ...(options.env === undefined ? {} : { env: options.env }),
+    ...(options.env === undefined ? {} : { env: withoutNull(options.env) }),
   })
   closeSync(log) // The child has its own copy of the descriptor.
   if (options.onLine) subprocess.stdout?.on('data', lineSplitter(options.onLine))
@@ -94,6 +94,11 @@ export function startProcess(
     write: (line, done) => void subprocess.stdin.write(`${line}\n`, done),
     signal: (name) => void subprocess.kill(name),
   }
+}
+
+/** `undefined` removes an inherited variable. */
+function withoutNull(env: Readonly<Record<string, string | null>>): Record<string, string | undefined> {
+  return Object.fromEntries(Object.entries(env).map(([name, value]) => [name, value ?? undefined]))
 }
 
 /** Also passes on a last line that has no line break. */

@@ -17,12 +17,12 @@ test.each([
   ['ts-node -T a.ts --port 1', { launcher: 'ts-node' }],
   ['node --loader ts-node/esm a.ts --port 1', { launcher: 'ts-node' }],
 ])('%s is a Node.js program', (command, more) => {
-  expect(programOf(words(command), '/store')).toEqual({ ...plain, ...more })
+  expect(programOf({ words: words(command) }, '/store')).toEqual({ ...plain, ...more })
 })
 
 test('an executable is a Node.js program if its first line says so', () => {
   const script = join(import.meta.dirname, '../../../controller/launch.js')
-  expect(programOf([script, 1], '/')).toMatchObject({ script, args: ['1'] })
+  expect(programOf({ words: [script, '1'] }, '/')).toMatchObject({ script, args: ['1'] })
 })
 
 test.each([
@@ -34,5 +34,5 @@ test.each([
   ['env NODE_OPTIONS=--expose-gc node a.js', 'sets NODE_OPTIONS'],
   ['node', 'names no script'],
 ])('%s is refused', (command, why) => {
-  expect(() => programOf(words(command), '/store')).toThrow(why)
+  expect(() => programOf({ words: words(command) }, '/store')).toThrow(why)
 })

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync, realpathSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { words } from '../../definitions/command-words.ts'
-import type { CommandLine } from '../../definitions/definition.ts'
+import type { NodeCommand } from '../../definitions/project/node-start.ts'
 import { SimulationRefused } from '../../interfaces/runtime.ts'
 import { areHarmless } from './guest/flags.ts'
 import type { Program } from './guest/process.ts'
@@ -11,17 +11,19 @@ import type { Program } from './guest/process.ts'
 const launcherModule = /^(tsx|ts-node)(\/(esm|cjs|register)(\/transpile-only)?)?$/
 
 /** Throws `SimulationRefused` if the command is no Node.js program, or needs something that is not simulated. */
-export function programOf(command: CommandLine, cwd: string): Program {
-  const all = command.map(String)
+export function programOf({ env: ofScript, managed, words: all }: NodeCommand, cwd: string): Program {
   const refuse = (why: string): never => {
     throw new SimulationRefused(`the command \`${all.slice(0, 3).join(' ')}${all.length > 3 ? ' …' : ''}\` ${why}`)
   }
-  const { env, rest } = withoutWrappers(all)
+  if (managed)
+    refuse(`needs its package manager at each start, because ${managed.why}. Write a Node.js command instead`)
+  const { env: own, rest } = withoutWrappers(all)
+  const env = { ...ofScript, ...own }
   const [file = '', ...given] = rest
   const name = basename(file)
   if (/^(npm|pnpm|yarn)$/.test(name))
     refuse('runs a package manager, and no script that ends in a plain Node.js command. Write that command instead')
-  if (!areHarmless(env.NODE_OPTIONS)) refuse('sets NODE_OPTIONS')
+  if (!areHarmless(env.NODE_OPTIONS ?? '')) refuse('sets NODE_OPTIONS')
   let launcher = launcherNamed(name.replace(/-(esm|transpile-only)$/, ''))
   if (launcher === undefined && !/^node(js)?$/.test(name) && file !== process.execPath) {
     const script = nodeScript(resolve(cwd, file)) ?? refuse('is not a Node.js program')

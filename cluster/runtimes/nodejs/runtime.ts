@@ -1,10 +1,10 @@
 /** Simulates the nodes of a definition, if they are Node.js programs. See docs/node-simulation.md. */
 import { obstacleToNodeSimulation } from '../../base/platform.ts'
-import { commandsOf } from '../../definitions/check-definition.ts'
+import { warn } from '../../base/warnings.ts'
 import { fieldsWithCommands } from '../../definitions/command-words.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import type { Roster } from '../../definitions/nodes.ts'
-import { projectFilesOf } from '../../definitions/project/project-files.ts'
+import { startOf } from '../../definitions/project/node-start.ts'
 import {
   type ClusterSettings,
   type Reasons,
@@ -101,8 +101,9 @@ function checkPrograms(
 ): void {
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
   for (const node of simulatedNodes(definition, { ...more, nodes, options })) {
-    const commands = commandsOf(definition.start(node))
+    // This process stores the run, so it must also know the secrets of the start.
+    const { commands, warnings } = startOf(definition, node)
     for (const command of Object.values(commands)) programOf(command, workingDirectory)
-    projectFilesOf(definition, commands) // This process stores the run, so it must know the secrets in them.
+    warnings.forEach(warn)
   }
 }

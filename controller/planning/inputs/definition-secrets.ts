@@ -1,8 +1,8 @@
 /** Finds the secrets that the commands of a user's definition put into variables, before a node can print them. */
 import { isObject } from '../../../cluster/base/schema.ts'
 import { maskAssignedSecrets, maskSecretVariables } from '../../../cluster/base/secrets.ts'
-import { commandsOf } from '../../../cluster/definitions/check-definition.ts'
 import type { DefinedNode, SystemDefinition } from '../../../cluster/definitions/definition.ts'
+import { commandsOf } from '../../../cluster/definitions/project/node-start.ts'
 
 const source = 'the definition'
 

@@ -206,7 +206,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     }
     return {
       ...ended,
-      outcome: withSetupWarnings(noted, parts),
+      outcome: withSetupWarnings(noted, parts, simulation.system.setupWarnings?.()),
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,

@@ -28,7 +28,10 @@ operations:
 `
 
 function project(fields: string, code = store): string {
-  const scripts = { start: 'tsc && npm run serve --', serve: 'cross-env MODE=test node -r paths/register src/store' }
+  const scripts = {
+    start: 'echo built >>builds && cp -r src/. dist && npm run serve --',
+    serve: 'MODE=test node -r paths/register dist/store',
+  }
   return projectWith({
     'package.json': JSON.stringify({ scripts }),
     '.env': 'API_TOKEN=made-up-value-of-the-test\n',
@@ -48,7 +51,7 @@ test.for(['run', 'simulate'])(
   async (command) => {
     const cwd = project('projectFiles: [config]\n')
     const { stderr, stdout } = await launch([command, ...flags], { cwd })
-    expect(stderr).toMatch(/Run this yourself.*: tsc$/m)
+    expect(readFileSync(join(cwd, 'builds'), 'utf8')).toBe('built\n')
     const run = join(cwd, 'results/runs/latest')
     for (const node of ['n1', 'n2']) {
       const log = readFileSync(join(run, `logs/${node}.log`), 'utf8')

@@ -6,6 +6,7 @@ import { constants } from 'node:os'
 import { resolve } from 'node:path'
 import { PassThrough, Writable } from 'node:stream'
 import { parseEnv } from 'node:util'
+import { scratchVariable } from '../../../definitions/project/scratch.ts'
 import { stopSignals } from '../../../machine/processes/process-tree.ts'
 import { Directory } from '../machine/files.ts'
 import { binding, builtin, builtinModule, errno, newUndici, resetAsyncContext } from './internals.ts'
@@ -113,7 +114,10 @@ function signalItself(self: Process, given: unknown, { isForced = false } = {}):
 
 function environmentOf({ cwd, machine, options }: Process): object {
   const named = machine.hostname !== undefined && { HOSTNAME: machine.hostname }
-  const variables = { ...outside(() => ({ ...process.env })), PWD: cwd, ...named, ...options.program?.env }
+  const all = { ...outside(() => ({ ...process.env })), PWD: cwd, ...named, ...options.program?.env }
+  const variables = Object.fromEntries(
+    Object.entries(all).filter(([name, value]) => value !== null && name !== scratchVariable),
+  )
   return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) })
 }
 

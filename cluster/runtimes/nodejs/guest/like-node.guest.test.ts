@@ -35,7 +35,7 @@ function onNode(...words: string[]) {
 
 async function inSimulation(...words: string[]) {
   const machines = new Machines()
-  const program = programOf(['node', ...words], '/')
+  const program = programOf({ words: ['node', ...words] }, '/')
   const started = machines.start(program.script, program)
   await machines.run(100)
   return { output: started.output, exitCode: started.exitCode }

@@ -18,7 +18,8 @@ export interface Program {
   readonly script: string
   readonly args: readonly string[]
   /** Variables in addition to those of the tester. */
-  readonly env: Readonly<Record<string, string>>
+  /** Changes to the tester's environment. `null` removes a variable. */
+  readonly env: Readonly<Record<string, string | null>>
   /** The files of `--env-file` and `--env-file-if-exists`. */
   readonly envFiles?: readonly { readonly path: string; readonly isOptional: boolean }[]
   /** The modules of `--require` and `--import`. */

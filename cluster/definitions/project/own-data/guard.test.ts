@@ -1,0 +1,146 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test, vi } from 'vitest'
+import { isInstalled } from '../../check-definition.ts'
+import { projectWith, startsIn } from '../project.fixture.ts'
+
+const files = {
+  'a.js': '',
+  'a.py': '',
+  'mine/log': 'x',
+  'mine/kv.json': '{}',
+  'mine/ca.pem': '',
+  'mine/peers.json': '[]',
+}
+
+/** `@@` stands for the project. */
+function project(env: string, more: Record<string, string> = {}): string {
+  const directory = projectWith({ ...files, ...more })
+  writeFileSync(join(directory, '.env'), `PORT=1\n${env.replaceAll('@@', directory)}\n`)
+  return directory
+}
+
+function refusalOf(directory: string, fields: string): string {
+  try {
+    startsIn(directory, fields, ['n1', 'n2'])
+    return ''
+  } catch (error) {
+    return String(error)
+  }
+}
+
+const start = 'start: node a.js {port.http}'
+
+describe.each([
+  ['DATA_DIR=@@/mine', 'the folder'],
+  ['export STORE="@@/mine"', 'the folder'],
+  ['ROOT=@@/not-yet', 'the folder'],
+  ['DATA_DIR=/no-such-top/store', 'the folder'],
+  ['DATA_DIR=../shared', 'the folder'],
+  ['DATA_DIR=~/store', 'the folder'],
+  [`DATA_DIR=\${HOME}/store`, 'the folder'],
+  ['KV_FILE=@@/mine/kv.json', 'the file'],
+  ['LOG_PATH=@@/mine/log', 'the file'],
+  ['DATABASE_URL=file:@@/mine/dev.db', 'the file'],
+  ['DATABASE_URL=postgres://me:made-up-pw@db.example.com:5432/prod', 'the machine db.example.com'],
+  ['DATABASE_URL=postgres://localhost/dev', 'a database on localhost'],
+  ['REDIS_HOST=cache.example.com', 'the machine cache.example.com'],
+  ['DB_HOST=db', 'the machine db'],
+  ['PEERS=localhost:1,192.0.2.7:8001', 'the machine 192.0.2.7'],
+  ['CLUSTER=a=store.example.com:81', 'the machine store.example.com'],
+  ['UPSTREAM=["http://[2001:db8::1]:80"]', 'the machine [2001:db8::1]'],
+])('%s in .env', (line, destination) => {
+  const [, name] = /(\w+)=/.exec(line) ?? []
+
+  test('stops the start, and each line of advice lets it go on', () => {
+    const directory = project(line)
+    const refusal = refusalOf(directory, start)
+    expect(refusal).toContain(`${name} in ${directory}/.env leads to ${destination}`)
+    expect(refusal).not.toContain('made-up-pw')
+    const [override = '', allowance] = ['start', 'allowOutside'].map(
+      (field) => new RegExp(`^  (${field}: .*)$`, 'm').exec(refusal)?.[1],
+    )
+    const read = (fields: string) => readFileSync(startsIn(directory, fields)[0]?.files.get('.env') ?? '', 'utf8')
+    // A program that lets the file win over its environment must not find the line either.
+    expect(read(override).trim()).toBe('PORT=1')
+    expect(read(`${start}\n${allowance}`)).toContain(`${name}=`)
+  })
+})
+
+test.each([
+  'TLS_CERT=@@/mine/ca.pem',
+  'CA=@@/mine/ca.pem',
+  'DB_SSL_CA=@@/mine/ca.pem',
+  'CERT_DIR=@@/mine',
+  'CONFIG_PATH=@@/mine/kv.json',
+  'PEERS_FILE=@@/mine/peers.json',
+  'HOOK=@@/a.js',
+  'DATA_DIR=./data',
+  'DATA_DIR=data/n1',
+  'DB_FILE=store.db',
+  'LOG_FILE=/dev/stdout',
+  'LOG_LEVEL=info',
+  'API_PREFIX=/api/v1',
+  'HEALTH_PATH=/health',
+  'BASE_PATH=/',
+  'HOST=0.0.0.0',
+  'PEERS=http://localhost:8001,127.0.0.1:8002,[::1]:8003',
+  'PEERS=n1:8001,n2=n2:8002',
+  'NODE_ID=node1',
+  'CLUSTER_NAME=raft',
+  'SERVER_VERSION=1.2.3',
+  'ADMIN=me@example.com',
+  'CRON=12:30',
+  'JWT_SECRET=/made+up/base64==',
+])('%s in .env is harmless', (line) => {
+  expect(refusalOf(project(line), start)).toBe('')
+})
+
+test('the names of a compose file get the advice to name the nodes, which is enough', () => {
+  const directory = project('PEERS=raft-1:80,raft-2:80')
+  const [, line] = /write `(hostname: .*)` in/.exec(refusalOf(directory, start)) ?? []
+  expect(refusalOf(directory, `${start}\n${line}`)).toBe('')
+})
+
+test.each([
+  ['start: python3 a.py', {}, true],
+  ['start: etcd', {}, false],
+  ["start: sh -c 'DATA_DIR={dir} exec node a.js'", {}, false],
+  ['start: node --env-file=conf/prod.env a.js\nallowOutside: [DATA_DIR]', { 'conf/prod.env': 'OTHER_DIR=/srv' }, true],
+  [`${start}\nallowOutside: [DATA_DIR]`, { '.env.local': 'OTHER_DIR=/srv' }, true],
+  [`${start}\nallowOutside: [DATA_DIR]`, { '.env.example': 'OTHER_DIR=/srv' }, false],
+])('with %j and the files %j, a start is stopped: %s', (fields, more, isStopped) => {
+  expect(refusalOf(project('DATA_DIR=@@/mine', more), fields).includes('your own data')).toBe(isStopped)
+})
+
+test("the tester's own environment overrides .env, and is checked in its place", ({ onTestFinished }) => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const directory = project('DATA_DIR=@@/mine')
+  vi.stubEnv('DATA_DIR', 'data')
+  expect(refusalOf(directory, start)).toBe('')
+  vi.stubEnv('DATA_DIR', '/srv/store')
+  expect(refusalOf(directory, start)).toContain('DATA_DIR in your environment')
+})
+
+test.skipIf(!isInstalled('npm')).for([
+  ['DATA_DIR=$PWD/mine node a.js', '', 'DATA_DIR in the script'],
+  ['set -a; . ./.env; node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
+  ['node a.js --data "$(pwd)/mine"', '', '--data in the script'],
+  ['node a.js --log mine/log --ca mine/ca.pem', '', '--log in the script'],
+  ['echo >migrated && node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
+  ['node a.js | cat', 'DATA_DIR=./mine', 'DATA_DIR in'],
+])(
+  'the script %j with %j is stopped, until its advice is followed (needs npm)',
+  { tags: ['slow'] },
+  ([script, line = '', named]) => {
+    const directory = project(line, { 'package.json': JSON.stringify({ scripts: { start: script } }) })
+    const refusal = refusalOf(directory, 'start: npm start -- {dir}')
+    expect(refusal).toContain(named)
+    expect(() => readFileSync(join(directory, 'migrated'))).toThrow('ENOENT')
+    expect(refusalOf(directory, `start: npm start\n${/allowOutside: .*/.exec(refusal)}`)).toBe('')
+    const [override] = /start: env .*/.exec(refusal) ?? []
+    if (named?.startsWith('--')) return expect(override).toBeUndefined()
+    const { env, words } = startsIn(directory, override ?? '')[0]?.commands[''] ?? {}
+    expect([env?.DATA_DIR, words?.[1]]).toEqual([undefined, 'DATA_DIR=/nodes/n1'])
+  },
+)

@@ -1,0 +1,83 @@
+/**
+ * Stops a test whose nodes would write to the user's own data. The settings of a project are made for its ordinary start, so
+ * `.env` or a script may name the developer's folder or a server in production. What the definition says is never doubted.
+ */
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { parseEnv } from 'node:util'
+import { maskSecretVariables } from '../../../base/secrets.ts'
+import type { Written } from '../../../interfaces/system-kind.ts'
+import { scratchFile } from '../scratch.ts'
+import type { Variables } from '../scripts/recorder.ts'
+import { type Destination, destinationOf, type Setting, type Surroundings } from './destinations.ts'
+
+export interface Guard extends Surroundings {
+  /** The field `allowOutside`. */
+  readonly allowed: readonly string[]
+  /** Advice quotes the commands as the user has written them. */
+  readonly written: Written
+}
+
+export interface Escape extends Setting {
+  readonly destination: Destination
+  /** Where it is set, such as `.env`. */
+  readonly source: string
+  /** Whether it is an argument in a script, which no variable overrides. */
+  readonly isArgument?: boolean
+}
+
+/** The variables of the package managers describe the package. */
+const ofManager = /^(p?npm_|PNPM_|YARN_|COREPACK_|BERRY_|(NODE|INIT_CWD|PROJECT_CWD|HOME|EDITOR|NODE_OPTIONS)$)/
+
+/**
+ * Reads a file of variables, and masks its secrets from now on. `env` has the variables of the node's command. Some programs
+ * let the file win over those. So if they override an escape, `path` is that of a copy without its line.
+ */
+export function readEnvFile(path: string, env: Variables, guard: Guard): { path: string; escapes: Escape[] } {
+  const text = readFileSync(path, 'utf8')
+  const values = parseEnv(text.replace(/^\uFEFF/, ''))
+  maskSecretVariables(values, basename(path))
+  const known = { ...values, ...process.env, ...env }
+  const expanded = (value: string, depth = 0): string =>
+    value.replace(/\$(\w+)|\$\{(\w+)(?::?-([^}]*))?\}/g, (_found, short?: string, long = '', fallback = '') =>
+      depth > 5 ? '' : expanded(known[short ?? long] || fallback, depth + 1),
+    )
+  const inFile = Object.entries(values).flatMap(([name, value = '']) =>
+    escapeOf({ name, value: expanded(value) }, path, guard),
+  )
+  const escapes = inFile.flatMap((each) => {
+    const value = process.env[each.name]
+    if (typeof env[each.name] === 'string') return []
+    return value === undefined ? each : escapeOf({ name: each.name, value }, 'your environment', guard)
+  })
+  if (inFile.length === 0 || escapes.length > 0) return { path, escapes }
+  const names = inFile.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
+  const lines = new RegExp(String.raw`^\uFEFF?[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
+  return { path: scratchFile(basename(path), text.replace(lines, '')), escapes }
+}
+
+/** The escapes among the variables that a script has set. */
+export function escapesInVariables(env: Variables, guard: Guard): Escape[] {
+  return Object.entries(env).flatMap(([name, value]) =>
+    value === null || ofManager.test(name) ? [] : escapeOf({ name, value }, 'the script', guard),
+  )
+}
+
+/** The escapes among the arguments of a script's program. `trusted` has the words and values of the definition. */
+export function escapesInArguments(args: readonly string[], trusted: readonly string[], guard: Guard): Escape[] {
+  return args.flatMap((word, at) => {
+    const [, attached, value = word] = /^(--?[\w-]+)=(.*)$/s.exec(word) ?? []
+    const name = attached ?? (/^--?[\w-]+$/.test(args[at - 1] ?? '') ? args[at - 1] : undefined)
+    if (value.startsWith('-') || trusted.includes(word) || trusted.includes(value)) return []
+    const found = escapeOf({ name: name ?? '', value }, 'the script', guard)
+    // An argument without a flag is allowed by its value.
+    return found
+      .map((each) => ({ ...each, name: name ?? value, isArgument: true }))
+      .filter((each) => !guard.allowed.includes(each.name))
+  })
+}
+
+function escapeOf(setting: Setting, source: string, guard: Guard): Escape[] {
+  const destination = guard.allowed.includes(setting.name) ? undefined : destinationOf(setting, guard)
+  return destination ? [{ ...setting, destination, source }] : []
+}

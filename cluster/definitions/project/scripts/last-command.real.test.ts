@@ -1,0 +1,137 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { masked } from '../../../base/secrets.ts'
+import { isInstalled } from '../../check-definition.ts'
+import { projectWith, startsIn } from '../project.fixture.ts'
+import { asOneCommand } from '../scratch.ts'
+import { forbidBuildsIn } from './run-script.ts'
+
+function project(scripts: object, files: Record<string, string> = {}): string {
+  return projectWith({
+    'a.js': "require('fs').writeFileSync('served', '')",
+    'a.ts': '',
+    'dist/main.js': '',
+    'node_modules/.bin/tsx': '',
+    'package.json': JSON.stringify({ main: 'dist/main', scripts }),
+    ...files,
+  })
+}
+
+const threeNodes = (directory: string, start = 'env ID={id} DATA={dir} npm start -- {port.http}') =>
+  startsIn(directory, `start: ${start}`, ['n1', 'n2', 'n3'])
+
+test.each([
+  ['pnpm tsx a.ts --id n1', 'npx tsx ~/a.ts --id n1'],
+  ['pnpm -C dist exec tsx main.js', 'npx tsx ~/dist/main.js'],
+  ['npm exec -- tsx a.ts --id n1', 'npx tsx ~/a.ts --id n1'],
+  ['yarn run tsx watch --clear-screen=false --ignore data a.ts', 'npx tsx ~/a.ts'],
+  ['yarn node .', 'node ~/dist/main.js'],
+  ['pnpm exec nodemon --watch src -e js,json -q a.js -w 1', 'node ~/a.js -w 1'],
+  ['pnpm exec nodemon -r dotenv/config a.ts', 'npx ts-node -r dotenv/config ~/a.ts'],
+  ['yarn node --watch-path . --watch-path=src -r ./a a.js --watch', 'node -r ~/a.js ~/a.js --watch'],
+  ['pnpm exec ts-node-dev --respawn --watch src -T a.ts', 'npx ts-node -T ~/a.ts'],
+  ['pnpm exec nest start', 'pnpm exec nest start'],
+])('%s runs %s', (start, expected) => {
+  const directory = project({})
+  expect(startsIn(directory, `start: ${start}`)[0]?.commands['']?.words.join(' ').replaceAll(directory, '~')).toBe(
+    expected,
+  )
+})
+
+describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] }, () => {
+  test('is built once for each command, however many nodes start', async () => {
+    const directory = project(
+      {
+        prestart: 'echo pre >>builds',
+        start: 'npm run build && . ./env.sh && node a.js $ID',
+        build: 'echo build >>builds',
+        poststart: 'echo post >>builds',
+      },
+      { 'env.sh': 'export NAME=node-$ID' },
+    )
+    const builds = () => readFileSync(join(directory, 'builds'), 'utf8').split('\n').join(' ')
+    const starts = await asOneCommand(async () => [
+      ...threeNodes(directory),
+      ...threeNodes(directory, 'env ID=4 npm start'),
+    ])
+    expect(starts.map(({ commands }) => commands['']?.env?.NAME).slice(0, 4)).toEqual(
+      ['n1', 'n2', 'n3', '4'].map((id) => `node-${id}`),
+    )
+    expect(builds()).toBe('pre build ')
+    await asOneCommand(async () => threeNodes(directory))
+    expect(builds()).toBe('pre build pre build ')
+    expect(existsSync(join(directory, 'served'))).toBe(false)
+  })
+
+  test('is never built for old code', () => {
+    const directory = project({ prestart: 'echo >built', start: 'echo >built && node a.js' })
+    forbidBuildsIn(directory)
+    expect(threeNodes(directory)[0]?.commands['']?.words).toContain(join(directory, 'a.js'))
+    expect(existsSync(join(directory, 'built'))).toBe(false)
+  })
+
+  test.for([{ prestart: './build.sh', start: 'node a.js' }, { start: './build.sh && node a.js' }])(
+    'shows the output of its failed build: %j',
+    (scripts) => {
+      const directory = project(scripts)
+      writeFileSync(join(directory, 'build.sh'), 'echo >>builds; echo "a.ts(1): error TS1" >&2; exit 2', {
+        mode: 0o755,
+      })
+      for (const _call of [1, 2])
+        expect(() => threeNodes(directory)).toThrow(/start' has failed \(exit 2\):\na.ts\(1\): error TS1$/)
+      expect(readFileSync(join(directory, 'builds'), 'utf8')).toBe('\n')
+    },
+  )
+
+  test('that is missing gets the error of the package manager', () => {
+    expect(() => threeNodes(project({ dev: '' }), 'npm run serve')).toThrow(
+      /npm cannot run the script 'serve':.*Missing script/s,
+    )
+  })
+
+  test.for([
+    ['node a.js | cat', /a pipe/],
+    ['node a.js >log', /a redirection/],
+    ['node a.js || true', /a condition/],
+    ['node a.js & node a.js', /in the background/],
+    ['node a.js; echo stopped', /ends in echo/],
+    ['node a.js && ./stop.sh', /ends in stop.sh/],
+    ['nest start', /ends in nest/],
+    ['node --run dev', /node --run/],
+    ['nodemon --exec=babel-node a.js', /nodemon chooses/],
+    ['cp a.ts $ID.ts && node a.js', /`cp a.ts \$ID.ts` depends on the node/],
+    ['OWN=$ID; echo $OWN >id && node a.js', /depends on the node/],
+    ['rm -rf $DATA && node a.js', /depends on the node/],
+    ['sh init.sh && node a.js', /writes into the node's directory/],
+    ['npm start', /in a loop/],
+  ] as const)('such as %j is left to the package manager, with a warning', ([start, why]) => {
+    const directory = project({ start }, { 'init.sh': 'echo >$DATA/id' })
+    const { commands, warnings } = threeNodes(directory, 'env ID={id} DATA={dir} npm start')[1] ?? {}
+    expect(commands?.['']).toEqual({
+      words: ['env', 'ID=n2', 'DATA=/nodes/n2', 'npm', 'start'],
+      managed: { directory, why: expect.stringMatching(why) },
+    })
+    expect(warnings).toEqual([expect.stringMatching(why)])
+    expect([existsSync(join(directory, 'served')), existsSync('/nodes')]).toEqual([false, false])
+  })
+
+  test.for([
+    ['mkdir -p $DATA && echo starting $ID && node a.js', []],
+    ['ls no-such-file; node a.js', [/`ls no-such-file` has failed.*old code/]],
+    ['ulimit -n 200 && node a.js', [/`ulimit -n 200`.* has no effect/]],
+  ] as const)('such as %j is recorded, with the warnings %s', ([start, expected]) => {
+    const { commands, warnings } = threeNodes(project({ start }))[1] ?? {}
+    expect(commands?.['']?.managed).toBeUndefined()
+    expect(warnings).toEqual(expected.map((each) => expect.stringMatching(each)))
+  })
+
+  test('keeps its secrets out of the words, and has them masked', () => {
+    const directory = project(
+      { start: '. ./env.sh && CLUSTER_SECRET=made-up-in-script node a.js' },
+      { 'env.sh': 'export JWT_KEY=made-up-in-file' },
+    )
+    expect(threeNodes(directory)[0]?.commands['']?.words.join(' ')).not.toContain('made-up')
+    expect(masked('made-up-in-script made-up-in-file')).not.toContain('made-up')
+  })
+})

@@ -1,0 +1,37 @@
+/**
+ * Replaces `npm start` and its relatives by the Node.js command in which the script ends. A package manager would run all
+ * nodes in the project's directory, where they share their data files. It would repeat the build at each start, and it
+ * cannot be simulated.
+ */
+import { environmentVariable, maskSecretVariables } from '../../../base/secrets.ts'
+import { managerCallIn, scriptsFor } from './package-manager.ts'
+import { type Invocation, NotRecordable } from './recorder.ts'
+import { lastCommandOf, type ScriptOptions } from './run-script.ts'
+import { nodeCommandOf } from './watchers.ts'
+
+/**
+ * Follows scripts that end in other scripts. Returns `undefined` if the command calls no package manager. Throws
+ * `NotRecordable` if the package manager must run it, and a `DefinitionError` if a script is missing or fails.
+ */
+export function recordedCommand(command: Invocation, options: ScriptOptions): Invocation | undefined {
+  const followed = new Set<string>()
+  for (let current = command; ; ) {
+    const call = managerCallIn(current)
+    if (call === undefined) return followed.size === 0 ? undefined : { ...current, words: nodeCommandOf(current) }
+    const key = JSON.stringify([call.manager, call.name, call.prefix])
+    if (followed.has(key)) throw new NotRecordable('its scripts call each other in a loop')
+    followed.add(key)
+    const scripts = scriptsFor(call, current)
+    for (const { text } of scripts) maskVariablesIn(text)
+    current = lastCommandOf(scripts, { env: current.env, args: call.args }, options)
+    const set = Object.entries(current.env).map(([name, value]) => [name, value ?? undefined])
+    maskSecretVariables(Object.fromEntries(set), 'package.json')
+  }
+}
+
+/** A value of the user's environment may become an argument, which the log shows. So it is a secret, as with `{env.NAME}`. */
+function maskVariablesIn(script: string): void {
+  for (const [, name = ''] of script.matchAll(/\$\{?(\w+)/g))
+    if (process.env[name] && !/^(npm_.*|PATH|PWD|HOME|INIT_CWD|NODE|NODE_ENV|USER)$/.test(name))
+      environmentVariable(name)
+}

@@ -1,0 +1,63 @@
+/**
+ * Splits a script into its steps, at `&&`, `||`, `;` and line breaks. The shell decides where a step or a word ends: it is
+ * asked with `-n`, which only checks the syntax. For example, the `;` in `echo "a;b"; node x.js` ends a step if another
+ * command may follow it, and `{ echo "a; (:); }` is a syntax error.
+ */
+import { spawnSync } from 'node:child_process'
+import { NotRecordable } from './recorder.ts'
+
+export interface Step {
+  readonly text: string
+  /** `&&`, `||`, `;` or a line break. Empty at the end of the script. */
+  readonly separator: string
+  /** Absent unless the step consists of words alone, without a pipe, a redirection or a keyword. */
+  readonly command?: SimpleCommand
+}
+
+export interface SimpleCommand {
+  /** The leading `NAME=VALUE` words, as they are written. */
+  readonly assignments: readonly string[]
+  /** The other words, as they are written. */
+  readonly words: readonly string[]
+}
+
+/** Throws `NotRecordable` for a script that starts a command in the background. */
+export function stepsOf(script: string, shell: string): Step[] {
+  const parses = (text: string): boolean => spawnSync(shell, ['-n', '-c', text], { stdio: 'ignore' }).status === 0
+  const steps: Step[] = []
+  const add = (text: string, separator: string): void => {
+    const command = simpleCommandOf(text, parses)
+    const isBlank = command !== undefined && command.assignments.length + command.words.length === 0
+    if (!isBlank) steps.push({ text: text.trim(), separator, ...(command && { command }) })
+  }
+  let from = 0
+  for (const { 0: separator, index } of script.matchAll(/&&|\|\||[;&\n]/g)) {
+    if (!parses(`{ ${script.slice(from, index)}${separator} (:); }`) || /\|\s*$/.test(script.slice(from, index)))
+      continue
+    if (separator === '&') throw new NotRecordable('it starts a command in the background')
+    add(script.slice(from, index), separator)
+    from = index + separator.length
+  }
+  add(script.slice(from), '')
+  return steps
+}
+
+const keyword = /^(if|for|while|until|case|function|time|!|\{|\[\[)$/
+
+/** The list of a `for` loop accepts only words. A space ends a word if the loop may end there. */
+function simpleCommandOf(text: string, parses: (text: string) => boolean): SimpleCommand | undefined {
+  const isPlain = /^[\w\s=./:,@+-]*$/.test(text)
+  if (!isPlain && !parses(`for _ in ${text}\ndo :; done`)) return undefined
+  const words: string[] = []
+  let word = ''
+  for (const part of text.split(/(\s)/)) {
+    if (word === '' && part.startsWith('#')) break
+    const isEnd = /^\s$/.test(part) && (!/['"`\\({]/.test(word) || parses(`for _ in ${word}; do :; done`))
+    if (isEnd && word !== '') words.push(word)
+    word = isEnd ? '' : `${word}${part}`.replace(/^\\\n$/, '')
+  }
+  if (word !== '') words.push(word)
+  const first = words.findIndex((each) => !/^[A-Za-z_]\w*=/.test(each))
+  const assignments = words.splice(0, first < 0 ? words.length : first)
+  return keyword.test(words[0] ?? '') ? undefined : { assignments, words }
+}
