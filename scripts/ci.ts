@@ -51,7 +51,7 @@ const shareNote = isAll
   : `long tests: ${share} of ${shares.length}. Repeat it with: FAULTLINE_CASES=all npx vitest run --tags-filter=${share}`
 
 console.log(shareNote)
-const installation = installPackages().then(installMongodb)
+const installation = installPackages().then(installMongodb).then(installPackageManagers)
 rmSync('.cache', { recursive: true, force: true })
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
 const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
@@ -132,6 +132,13 @@ async function installMongodb(): Promise<void> {
   if (!existsSync(server)) return
   await sh`ln -sf ${server} ${folder}/mongod`
   process.env.PATH += delimiter + folder
+}
+
+/** Tests compare the start of a node with what these tools do. */
+async function installPackageManagers(): Promise<void> {
+  const folder = join(tmpdir(), 'faultline-package-managers')
+  await sh`npm install --silent --prefix ${folder} pnpm@10 yarn@1`
+  process.env.PATH += delimiter + join(folder, 'node_modules/.bin')
 }
 
 async function testSimulationOn(version: string): Promise<Step> {
