@@ -1,8 +1,8 @@
 /** The command line: parses the arguments, runs one command, and sets the exit code. */
 import { Command, CommanderError } from 'commander'
 import pc from 'picocolors'
+import { asOneCommand } from '../cluster/base/scratch.ts'
 import { type Usage, UsageError } from '../cluster/base/usage.ts'
-import { asOneCommand } from '../cluster/definitions/project/scratch.ts'
 import { reasonOf } from '../results/store/disk.ts'
 import { outcomes } from '../results/store/outcome.ts'
 import { DamagedRunError, StoreError } from '../results/store/store.ts'

@@ -1,16 +1,13 @@
 /** Finds mistakes in a definition before a run begins. */
 import { accessSync, constants } from 'node:fs'
-import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
 import * as v from 'valibot'
 import { DefinitionError } from '../base/definition-error.ts'
 import { isObject, problemOf, unknownFields } from '../base/schema.ts'
 import { nearest } from '../base/usage.ts'
 import { warn } from '../base/warnings.ts'
-import { describeThrown } from '../interfaces/user-code.ts'
-import type { DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
-import { assignPorts, definedNodes, fixedPorts, servingNodes } from './nodes.ts'
-import { commandsOf, startOf } from './project/node-start.ts'
+import type { MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
+import { fixedPorts } from './nodes.ts'
 import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
 
 /** Checks the form of a definition, as far as it can be seen without starting anything. Throws a `DefinitionError`. */
@@ -156,70 +153,6 @@ function schemaOf(value: unknown) {
   return describesMaelstrom(value) ? maelstromSchema : systemSchema
 }
 
-/** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */
-export function checkCommands(
-  definition: Pick<
-    SystemDefinition,
-    'ports' | 'hostname' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages' | 'members'
-  >,
-  options: DefinedNode['options'],
-  count: number,
-): void {
-  const missing = definition.packages?.filter((name) => !isPackage(name)) ?? []
-  if (missing.length > 0) {
-    throw new DefinitionError(`a package that it needs is not installed. Install it: npm install ${missing.join(' ')}`)
-  }
-  const ids = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
-  const ports = assignPorts(definition, ids)
-  const nodes = described('hostname', () => definedNodes({ definition, directory: '/', ports, shared: {}, options }))
-  described('servesClients', () => servingNodes(definition, nodes))
-  for (const node of nodes) {
-    described('files', () => definition.files?.(node))
-    const given = described('start', () => definition.start(node))
-    for (const [name, command] of Object.entries(commandsOf(given))) {
-      const what = name === '' ? 'start' : `start.${name}`
-      if (!Array.isArray(command)) throw new DefinitionError(`${what} is not a list of words`)
-      for (const [at, word] of command.entries()) {
-        if (typeof word === 'string' || typeof word === 'number') continue
-        throw new DefinitionError(`word ${at + 1} of ${what} is ${word}: ${command.slice(0, at + 1).join(' ')}`)
-      }
-    }
-    const { commands, warnings } = startOf(definition, node, given)
-    warnings.forEach(warn)
-    for (const [name, { words }] of Object.entries(commands)) {
-      const [file = ''] = words
-      if (!isInstalled(file)) {
-        const { install } = definition
-        const advice = /^\w+=/.test(file)
-          ? '. It runs without a shell, so put `env` before variables'
-          : install && `. Install it: ${install}`
-        throw new DefinitionError(`the command '${file}' is not installed${advice ?? ''}`)
-      }
-      for (const check of checksOf(definition, name)) {
-        if (typeof check === 'function') continue
-        const port = 'http' in check ? check.http : 'say' in check ? check.say : check.port
-        if (Object.hasOwn(definition.ports, port)) continue
-        throw new DefinitionError(`ready names the port '${port}', which is not in ports`)
-      }
-    }
-  }
-  if (definition.members === undefined) return
-  // A node that joins may have another script, which must be built and checked before the run.
-  const roster = { generations: new Map([['n1', 1]]) }
-  const [joining] = definedNodes({ definition, directory: '/', ports, shared: {}, options, roster })
-  if (joining) described('start', () => startOf(definition, joining))
-}
-
-/** Calls a function of the definition. Its exceptions are mistakes of the definition, not of the tester. */
-function described<Result>(name: string, call: () => Result): Result {
-  try {
-    return call()
-  } catch (cause) {
-    if (cause instanceof DefinitionError) throw cause
-    throw new DefinitionError(`${name} threw ${describeThrown(cause)}`, { cause })
-  }
-}
-
 /** The checks of the process with this name, or that it accepts connections on all ports of the node. */
 export function checksOf(
   { ports, ready }: Pick<SystemDefinition, 'ports' | 'ready'>,
@@ -241,13 +174,4 @@ export function isInstalled(command: string): boolean {
       return false
     }
   })
-}
-
-function isPackage(name: string): boolean {
-  try {
-    createRequire(import.meta.url).resolve(name)
-    return true
-  } catch {
-    return false
-  }
 }

@@ -7,6 +7,7 @@ import { checkDefinition } from '../definitions/check-definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { etcdSystem } from './etcd.ts'
 import { systems } from './index.ts'
+import { startOf } from '../definitions/project/node-start.ts'
 import { loadDefinition, readDefinition } from './load.ts'
 
 test.each([
@@ -22,7 +23,7 @@ test.each([
   const loaded = loadDefinition(join(directory, 'store.json'))
   const ports = { host: '', address: '', port: {}, listen: {}, shownPort: {}, shown: {} }
   const node = { id: 'n1', index: 0, dir: directory, ...ports, all: [], others: [], options: {} }
-  expect('start' in loaded && loaded.start(node)).toEqual(words.map((word) => word.replace('DIR', directory)))
+  expect('ports' in loaded && startOf(loaded, node).commands['']?.words).toEqual(words.map((word) => word.replace('DIR', directory)))
 })
 
 test.each([

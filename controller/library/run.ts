@@ -1,8 +1,9 @@
 /** `run`: one run, on real processes or in simulation, for a test or a script. The command `faultline run` calls it too. */
+
+import { asOneCommand } from '../../cluster/base/scratch.ts'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
-import { asOneCommand } from '../../cluster/definitions/project/scratch.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { escapeWorkflowCommands } from '../../results/report/wording/html.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'

@@ -2,8 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
-import { checkCommands, checkDefinition } from '../check-definition.ts'
+import { checkDefinition } from '../check-definition.ts'
 import { definedNodes } from '../nodes.ts'
+import { checkCommands } from '../project/check-commands.ts'
 import { maelstromTemplate, templateDefinition } from './template.ts'
 
 const definition = `

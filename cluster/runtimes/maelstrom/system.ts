@@ -2,9 +2,10 @@
 
 import { DefinitionError } from '../../base/definition-error.ts'
 import { type Options, usualSizes } from '../../base/settings.ts'
-import { checkCommands, definitionWarnings } from '../../definitions/check-definition.ts'
+import { definitionWarnings } from '../../definitions/check-definition.ts'
 import { words } from '../../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../../definitions/definition.ts'
+import { checkCommands } from '../../definitions/project/check-commands.ts'
 import {
   type RealRuntime,
   type RealSetup,

@@ -5,9 +5,9 @@
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { parseEnv } from 'node:util'
+import { scratchFile } from '../../../base/scratch.ts'
 import { maskSecretVariables } from '../../../base/secrets.ts'
 import type { Written } from '../../../interfaces/system-kind.ts'
-import { scratchFile } from '../scratch.ts'
 import type { Variables } from '../scripts/recorder.ts'
 import { type Destination, destinationOf, type Setting, type Surroundings } from './destinations.ts'
 

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { asOneCommand } from '../../../base/scratch.ts'
 import { masked } from '../../../base/secrets.ts'
 import { isInstalled } from '../../check-definition.ts'
 import { projectWith, startsIn } from '../project.fixture.ts'
-import { asOneCommand } from '../scratch.ts'
 import { forbidBuildsIn } from './run-script.ts'
 
 function project(scripts: object, files: Record<string, string> = {}): string {

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
-import { remembered } from '../scratch.ts'
+import { remembered } from '../../../base/scratch.ts'
 import { type Invocation, NotRecordable, record, recorderPath, type Variables } from './recorder.ts'
 
 /** A package manager that is asked to run a script, or a program of `node_modules/.bin`. */

@@ -4,8 +4,8 @@ import { randomUUID } from 'node:crypto'
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
+import { scratchFile, scratchFolder } from '../../../base/scratch.ts'
 import { masked } from '../../../base/secrets.ts'
-import { scratchFile, scratchFolder } from '../scratch.ts'
 
 /** Changes to the tester's environment. `null` removes a variable. */
 export type Variables = Readonly<Record<string, string | null>>
@@ -66,7 +66,7 @@ export function record({ directory, env, words: [file = '', ...args] }: Invocati
   const text = [first, ...sections.map(([, after = '']) => after)].join('')
   const how = code === 'ETIMEDOUT' ? `no end after ${limitMinutes} minutes` : (code ?? signal ?? `exit ${status}`)
   return {
-    calls: sections.flatMap(([call = '', after]) => (after === undefined ? [] : callIn(call))),
+    calls: sections.flatMap(([call = '', after]) => (after === undefined ? [] : callIn(call, env))),
     output: masked(text).trim().split('\n').slice(-outputLines).join('\n'),
     ...(status !== 0 && { failure: String(how) }),
   }
@@ -78,11 +78,13 @@ export function environmentWith(changes: Variables): Record<string, string> {
   return Object.fromEntries(all.filter((entry): entry is [string, string] => typeof entry[1] === 'string'))
 }
 
-function callIn(text: string): Invocation {
+/** The result has the variables that differ from the tester's, and all that were `given`. */
+function callIn(text: string, given: Variables): Invocation {
   const [directory = '', count, ...fields] = text.split('\0').slice(0, -1)
   const words = fields.splice(0, Number(count))
   const seen = new Map(fields.map((field) => [field.split('=', 1)[0] ?? '', field.slice(field.indexOf('=') + 1)]))
-  const names = [...new Set([...Object.keys(process.env), ...seen.keys()])]
-  const changed = names.filter((name) => !shellVariables.includes(name) && seen.get(name) !== process.env[name])
+  const names = new Set([...Object.keys({ ...process.env, ...given }), ...seen.keys()])
+  const isChanged = (name: string): boolean => name in given || seen.get(name) !== process.env[name]
+  const changed = [...names].filter((name) => !shellVariables.includes(name) && isChanged(name))
   return { directory, words, env: Object.fromEntries(changed.map((name) => [name, seen.get(name) ?? null])) }
 }

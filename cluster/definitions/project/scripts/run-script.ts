@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { basename, join } from 'node:path'
 import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
-import { remembered, scratchFolder } from '../scratch.ts'
+import { remembered, scratchFolder } from '../../../base/scratch.ts'
 import { type Script, withArguments } from './package-manager.ts'
 import { type Invocation, NotRecordable, record, recorderPath, type Variables } from './recorder.ts'
 import { type SimpleCommand, type Step, stepsOf } from './steps.ts'

@@ -147,7 +147,12 @@ function compare(manager: keyof typeof differing, [script, call, more]: Case): v
   } = startsIn(directory, `start: ${JSON.stringify(start)}`, ['n1', 'n2'])[1]?.commands[''] ?? {}
   expect(managed).toBeUndefined()
   const seen = ([file = '', ...args]: readonly string[], cwd: string, variables: NodeJS.ProcessEnv): unknown => {
-    const { stderr, stdout } = spawnSync(file, args, { cwd, env: variables, encoding: 'utf8' })
+    const { stderr, stdout } = spawnSync(file, args, {
+      cwd,
+      env: variables,
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     const found = JSON.parse(/^seen (.*)$/m.exec(stdout)?.[1] ?? expect.fail(stdout + stderr))
     for (const name of Object.keys(found.env))
       if (ofShell.test(name) || differing[manager].test(name)) delete found.env[name]

@@ -4,9 +4,9 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
-import type { DefinedNode, SystemDefinition } from './definition.ts'
-import { assignPorts, definedNodes, fixedPorts } from './nodes.ts'
-import { commandsOf, startOf } from './project/node-start.ts'
+import type { DefinedNode, SystemDefinition } from '../definition.ts'
+import { assignPorts, definedNodes, fixedPorts } from '../nodes.ts'
+import { commandsOf, startOf } from './node-start.ts'
 
 const mostNodes = 9
 const maxConfigurationSize = 65_536

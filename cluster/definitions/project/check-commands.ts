@@ -1,0 +1,82 @@
+/** Finds mistakes in the commands of a definition before a run begins. It also runs the build of a script. */
+import { createRequire } from 'node:module'
+import { DefinitionError } from '../../base/definition-error.ts'
+import { warn } from '../../base/warnings.ts'
+import { describeThrown } from '../../interfaces/user-code.ts'
+import { checksOf, isInstalled } from '../check-definition.ts'
+import type { DefinedNode, SystemDefinition } from '../definition.ts'
+import { assignPorts, definedNodes, servingNodes } from '../nodes.ts'
+import { commandsOf, startOf } from './node-start.ts'
+
+/** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */
+export function checkCommands(
+  definition: Pick<
+    SystemDefinition,
+    'ports' | 'hostname' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages' | 'members'
+  >,
+  options: DefinedNode['options'],
+  count: number,
+): void {
+  const missing = definition.packages?.filter((name) => !isPackage(name)) ?? []
+  if (missing.length > 0) {
+    throw new DefinitionError(`a package that it needs is not installed. Install it: npm install ${missing.join(' ')}`)
+  }
+  const ids = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
+  const ports = assignPorts(definition, ids)
+  const nodes = described('hostname', () => definedNodes({ definition, directory: '/', ports, shared: {}, options }))
+  described('servesClients', () => servingNodes(definition, nodes))
+  for (const node of nodes) {
+    described('files', () => definition.files?.(node))
+    const given = described('start', () => definition.start(node))
+    for (const [name, command] of Object.entries(commandsOf(given))) {
+      const what = name === '' ? 'start' : `start.${name}`
+      if (!Array.isArray(command)) throw new DefinitionError(`${what} is not a list of words`)
+      for (const [at, word] of command.entries()) {
+        if (typeof word === 'string' || typeof word === 'number') continue
+        throw new DefinitionError(`word ${at + 1} of ${what} is ${word}: ${command.slice(0, at + 1).join(' ')}`)
+      }
+    }
+    const { commands, warnings } = startOf(definition, node, given)
+    warnings.forEach(warn)
+    for (const [name, { words }] of Object.entries(commands)) {
+      const [file = ''] = words
+      if (!isInstalled(file)) {
+        const { install } = definition
+        const advice = /^\w+=/.test(file)
+          ? '. It runs without a shell, so put `env` before variables'
+          : install && `. Install it: ${install}`
+        throw new DefinitionError(`the command '${file}' is not installed${advice ?? ''}`)
+      }
+      for (const check of checksOf(definition, name)) {
+        if (typeof check === 'function') continue
+        const port = 'http' in check ? check.http : 'say' in check ? check.say : check.port
+        if (Object.hasOwn(definition.ports, port)) continue
+        throw new DefinitionError(`ready names the port '${port}', which is not in ports`)
+      }
+    }
+  }
+  if (definition.members === undefined) return
+  // A node that joins may have another script, which must be built and checked before the run.
+  const roster = { generations: new Map([['n1', 1]]) }
+  const [joining] = definedNodes({ definition, directory: '/', ports, shared: {}, options, roster })
+  if (joining) described('start', () => startOf(definition, joining))
+}
+
+/** Calls a function of the definition. Its exceptions are mistakes of the definition, not of the tester. */
+function described<Result>(name: string, call: () => Result): Result {
+  try {
+    return call()
+  } catch (cause) {
+    if (cause instanceof DefinitionError) throw cause
+    throw new DefinitionError(`${name} threw ${describeThrown(cause)}`, { cause })
+  }
+}
+
+function isPackage(name: string): boolean {
+  try {
+    createRequire(import.meta.url).resolve(name)
+    return true
+  } catch {
+    return false
+  }
+}
