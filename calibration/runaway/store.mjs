@@ -65,6 +65,7 @@ async function awaitQuiet() {
 
 function remember(entry) {
   if (isWild('leak')) kept.push(new Array(500_000).fill(entry))
+  if (isWild('slow-leak')) kept.push(Buffer.alloc(2_500_000))
   if (isWild('leak-buffers')) kept.push(Buffer.alloc(4_000_000))
   if (isWild('leak-small-buffers')) kept.push(Array.from({ length: 8000 }, () => Buffer.alloc(500)))
   if (isWild('leak-strings')) kept.push(Buffer.alloc(6_000_000).toString('base64'))

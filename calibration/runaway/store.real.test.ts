@@ -154,6 +154,21 @@ describe('the advice of a report raises its limit', () => {
     expect(limitIn(after) / limitIn(before)).toBeGreaterThan(3)
   })
 
+  test('of memory in reverse: a slower leak passes with a warning, whose time finds it', {
+    tags: ['long'],
+  }, async () => {
+    const directory = copy()
+    const simulate = 'simulate --system store.yaml --set bug=slow-leak --faults none --clients 3 --with rate=10 --plain'
+    const campaign = await faultline(directory, `${simulate} --time 9 --runs 2 --jobs 1`)
+    const place = `store.mjs:${lineOf("isWild('slow-leak')")}`
+    const warning = new RegExp(`memory-growth in 2 runs: n1 grew by at least \\d+ MB.*${place}.*\`(--time \\d+)\``)
+    const output = campaign.all.replace(/\s+/g, ' ')
+    expect([campaign.exitCode, output]).toEqual([0, expect.stringMatching(warning)])
+    expect((await faultline(directory, 'replay latest')).all).toMatch(/identical.*memory of a node kept growing/s)
+    const longer = await faultline(directory, `${simulate} ${warning.exec(output)?.[1]} --runs 1`)
+    expect([longer.exitCode, longer.all]).toEqual([1, expect.stringContaining('store/runaway/memory-leak')])
+  })
+
   test('of new memory in one callback, and a large pool then passes', { tags: ['long'] }, async () => {
     vi.stubEnv('FAULTLINE_LOOP_LIMIT', '100')
     const outcomeWith = async (fields: string) => {
@@ -209,6 +224,7 @@ describe('a correct store passes', () => {
       if (habit === 'large-saves') vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
       const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { habit } }))
       expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
+      expect(outcome.warnings?.map(({ kind }) => kind) ?? []).not.toContain('memory-growth')
       if (note === undefined) return
       expect(outcome.notes.join('\n')).toContain(note)
       expect(outcome.simulationHints).toContainEqual({ name: 'retry-loop', text: expect.stringContaining(note) })

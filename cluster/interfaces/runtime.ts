@@ -188,6 +188,8 @@ export interface Simulation {
   ignoredError?(): string | undefined
   /** Says where the simulation has let time pass for a program. */
   notes?(): readonly string[]
+  /** Sentences about a node whose memory was still growing, but had not reached its limit. */
+  memoryGrowth?(): string | undefined
   /** Present if the run has ended at a moment that its plan does not determine. */
   cutoff?(): Cutoff | undefined
   /** A file that several nodes have written by mistake. */

@@ -156,7 +156,11 @@ export type StallKind = 'of-reads' | 'under-leader' | 'in-partial-partition' | '
 export type Warning =
   /** `excuse` says why this is no failure, as a clause. */
   | { readonly kind: 'no-progress'; readonly sentence: string; readonly excuse: string; readonly isPartial: boolean }
-  | { readonly kind: 'needless-election' | 'idle-lag'; readonly sentence: string; readonly excuse: string }
+  | {
+      readonly kind: 'needless-election' | 'idle-lag' | 'memory-growth'
+      readonly sentence: string
+      readonly excuse: string
+    }
   | { readonly kind: 'few-successes'; readonly ok: number; readonly total: number }
   /** Faults of a minority stopped all writes until they ended, and no fault led to a failover. */
   | {

@@ -73,7 +73,7 @@ export class HintTally {
 
 /** Such a hint puts the passes themselves in doubt, so the output of a campaign always has it. */
 export function isAboutSetup({ name }: RunHint): boolean {
-  return name === 'shared-file'
+  return name === 'shared-file' || name === 'memory-growth'
 }
 
 export const hintsHeading = 'hints in valid runs'

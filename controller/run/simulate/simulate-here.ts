@@ -206,7 +206,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     }
     return {
       ...ended,
-      outcome: withSetupWarnings(noted, parts, simulation.system.setupWarnings?.()),
+      outcome: withSetupWarnings(withGrowth(noted, simulation.memoryGrowth?.()), parts, system.setupWarnings?.()),
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,
@@ -231,6 +231,12 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     ignoreUncaught()
     await simulation.close?.()
   }
+}
+
+function withGrowth(outcome: Outcome, sentence: string | undefined): Outcome {
+  if (sentence === undefined || outcome.outcome !== 'valid') return outcome
+  const warning = { kind: 'memory-growth', sentence, excuse: 'it may be a cache that is still filling' } as const
+  return { ...outcome, warnings: [...(outcome.warnings ?? []), warning] }
 }
 
 /** Hashes the events in batches, because a call into native code costs more than hashing one event. */

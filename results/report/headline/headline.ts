@@ -53,6 +53,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
 }
 
 const warningTitles: Readonly<Record<Warning['kind'], string>> = {
+  'memory-growth': 'the memory of a node kept growing',
   'few-successes': 'few operations succeeded',
   'no-failover': 'no failover was tested',
   'no-progress': 'a majority made no progress',

@@ -43,7 +43,7 @@ export class Budget implements Meter<Process> {
     this.#options = options
     this.calm = new Calm(clock)
     this.#messages = new MessageBudget(clock, { ...options, calm: this.calm })
-    this.memory = new MemoryBudget(options)
+    this.memory = new MemoryBudget(clock, options)
   }
 
   /** The loops for which the simulation has let time pass. */
@@ -55,7 +55,7 @@ export class Budget implements Meter<Process> {
   onOperation(isWrite: boolean): void {
     const { nodes, scale } = this.#options
     this.#messages.onOperation(isWrite)
-    this.memory.onOperation()
+    this.memory.onOperation(isWrite)
     this.#currentSecond().allowed += callbacksPerOperationAndNode * nodes * scale
   }
 

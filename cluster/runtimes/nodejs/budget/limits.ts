@@ -46,6 +46,11 @@ export class RunLimits implements Limits {
     return notes.flat().map((note) => readable(note, 500))
   }
 
+  memoryGrowth(): string | undefined {
+    const warning = this.budget.memory.warning()
+    return warning && readable(warning, 1000)
+  }
+
   onRunaway(node: NodeId, runaway: Runaway, logEnd: string | undefined): void {
     const { kind, frame, limit, what } = runaway
     const { advice = `set \`workBudget: ${this.#options.scale * adviceFactor}\` in the definition` } = runaway

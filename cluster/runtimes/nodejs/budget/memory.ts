@@ -10,6 +10,7 @@
 import Inspector from 'node:inspector'
 import { getHeapStatistics } from 'node:v8'
 import { compileFunction } from 'node:vm'
+import type { Clock } from '../../../base/clock.ts'
 import type { Cutoff } from '../../../interfaces/runtime.ts'
 import { type Frame, frameText, isInPackage, ownCode, pathOfUrl } from '../guest/own-code.ts'
 import { Process } from '../guest/process.ts'
@@ -17,16 +18,20 @@ import { outside } from '../guest/replace.ts'
 import { sourceFrame, stack } from '../guest/user-frames.ts'
 import { watchBuffers } from './buffers.ts'
 import { figure } from './figure.ts'
+import { growthWarning, notableBytes, type Trend } from './trend.ts'
 
 /** The heap of an ordinary run stays below this, with its garbage. */
 const suspiciousBytes = 256e6
 /** The memory is measured again when it has grown by this much, or by this share. Each time collects all garbage. */
 const stepBytes = 48e6
 const stepShare = 0.25
+/** Growth that has stopped causes no measurement. So notable growth is also measured after this time, or this share of it. */
+const stepUs = 250_000
+/** A cache of 512 MiB is below it. */
+const nodeLimitBytes = 560e6
 /** What processes may keep of the memory that they have allocated since the profiler began. */
 const limits: readonly Limit[] = [
-  // A cache of 512 MiB is below it.
-  { bytes: 560e6, of: 'one node' },
+  { bytes: nodeLimitBytes, of: 'one node' },
   // A leak on many nodes must not exhaust the machine.
   { bytes: 1700e6, of: 'all nodes' },
 ]
@@ -59,6 +64,7 @@ interface Watched {
   readonly process: Process
   /** Calls its argument. The profile shows this frame below all others of the process. */
   readonly marker: (run: () => void) => void
+  readonly trend: Trend
   bytes: number
   /** Its largest growth between two measurements. */
   jumpBytes: number
@@ -69,26 +75,38 @@ interface Watched {
 export class MemoryBudget {
   /** The step at which the profiler began. */
   measuredFrom: number | undefined
+  readonly #clock: Clock
   readonly #scale: number
   /** Where an earlier run of the same plan has found the leak. Garbage shifts that moment from run to run. */
   readonly #known: Cutoff | undefined
   /** By the file name of their marker. */
   readonly #watched = new Map<string, Watched>()
+  readonly #trends: Trend[] = []
   #buffers: (Held & { readonly buffer: WeakRef<object> })[] = []
   #profiler: { readonly session: Inspector.Session; unwatchBuffers(): void } | undefined
   #nextBytes = suspiciousBytes
+  #nextUs = Number.POSITIVE_INFINITY
   #operations = 0
+  #lastWriteUs = 0
   /** The size of all watched buffers so far, and the memory outside the heap when the profiler began. */
   #createdBytes = 0
   #firstExternalBytes: number | undefined
 
-  constructor(options: { readonly scale: number; readonly cutoff?: Cutoff | undefined }) {
+  constructor(clock: Clock, options: { readonly scale: number; readonly cutoff?: Cutoff | undefined }) {
+    this.#clock = clock
     this.#scale = options.scale
     this.#known = options.cutoff
   }
 
-  onOperation(): void {
+  onOperation(isWrite: boolean): void {
     this.#operations++
+    if (isWrite) this.#lastWriteUs = this.#clock.monotonicUs()
+  }
+
+  /** Describes the nodes that are still growing, although they are below the limits. */
+  warning(): string | undefined {
+    const scale = this.#scale
+    return growthWarning(this.#trends, { scale, limitBytes: nodeLimitBytes * scale, lastWriteUs: this.#lastWriteUs })
   }
 
   /** Runs callbacks of a process. */
@@ -99,7 +117,9 @@ export class MemoryBudget {
     if (watched === undefined) {
       // The proxy prevents inlining, which would remove the frame.
       const marker = new Proxy(outside(() => compileFunction('run()', ['run'], { filename })) as Watched['marker'], {})
-      watched = { process, marker, bytes: 0, jumpBytes: 0, otherBytes: 0 }
+      const trend = { node: process.machine.id, samples: [{ timeUs: this.#clock.monotonicUs(), bytes: 0 }], where: '' }
+      this.#trends.push(trend)
+      watched = { process, marker, trend, bytes: 0, jumpBytes: 0, otherBytes: 0 }
       this.#watched.set(filename, watched)
       process.onDeath(() => this.#watched.delete(filename))
     }
@@ -115,9 +135,18 @@ export class MemoryBudget {
     const isKnownStep = step === known?.step && known.leaker !== undefined
     const firstStep = known?.measuredFrom ?? 0
     const isDue = step === firstStep && step > 0
-    if (step < firstStep || !(isKnownStep || isDue || (step % eventsPerLook === 0 && this.#hasGrown()))) return
+    if (step < firstStep || !(isKnownStep || isDue || (step % eventsPerLook === 0 && this.#hasGrown()))) {
+      if (this.#clock.monotonicUs() >= this.#nextUs) this.#record(this.#measure())
+      return
+    }
     this.measuredFrom ??= step
     const held = this.#measure()
+    this.#record(held)
+    for (const watched of this.#watched.values()) {
+      const bytes = sum(held.filter(({ process }) => process === watched.process))
+      watched.jumpBytes = Math.max(watched.jumpBytes, bytes - watched.bytes)
+      watched.bytes = bytes
+    }
     this.#nextBytes = nextAfter(usedBytes())
     const all = [...this.#watched.values()].sort((a, b) => b.bytes - a.bytes)
     // A repetition must end at the same step as the first run, so it allows more before that step.
@@ -126,7 +155,7 @@ export class MemoryBudget {
     const { leaker, limit } = leak
     leaker.process.options.onRunaway?.({
       kind: 'memory leak',
-      what: growthText(leaker, held, all),
+      what: growthText(leaker, all),
       limit: limitText(limit),
     })
   }
@@ -137,6 +166,22 @@ export class MemoryBudget {
     this.#profiler?.session.disconnect()
     this.#profiler = undefined
     this.#nextBytes = Number.POSITIVE_INFINITY
+    this.#nextUs = Number.POSITIVE_INFINITY
+  }
+
+  #record(held: readonly Held[]): void {
+    const timeUs = this.#clock.monotonicUs()
+    let [allBytes, youngestUs] = [0, 0]
+    for (const { process, trend } of this.#watched.values()) {
+      const own = held.filter((each) => each.process === process)
+      const bytes = Math.max(0, sum(own) - this.#usualBytes(process))
+      trend.samples.push({ timeUs, bytes })
+      trend.where = placeText(own)
+      allBytes += bytes
+      youngestUs = Math.max(youngestUs, trend.samples[0]?.timeUs ?? 0)
+    }
+    const isNotable = allBytes >= (notableBytes * this.#scale) / 4
+    this.#nextUs = isNotable ? timeUs + Math.max(stepUs, (timeUs - youngestUs) * stepShare) : Number.POSITIVE_INFINITY
   }
 
   /** The death of a node frees memory, so the next measurement follows the lowest size since the last one. */
@@ -200,13 +245,7 @@ export class MemoryBudget {
       if (!error) visit(result.profile.head, [])
     })
     this.#buffers = this.#buffers.filter(({ buffer }) => buffer.deref() !== undefined)
-    const all = [...held, ...this.#buffers, ...this.#unexplained()]
-    for (const watched of this.#watched.values()) {
-      const bytes = sum(all.filter(({ process }) => process === watched.process))
-      watched.jumpBytes = Math.max(watched.jumpBytes, bytes - watched.bytes)
-      watched.bytes = bytes
-    }
-    return all
+    return [...held, ...this.#buffers, ...this.#unexplained()]
   }
 
   #unexplained(): Held[] {
@@ -269,13 +308,13 @@ function originalFrame({ url, functionName, lineNumber, columnNumber }: CallFram
   })
 }
 
-function growthText({ process, bytes }: Watched, held: readonly Held[], all: readonly Watched[]): string {
-  const byPlace = Map.groupBy(
-    held.filter((each) => each.process === process),
-    ({ frame }) => (frame ? frameText(frame) : ''),
-  )
+function placeText(held: readonly Held[]): string {
+  const byPlace = Map.groupBy(held, ({ frame }) => (frame ? frameText(frame) : ''))
   const [place = '', largest = []] = [...byPlace].sort(([, a], [, b]) => sum(b) - sum(a))[0] ?? []
-  const where = place === '' ? '' : ` It allocated ${figure((100 * sum(largest)) / bytes)} % of that in ${place}.`
+  return place === '' ? '' : ` It allocated ${figure((100 * sum(largest)) / sum(held))} % of that in ${place}.`
+}
+
+function growthText({ bytes, trend: { where } }: Watched, all: readonly Watched[]): string {
   const allBytes = sum(all)
   const together = allBytes > 1.1 * bytes ? ` All nodes together held ${figure(allBytes / 1e6)} MB more.` : ''
   return `kept growing, and held at least ${figure(bytes / 1e6)} MB more than before.${where}${together}`
