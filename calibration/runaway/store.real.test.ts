@@ -169,6 +169,14 @@ describe('the advice of a report raises its limit', () => {
     expect([longer.exitCode, longer.all]).toEqual([1, expect.stringContaining('store/runaway/memory-leak')])
   })
 
+  test('and a leak that has only become slower is not fixed', { tags: ['long'] }, async () => {
+    const directory = copy()
+    const settings = '--set bug=leak-buffers --faults none --time 12 --clients 3 --with rate=10 --runs 1'
+    expect((await faultline(directory, `simulate --system store.yaml ${settings}`)).exitCode).toBe(1)
+    const { all } = await faultline(directory, 'verify store/runaway/memory-leak --set bug=slow-leak')
+    expect(all).toMatch(/^undecided.*n1 grew by at least/ms)
+  })
+
   test('of new memory in one callback, and a large pool then passes', { tags: ['long'] }, async () => {
     vi.stubEnv('FAULTLINE_LOOP_LIMIT', '100')
     const outcomeWith = async (fields: string) => {

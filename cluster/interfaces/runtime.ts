@@ -150,6 +150,8 @@ export interface Cutoff {
   readonly limit?: string | undefined
   /** A sentence about the node whose callback had not returned when the run was interrupted. */
   readonly inCallback?: string
+  /** 0.5.0 has ended the run when the callbacks of all nodes together reached the limit of one. Its `step` is -1. */
+  readonly sharesCallbacks?: boolean
 }
 
 /** Observers of a simulation, with times on its clock. They must not change the run. */

@@ -18,6 +18,7 @@ import {
   translatedOutcome,
   withFailFast,
   withFreeze,
+  withSharedCallbacks,
 } from './older-releases.ts'
 import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
@@ -70,7 +71,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     dir: path,
     name: basename(path),
     plan,
-    environment: withFailFast(environment, outcome),
+    environment: withSharedCallbacks(withFailFast(environment, outcome), events),
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),

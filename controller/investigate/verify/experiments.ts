@@ -14,7 +14,7 @@ import { withoutExaminations } from '../shrink/loop.ts'
 import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { hidingFields, type Observed, observedIn } from './changes.ts'
 import { isFailed, kindsIn } from './comparison.ts'
-import { isOfSystem, judged } from './judged.ts'
+import { isOfSystem, judged, remainingGrowth } from './judged.ts'
 import type { Evidence, Experiment, Runs, Search } from './next.ts'
 import { type Assignments, changesOf } from './options.ts'
 import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
@@ -120,7 +120,8 @@ export class Experiments {
     const made = { ...tried, finished, observed: observedIn(finished) }
     this.made.push(made)
     if (code === 'old') this.observedOld.push(made.observed)
-    this.evidence = { ...this.evidence, tries: [...this.evidence.tries, tried] }
+    const isHidden = this.evidence.isHidden || (code === 'current' && remainingGrowth(own, finished) !== undefined)
+    this.evidence = { ...this.evidence, isHidden, tries: [...this.evidence.tries, tried] }
     this.#options.onTry?.(made, this.evidence)
     return made
   }

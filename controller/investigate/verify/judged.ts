@@ -6,7 +6,7 @@ import { failuresIn } from '../../../results/findings/grouping.ts'
 import { isVague } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { relationTo } from '../../../results/findings/wanted.ts'
-import { headlineOf } from '../../../results/report/headline/headline.ts'
+import { headlineOf, warningText } from '../../../results/report/headline/headline.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -44,6 +44,12 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   }
 }
 
+/** The warning of a try in which the named leak may have stayed below its limit. That limit was lower in 0.5.0. */
+export function remainingGrowth({ finding }: Reproducer, { outcome }: FinishedRun): string | undefined {
+  const warning = outcome.warnings?.find(({ kind }) => kind === 'memory-growth')
+  return warning && finding.signature.endsWith('/runaway/memory-leak') ? warningText(warning) : undefined
+}
+
 export function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
   return outcomes[outcome].exitCode === 1
 }
@@ -77,6 +83,7 @@ function cutsOff(reproducer: Reproducer, finished: FinishedRun, isPricedIn: bool
 
 /** Says what a try lacks that the failed run had. */
 function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | undefined {
+  if (remainingGrowth(reproducer, finished)) return 'The memory of a node kept growing'
   const { faults, keptFingerprint, operations = fewOks * 2, rule, weakenedRules } = reproducer
   const { outcome, effects = [], branchFingerprint } = finished
   if (keptFingerprint !== undefined && branchFingerprint !== keptFingerprint) return 'The run changed before its branch'

@@ -32,7 +32,7 @@ export interface Evidence extends Question {
   readonly old?: 'kept code' | 'options' | undefined
   /** The searches of this call. Absent if it may not search. */
   readonly searches?: readonly Search[] | undefined
-  /** An edit of the definition can hide the failure. */
+  /** An edit of the definition can hide the failure, or a leak may remain below its limit. */
   readonly isHidden?: boolean
 }
 

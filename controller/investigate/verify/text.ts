@@ -9,7 +9,7 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import { compare, drawnFrom, isFailed, isRarer, rateOf, type Standing, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
-import { isOfSystem } from './judged.ts'
+import { isOfSystem, remainingGrowth } from './judged.ts'
 import { type Evidence, type Experiment, type State, searchOfOldCode, stateOf } from './next.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
 import { tableOf } from './table.ts'
@@ -169,6 +169,8 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     return [
       `The edit of ${hiding.join(', ')} can hide this failure, so it proves no fix. Undo that edit to test your code.`,
     ]
+  const [growth] = now.flatMap(({ finished }) => remainingGrowth(reproducer, finished) ?? [])
+  if (growth) return ['The leak may remain below its limit. A longer run of `simulate` decides that.', growth]
   const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
   if (ignored) return [`${ignored.finished.outcome.ignoredError}.`, 'Catch that error where it occurs, or prevent it.']
   const added = others.find(({ isNew, failure }) => isNew && (isOfSystem(failure) || !isUntested(verification)))

@@ -62,17 +62,18 @@ export class Budget implements Meter<Process> {
   onScheduled(self: Process): void {
     if (self.isDead) return
     const { allowed, callbacksByNode } = this.#currentSecond()
-    const callbacks = (callbacksByNode.get(self.machine.id) ?? 0) + 1
-    callbacksByNode.set(self.machine.id, callbacks)
+    const node = this.#options.cutoff?.sharesCallbacks ? '' : self.machine.id
+    const callbacks = (callbacksByNode.get(node) ?? 0) + 1
+    callbacksByNode.set(node, callbacks)
     const excess = callbacks - allowed
     if (excess <= 0) return
     const caller = callerText('at')
     if (caller === '' && excess < callbacksForLine) return
-    callbacksByNode.delete(self.machine.id)
+    callbacksByNode.delete(node)
     self.options.onRunaway?.({
       kind: 'callback storm',
       what: `kept scheduling callbacks${caller}.`,
-      limit: `${figure(allowed)} callbacks of one node in a second`,
+      limit: `${figure(allowed)} callbacks of ${node === '' ? 'all nodes' : 'one node'} in a second`,
     })
   }
 
