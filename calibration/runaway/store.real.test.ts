@@ -60,8 +60,11 @@ describe('a store that runs wild', () => {
     test(`by the bug ${bug} fails as ${name}, also in a new process`, { tags: tag ? [tag] : [] }, async () => {
       if (bug.includes('spin')) vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
       const long = name === 'memory-leak' && { durationMs: 20_000 }
+      // Each measurement of these leaks visits millions of objects. The other leaks test the usual limit.
+      const isCostly = bug === 'leak' || bug === 'leak-small-buffers'
+      const lower = isCostly && { system: join(copy({ fields: 'workBudget: 0.3' }), 'store.yaml') }
       const { outcome } = await runSimulated(
-        planFor({ systemOptions: { bug }, ...long }),
+        planFor({ systemOptions: { bug }, ...long, ...lower }),
         tag ? {} : { repeats: 'never' },
       )
       expect(failuresOf(system, outcome).map(({ signature }) => signature)).toEqual([`store/runaway/${name}`])
@@ -112,6 +115,12 @@ describe('a store that runs wild', () => {
     expect([outcome.outcome, outcome.cause]).toEqual(['runaway', expect.stringContaining('kept scheduling callbacks')])
   })
 
+  test('is told from an ordinary store also with a tenth of the budget', { tags: ['long'] }, async () => {
+    const small = join(copy({ fields: 'workBudget: 0.1' }), 'store.yaml')
+    const { outcome } = await runSimulated(planFor({ system: small, faults: ['kill', 'partition', 'pause'] }))
+    expect(outcome.outcome, outcome.cause).toBe('valid')
+  })
+
   test('gets as much work as `workBudget` says', { tags: ['slow'] }, async () => {
     const small = join(copy({ fields: 'workBudget: 0.001' }), 'store.yaml')
     const { outcome } = await runSimulated(planFor({ system: small }), { repeats: 'never' })
@@ -154,7 +163,7 @@ describe('the advice of a report raises its limit', () => {
     expect(limitIn(after) / limitIn(before)).toBeGreaterThan(3)
   })
 
-  test('of memory in reverse: a slower leak passes with a warning, whose time finds it', {
+  test('or says with which time a leak that has passed with a warning reaches it', {
     tags: ['long'],
   }, async () => {
     const directory = copy()

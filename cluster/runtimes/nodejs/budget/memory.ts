@@ -26,7 +26,7 @@ const suspiciousBytes = 256e6
 const stepBytes = 48e6
 const stepShare = 0.25
 /** Growth that has stopped causes no measurement. So notable growth is also measured after this time, or this share of it. */
-const stepUs = 250_000
+const stepUs = 500_000
 /** A cache of 512 MiB is below it. */
 const nodeLimitBytes = 560e6
 /** What processes may keep of the memory that they have allocated since the profiler began. */
@@ -180,7 +180,8 @@ export class MemoryBudget {
       allBytes += bytes
       youngestUs = Math.max(youngestUs, trend.samples[0]?.timeUs ?? 0)
     }
-    const isNotable = allBytes >= (notableBytes * this.#scale) / 4
+    // The repetition of a leak needs no warning.
+    const isNotable = this.#known?.leaker === undefined && allBytes >= (notableBytes * this.#scale) / 4
     this.#nextUs = isNotable ? timeUs + Math.max(stepUs, (timeUs - youngestUs) * stepShare) : Number.POSITIVE_INFINITY
   }
 
