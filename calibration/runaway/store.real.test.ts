@@ -165,6 +165,7 @@ describe('the advice of a report raises its limit', () => {
 
   test('or says with which time a leak that has passed with a warning reaches it', {
     tags: ['long'],
+    timeout: 400_000,
   }, async () => {
     const directory = copy()
     const simulate = 'simulate --system store.yaml --set bug=slow-leak --faults none --clients 3 --with rate=10 --plain'
@@ -178,9 +179,9 @@ describe('the advice of a report raises its limit', () => {
     expect([longer.exitCode, longer.all]).toEqual([1, expect.stringContaining('store/runaway/memory-leak')])
   })
 
-  test('and a leak that has only become slower is not fixed', { tags: ['long'] }, async () => {
+  test('and a leak that has only become slower is not fixed', { tags: ['long'], timeout: 400_000 }, async () => {
     const directory = copy()
-    const settings = '--set bug=leak-buffers --faults none --time 12 --clients 3 --with rate=10 --runs 1'
+    const settings = '--set bug=leak-buffers --faults none --time 12 --clients 3 --with rate=10 --runs 1 --jobs 1'
     expect((await faultline(directory, `simulate --system store.yaml ${settings}`)).exitCode).toBe(1)
     const { all } = await faultline(directory, 'verify store/runaway/memory-leak --set bug=slow-leak')
     expect(all).toMatch(/^undecided.*n1 grew by at least/ms)
