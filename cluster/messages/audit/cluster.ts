@@ -9,6 +9,7 @@
 import type { MessageRule } from '../../interfaces/audit-settings.ts'
 import type { NodeId } from '../../interfaces/system.ts'
 import { MessageMap } from '../../messages/message-map.ts'
+import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { type Assumption, Assumptions } from './doubts/assumptions.ts'
 import { Hints } from './hints.ts'
@@ -18,8 +19,6 @@ import { Ranges } from './ranges.ts'
 import { Reach } from './reach.ts'
 import { Election } from './rules/elections.ts'
 import { type Break, factsOf } from './rules/rules.ts'
-
-export const none = Number.NEGATIVE_INFINITY
 
 /** Messages of older terms are not audited. */
 const maxTerms = 200
@@ -251,11 +250,6 @@ export class Cluster {
 /** Appends to a list that keeps only its latest items. */
 export function pushRecent<Item>(list: Item[], item: Item, most: number): void {
   if (list.push(item) > most) list.shift()
-}
-
-/** A yes belongs to the term of its request. Some stores put their former term into the reply, or none. */
-export function termOf({ fields, request, isYes }: RaftMessage): number | undefined {
-  return isYes !== false && request !== undefined ? request.fields.term : fields.term
 }
 
 /** Whether a reply surely says yes. With a higher term than its request, it only deposes the receiver. */

@@ -1,8 +1,9 @@
 /** Bounds of a node's log: the entries that it may hold, and those that it must hold. */
 
 import type { NodeId } from '../../interfaces/system.ts'
+import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Cluster, none } from './cluster.ts'
+import type { Cluster } from './cluster.ts'
 import type { Position } from './leader-log.ts'
 
 /** An entry that a node must hold, and its acknowledgement. */

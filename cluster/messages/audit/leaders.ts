@@ -2,8 +2,9 @@
 
 import type { NodeId } from '../../interfaces/system.ts'
 import { realEntries } from '../../messages/raft/facts.ts'
+import { endOf, none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Cluster, Leader, none, type Term, termOf } from './cluster.ts'
+import { type Cluster, Leader, type Term } from './cluster.ts'
 import { entryText, type Position } from './leader-log.ts'
 import type { Voters } from './members/voters.ts'
 import { committedByCounting, majorityOf } from './rules/elections.ts'
@@ -157,20 +158,6 @@ function holdersOf({ acknowledged, node }: Leader, index: number): NodeId[] {
   const holders = [node]
   for (const [follower, each] of acknowledged) if (each.index >= index) holders.push(follower)
   return holders
-}
-
-/**
- * The highest index that a request may reach. An encoding may omit an index 0. A snapshot has only committed entries, so it
- * justifies no commit beyond the numbers in it.
- */
-export function endOf({ kind, fields, entryTerms }: RaftMessage): number {
-  if (kind === 'snapshot') return fields.snapshotIndex ?? highestIn(fields)
-  return kind === 'append' ? (fields.prevIndex ?? 0) + entryTerms.length : none
-}
-
-function highestIn({ lastIndex = 0, prevIndex = 0, otherNumber = 0, unread }: RaftMessage['fields']): number {
-  const hasEntries = unread.some(({ shape, value }) => shape === 'sealed' && Array.isArray(value))
-  return hasEntries ? Number.POSITIVE_INFINITY : Math.max(lastIndex, prevIndex, otherNumber)
 }
 
 /**

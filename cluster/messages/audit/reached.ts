@@ -1,8 +1,9 @@
 /** Counts the hard cases of Raft that the messages show. The counts are lower bounds, and no rule depends on them. */
 
 import type { NodeId } from '../../interfaces/system.ts'
+import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Cluster, none } from './cluster.ts'
+import type { Cluster } from './cluster.ts'
 import { isBehind } from './holdings.ts'
 import type { Position } from './leader-log.ts'
 import type { Sightings } from './sightings.ts'

@@ -1,11 +1,11 @@
 /** The rules of a follower that acknowledges a snapshot. Raft, section 7 and figure 13. */
 
 import type { NodeId } from '../../interfaces/system.ts'
+import { endOf, none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Cluster, none, pushRecent } from './cluster.ts'
+import { type Cluster, pushRecent } from './cluster.ts'
 import { isBehind, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
-import { endOf } from './leaders.ts'
 
 /** Fewer refusals may respond to requests that were already on their way. */
 const manyRefusals = 4

@@ -5,8 +5,9 @@
 
 import { type AuditSettings, type MessageKind, messageRules } from '../../interfaces/audit-settings.ts'
 import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
+import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
-import { type Cluster, none, termOf } from './cluster.ts'
+import type { Cluster } from './cluster.ts'
 import { Groups } from './doubts/groups.ts'
 import type { Position } from './leader-log.ts'
 import { majorityOf } from './rules/elections.ts'

@@ -2,8 +2,9 @@
 
 import type { NodeId } from '../../interfaces/system.ts'
 import { datedUs } from '../../interfaces/wire.ts'
+import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Cluster, isPromise, none, type Part, pushRecent, type Term, termOf } from './cluster.ts'
+import { type Cluster, isPromise, type Part, pushRecent, type Term } from './cluster.ts'
 import { needing } from './doubts/assumptions.ts'
 import { isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'

@@ -2,9 +2,11 @@
  * Pairs replies with their requests by ids, where the transport does not. A wrong pair could convict a correct node, so a
  * reply gets a request only if exactly one fits: it has the id, has reached the replying node, and is not answered yet.
  */
+
 import { isObject } from '../../base/schema.ts'
 import type { Decoded } from '../../interfaces/message-formats.ts'
 import type { WireMessage } from '../../interfaces/wire.ts'
+import { isJsonRpc } from '../raft/fields.ts'
 
 export interface Ids extends Pick<Decoded, 'id' | 'replyTo'> {
   /** `replyTo` may be no echo, but the number that the sender gives to each of its messages. */
@@ -118,11 +120,6 @@ export function idsIn(body: unknown): Ids {
   if (id === undefined) return {}
   if (!looksLikeReply(body)) return { id }
   return { replyTo: id, mayBeCounter: !isJsonRpc(body) && /^\D*\d+$/.test(String(id)) }
-}
-
-/** Version 1.0, which Go's net/rpc/jsonrpc uses, has no field `jsonrpc`. */
-export function isJsonRpc(body: object): boolean {
-  return 'jsonrpc' in body || ('method' in body && 'params' in body) || ('result' in body && 'error' in body)
 }
 
 function looksLikeReply(body: Readonly<Record<string, unknown>>, depth = 0): boolean {

@@ -1,7 +1,6 @@
 /** Finds the fields of Raft in a message, in any envelope. It also reports what it could not read, or read in two ways. */
 import { isSecretName } from '../../base/secrets.ts'
 import type { FieldRole, RaftMapping } from '../../interfaces/audit-settings.ts'
-import { isJsonRpc } from '../decode/replies.ts'
 import { plain, Roles, valueAs, wholeNumber } from './roles.ts'
 
 /** The fields of one message. `type` has a line for each field that names its kind. */
@@ -299,4 +298,9 @@ export function noFields(): Fields {
     unread: [],
     messageCount: 0,
   }
+}
+
+/** Version 1.0, which Go's net/rpc/jsonrpc uses, has no field `jsonrpc`. */
+export function isJsonRpc(body: object): boolean {
+  return 'jsonrpc' in body || ('method' in body && 'params' in body) || ('result' in body && 'error' in body)
 }

@@ -1,11 +1,11 @@
 /** Finds the unread fields whose values behave as a role demands. A name only breaks ties. */
+
 import { isObject } from '../../../base/schema.ts'
 import type { FieldRole, MessageKind } from '../../../interfaces/audit-settings.ts'
 import type { Unread } from '../../../messages/raft/fields.ts'
+import { endOf, termOf } from '../../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../../messages/raft/reader.ts'
 import { valueAs, wholeNumber } from '../../../messages/raft/roles.ts'
-import { termOf } from '../cluster.ts'
-import { endOf } from '../leaders.ts'
 import type { Sample } from './samples.ts'
 
 /** A sample in which the field is a number or a flag. */

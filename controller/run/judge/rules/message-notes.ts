@@ -2,8 +2,8 @@
 
 import { masked } from '../../../../cluster/base/secrets.ts'
 import { messageRules } from '../../../../cluster/interfaces/audit-settings.ts'
+import type { BlindSpot } from '../../../../cluster/messages/audit/advice/blind-spots.ts'
 import type { MessageAuditResult } from '../../../../cluster/messages/audit/audit.ts'
-import type { BlindSpot } from '../../../../cluster/messages/audit/doubts/blind-spots.ts'
 import { moment } from '../../../../results/report/wording/figures.ts'
 import type { AuditCoverage } from '../../../../results/store/outcome.ts'
 

@@ -2,8 +2,16 @@
 
 import type { MessageRule } from '../../../interfaces/audit-settings.ts'
 import type { RaftReader } from '../../../messages/raft/reader.ts'
-import type { Advice, Adviser } from '../advice/adviser.ts'
-import { type Assumptions, assumptionsOf, type Doubt, type Fix, type Habits, helpful, needing } from './assumptions.ts'
+import {
+  type Assumptions,
+  assumptionsOf,
+  type Doubt,
+  type Fix,
+  type Habits,
+  helpful,
+  needing,
+} from '../doubts/assumptions.ts'
+import type { Advice, Adviser } from './adviser.ts'
 
 export interface BlindSpot extends Advice {
   /** A clause. */
