@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { collectingWarnings } from '../base/warnings.ts'
 import { checkDefinition } from '../definitions/check-definition.ts'
+import { startOf } from '../definitions/project/node-start.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { etcdSystem } from './etcd.ts'
 import { systems } from './index.ts'
-import { startOf } from '../definitions/project/node-start.ts'
 import { loadDefinition, readDefinition } from './load.ts'
 
 test.each([
@@ -23,7 +23,9 @@ test.each([
   const loaded = loadDefinition(join(directory, 'store.json'))
   const ports = { host: '', address: '', port: {}, listen: {}, shownPort: {}, shown: {} }
   const node = { id: 'n1', index: 0, dir: directory, ...ports, all: [], others: [], options: {} }
-  expect('ports' in loaded && startOf(loaded, node).commands['']?.words).toEqual(words.map((word) => word.replace('DIR', directory)))
+  expect('ports' in loaded && startOf(loaded, node).commands['']?.words).toEqual(
+    words.map((word) => word.replace('DIR', directory)),
+  )
 })
 
 test.each([
