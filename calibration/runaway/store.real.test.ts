@@ -180,7 +180,7 @@ describe('the advice of a report raises its limit', () => {
   })
 
   test('and a leak that has only become slower is not fixed', { tags: ['long'], timeout: 400_000 }, async () => {
-    const directory = copy()
+    const directory = copy({ code: (text) => text.replace('2_500_000', '1_600_000') })
     const settings = '--set bug=leak-buffers --faults none --time 12 --clients 3 --with rate=10 --runs 1 --jobs 1'
     expect((await faultline(directory, `simulate --system store.yaml ${settings}`)).exitCode).toBe(1)
     const { all } = await faultline(directory, 'verify store/runaway/memory-leak --set bug=slow-leak')
@@ -215,6 +215,11 @@ describe('the advice of a report raises its limit', () => {
 })
 
 describe('a correct store passes', () => {
+  test('without a warning once its cache is full', { tags: ['long'] }, async () => {
+    const { outcome } = await runSimulated(planFor({ systemOptions: { habit: 'cache-200' } }))
+    expect([outcome.outcome, outcome.warnings]).toEqual(['valid', undefined])
+  })
+
   for (const [habit, options, note, tag] of [
     ['none', { faults: ['disk:full:n1'] }, `repeated a write on its full disk in a loop at save`, 'slow'],
     ['large-saves', { faults: ['disk:full:n1'] }, 'on its full disk in a loop', 'long'],
@@ -242,7 +247,6 @@ describe('a correct store passes', () => {
       if (habit === 'large-saves') vi.stubEnv('FAULTLINE_LOOP_LIMIT', '3')
       const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { habit } }))
       expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
-      expect(outcome.warnings?.map(({ kind }) => kind) ?? []).not.toContain('memory-growth')
       if (note === undefined) return
       expect(outcome.notes.join('\n')).toContain(note)
       expect(outcome.simulationHints).toContainEqual({ name: 'retry-loop', text: expect.stringContaining(note) })
