@@ -1,15 +1,14 @@
 /** Decides how a node of a definition starts, for real processes and the simulation alike. */
 import { basename } from 'node:path'
-import { DefinitionError } from '../../base/definition-error.ts'
 import { writtenOf } from '../clients/advice.ts'
 import type { CommandLine, DefinedNode, SystemDefinition } from '../definition.ts'
 import { hostTable } from '../host-names.ts'
 import { refuseEscapes } from './own-data/advice.ts'
 import { type Escape, escapesInArguments, escapesInVariables, type Guard, readEnvFile } from './own-data/guard.ts'
 import { definedIn, envFilesOf, type InProject, projectFilesOf } from './project-files.ts'
-import { nodeWordsIn, withProjectPaths } from './project-paths.ts'
+import { argumentsOf, withoutVariables, withPathsInOptions, withProjectPaths } from './project-paths.ts'
+import { checkBuilds, checkManaged } from './script-checks.ts'
 import { recordedCommand } from './scripts/last-command.ts'
-import { directoryWith, managerCallIn } from './scripts/package-manager.ts'
 import { type Invocation, NotRecordable, type Variables } from './scripts/recorder.ts'
 
 export interface NodeCommand {
@@ -71,72 +70,64 @@ interface Context {
   onWarning(text: string): void
 }
 
-function commandFor(words: readonly string[], context: Context): NodeCommand {
+function commandFor(given: readonly string[], context: Context): NodeCommand {
   const { definition, node, onWarning, project } = context
   const written = definition.files?.(node) ?? {}
+  const words = withoutShell(given)
   const own = { ...withoutVariables(words), directory: project }
+  const steps: Invocation[] = []
   let recorded: Invocation | undefined
   try {
     recorded = recordedCommand(own, {
-      project,
       nodeDirectory: node.dir,
       onWarning,
-      // A step such as a migration may read `.env` too.
-      beforeBuild: ({ directory, env }) => checkPackage(directory, env, guardOf(context)),
+      onPreview: (preview) => void steps.push(...preview),
+      beforeBuilds: (builds) => checkBuilds(builds, own, guardOf(context)),
     })
   } catch (error) {
     if (!(error instanceof NotRecordable)) throw error
-    return leftToManager(words, error.message, context)
+    checkManaged(steps, own, guardOf(context))
+    onWarning(managedWarning(error.message))
+    return { words, managed: { directory: project, why: error.message } }
   }
-  if (recorded === undefined) return { words: withProjectPaths({ words, env: {}, directory: project }, written) }
+  if (recorded === undefined) {
+    if (words[1] === '-c' && scriptInShell.test(words[2] ?? '')) {
+      checkManaged([], own, guardOf(context))
+      onWarning(managedWarning('a line for a shell calls it'))
+    }
+    return { words: withProjectPaths({ words, env: {}, directory: project }, written) }
+  }
   const guard = guardOf(context)
-  // The definition also overrides a file that the script has sourced.
-  const changed = Object.entries(recorded.env).filter(([name, value]) => own.env[name] !== value)
-  const escapes = escapesInVariables(Object.fromEntries(changed), guard)
-  const overridden = escapes.filter(({ name }) => name in own.env).map(({ name }) => name)
-  const env = Object.fromEntries(changed.filter(([name]) => !overridden.includes(name)))
+  const { escapes, overridden } = escapesInVariables(recorded.env, own.env, guard)
+  const isOfScript = ([name, value]: [string, string | null]): boolean =>
+    own.env[name] !== value && !overridden.includes(name)
+  const env = Object.fromEntries(Object.entries(recorded.env).filter(isOfScript))
   const kept = Object.entries(own.env).flatMap(([name, value]) => (name in env ? [] : `${name}=${value}`))
-  const command = withProjectPaths(
-    { ...recorded, words: [...(kept.length > 0 ? ['env', ...kept] : []), ...recorded.words] },
-    written,
-  )
+  const variables = kept.length > 0 ? ['env', ...kept] : []
+  const command = withProjectPaths({ ...recorded, words: [...variables, ...recorded.words] }, written)
   const allowedValues = guard.allowed.flatMap((name) => recorded.env[name] ?? [])
-  const trusted = [...own.words, ...Object.values(own.env), ...allowedValues]
-  const args = command.slice((nodeWordsIn(command)?.script ?? 0) + 1)
-  const inArguments = escapesInArguments(args, [...trusted, ...withProjectPaths(own, written)], guard)
-  refuseEscapes([...escapes.filter(({ name }) => !(name in own.env)), ...inArguments], guard)
-  return { words: command, env }
+  const trusted = [...own.words, ...withProjectPaths(own, written), ...Object.values(own.env), ...allowedValues]
+  refuseEscapes([...escapes, ...escapesInArguments(argumentsOf(command), trusted, guard)], guard)
+  return { words: command, env: withPathsInOptions({ ...recorded, env }) }
 }
 
-function leftToManager(words: readonly string[], why: string, context: Context): NodeCommand {
-  const { onWarning, project } = context
-  const own = { ...withoutVariables(words), directory: project }
-  const directory = directoryWith('package.json', prefixOf(own))
-  if (directory === undefined)
-    throw new DefinitionError(`start runs a package manager, but there is no package.json in ${project} or above it`)
-  checkPackage(directory, own.env, { ...guardOf(context), workingDirectory: directory })
-  onWarning(
+const scriptInShell = /(^|[\s;&|(])(npm|pnpm|yarn)\s[^;&|]*\b(start|run)\b/
+
+/** `sh -c 'exec npm start'` is `npm start`. */
+function withoutShell(command: readonly string[]): readonly string[] {
+  const [shell = '', flag, line = '', ...rest] = withoutVariables(command).words
+  const isPlain =
+    /^(ba|da)?sh$/.test(basename(shell)) && flag === '-c' && rest.length === 0 && /^[\w .,:=/@+-]*$/.test(line)
+  const inner = line.split(' ').filter((word) => word !== '' && word !== 'exec')
+  return isPlain && scriptInShell.test(line)
+    ? ['env', ...command.slice(command[0] === 'env' ? 1 : 0, -3), ...inner]
+    : command
+}
+
+function managedWarning(why: string): string {
+  return (
     `The package manager runs the script in \`start\` at each start of a node, because ${why}. ` +
-      "All nodes share the project's directory, where no disk fault reaches. Pass them {dir} for their data.",
-  )
-  return { words, managed: { directory: project, why } }
-}
-
-function prefixOf(command: Invocation): string {
-  try {
-    return managerCallIn(command)?.prefix ?? command.directory
-  } catch {
-    return command.directory // The call itself is what cannot be recorded.
-  }
-}
-
-/** Checks the `.env` files of a package in which scripts run. */
-function checkPackage(directory: string, env: Variables, guard: Guard): void {
-  const inPackage = { [definedIn]: directory, start: () => [] }
-  const paths = envFilesOf(inPackage, [], projectFilesOf(inPackage, [['node']]))
-  refuseEscapes(
-    paths.flatMap((path) => readEnvFile(path, env, guard).escapes),
-    guard,
+    "All nodes share the project's directory, and may change its data files. No disk fault reaches those. Pass them {dir} for their data."
   )
 }
 
@@ -164,14 +155,4 @@ function guardOf({ definition, node }: Context): Guard {
     allowed: definition.allowOutside ?? [],
     written: writtenOf(definition),
   }
-}
-
-/** Moves the variables of a leading `env` out of the words. */
-function withoutVariables(command: readonly string[]): { words: readonly string[]; env: Record<string, string> } {
-  const [first = '', ...words] = command
-  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(first) ?? []
-  const isWrapper = /^(env|cross-env|exec)$/.test(basename(first)) || (first === 'npx' && words[0] === 'cross-env')
-  if (name === undefined && !isWrapper) return { words: command, env: {} }
-  const rest = withoutVariables(words)
-  return { words: rest.words, env: { ...(name !== undefined && { [name]: value }), ...rest.env } }
 }

@@ -22,6 +22,31 @@ export function withProjectPaths({ directory, env, words }: Invocation, written:
   return withTsconfig(withPaths(words, { directory, written }), env)
 }
 
+/** The same for the modules that a script loads through `NODE_OPTIONS`. */
+export function withPathsInOptions({ directory, env }: Invocation): Variables {
+  const full = (path: string): string => JSON.stringify(resolve(directory, path))
+  const flags = env.NODE_OPTIONS?.replace(/(?<=(?:^| )(?:-r|--require|--import|--loader)[ =])\.\.?\/\S+/g, full)
+  return flags === undefined ? env : { ...env, NODE_OPTIONS: flags }
+}
+
+/** Moves the variables of a leading `env` out of the words. */
+export function withoutVariables(command: readonly string[]): {
+  words: readonly string[]
+  env: Record<string, string>
+} {
+  const [first = '', ...words] = command
+  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(first) ?? []
+  const isWrapper = /^(env|cross-env|exec)$/.test(basename(first)) || (first === 'npx' && words[0] === 'cross-env')
+  if (name === undefined && !isWrapper) return { words: command, env: {} }
+  const rest = withoutVariables(words)
+  return { words: rest.words, env: { ...(name !== undefined && { [name]: value }), ...rest.env } }
+}
+
+/** The words after the script of a Node.js command, or after any other program. */
+export function argumentsOf(command: readonly string[]): string[] {
+  return command.slice((nodeWordsIn(command)?.script ?? 0) + 1)
+}
+
 /** The positions of the script of a Node.js command, and of the flags before it. */
 export function nodeWordsIn(words: readonly string[]): { script: number; flags: number[] } | undefined {
   const program = words.findIndex((word) => !/^(\w+=.*|(.*\/)?(env|cross-env|npx)|-y|--yes|--no-install)$/s.test(word))

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
-import { forbidBuildsIn } from '../../../cluster/definitions/project/scripts/run-script.ts'
+import { useScriptsOf } from '../../../cluster/definitions/project/scripts/last-command.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { readRun } from '../../../results/store/load.ts'
@@ -64,7 +64,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     if (archive === undefined) return undefined
     options.onOldCode?.(source.text)
     const mirror = mirrorOf(archive, baseOf(name))
-    forbidBuildsIn(mirror)
+    useScriptsOf(baseOf(name), mirror)
     const copy = join(mirror, basename(name))
     const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
     const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast, cutoff })

@@ -10,7 +10,7 @@ import type { Escape, Guard } from './guard.ts'
 export function refuseEscapes(all: readonly Escape[], { allowed, hostnames, written }: Guard): void {
   const escapes = all.filter(({ name }, at) => all.findIndex((each) => each.name === name) === at)
   if (escapes.length === 0) return
-  const variables = escapes.filter(({ isArgument }) => !isArgument)
+  const variables = escapes.filter(({ isFixed }) => !isFixed)
   const names = [...allowed, ...escapes.map(({ name }) => name)]
   const peers = escapes.flatMap(({ destination: to }) =>
     to.kind === 'machine' && mayNameNode(to.host) && /^[a-z][^.]*\d/i.test(to.host) ? to.host : [],
@@ -20,7 +20,7 @@ export function refuseEscapes(all: readonly Escape[], { allowed, hostnames, writ
     ...escapes.map(({ destination, name, source }) => `  ${name} in ${source} leads to ${textOf(destination)}`),
     ...(peers.length > 0 ? [`If ${peers[0]} is one of the nodes, ${hostnameAdvice(peers, hostnames)}.`] : []),
     ...(variables.length > 0 ? overrideOf(variables, written) : []),
-    ...(variables.length < escapes.length ? ['Remove that argument from the script, and give it in `start`.'] : []),
+    ...(variables.length < escapes.length ? ['Remove that setting from the script, and give it in `start`.'] : []),
     'If the nodes only read there, or may write there, add this field:',
     `  allowOutside: [${names.map((name) => `'${name}'`).join(', ')}]`,
   ]

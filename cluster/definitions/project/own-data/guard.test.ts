@@ -45,6 +45,17 @@ describe.each([
   ['DATABASE_URL=postgres://me:made-up-pw@db.example.com:5432/prod', 'the machine db.example.com'],
   ['DATABASE_URL=postgres://localhost/dev', 'a database on localhost'],
   ['REDIS_HOST=cache.example.com', 'the machine cache.example.com'],
+  ['KEY_VALUE_DIR=@@/mine', 'the folder'],
+  ['PEER_DIR=@@/mine', 'the folder'],
+  ['DATA_DIR=/dev/shm/kv', 'the folder'],
+  ['STORE_FILE=@@/mine/kv.yaml', 'the file'],
+  ['CLUSTER_STATE_FILE=@@/mine/kv.json', 'the file'],
+  ['DB=jdbc:sqlite:@@/mine/a.db', 'the file'],
+  ['PGHOST=db.example.com', 'the machine db.example.com'],
+  ['REDIS_HOST=127.0.0.1', 'a database on 127.0.0.1'],
+  ['DSN=me:made-up-pw@tcp(db.example.com:3306)/x', 'the machine db.example.com'],
+  ['DSN="host=db.example.com user=a"', 'the machine db.example.com'],
+  ['MONGO=mongodb://n1:27017,db.example.com:27017/x', 'the machine db.example.com'],
   ['DB_HOST=db', 'the machine db'],
   ['PEERS=localhost:1,192.0.2.7:8001', 'the machine 192.0.2.7'],
   ['CLUSTER=a=store.example.com:81', 'the machine store.example.com'],
@@ -91,6 +102,12 @@ test.each([
   'SERVER_VERSION=1.2.3',
   'ADMIN=me@example.com',
   'CRON=12:30',
+  'CORS_ORIGIN=https://app.example.com',
+  'SERVER_ADMIN=admin@example.com',
+  'CLUSTER_NAME=raft.dev',
+  'STATE_ROUTE=/state',
+  'STORE_CONFIG=@@/mine/kv.json',
+  'TLS_KEY_PATH=@@/mine/log',
   'JWT_SECRET=/made+up/base64==',
 ])('%s in .env is harmless', (line) => {
   expect(refusalOf(project(line), start)).toBe('')
@@ -127,6 +144,10 @@ test.skipIf(!isInstalled('npm')).for([
   ['set -a; . ./.env; node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
   ['node a.js --data "$(pwd)/mine"', '', '--data in the script'],
   ['node a.js --log mine/log --ca mine/ca.pem', '', '--log in the script'],
+  ['node a.js mine/peers.json mine/kv.json', '', 'kv.json in the script'],
+  ['export DATA_DIR=$PWD/mine && echo >migrated && node a.js', '', 'DATA_DIR in the script'],
+  ['DATA_DIR=$PWD/mine node a.js | cat', '', 'DATA_DIR in the script'],
+  ['node a.js --data ./mine 2>&1', '', '--data in the script'],
   ['echo >migrated && node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
   ['node a.js | cat', 'DATA_DIR=./mine', 'DATA_DIR in'],
 ])(
@@ -139,8 +160,21 @@ test.skipIf(!isInstalled('npm')).for([
     expect(() => readFileSync(join(directory, 'migrated'))).toThrow('ENOENT')
     expect(refusalOf(directory, `start: npm start\n${/allowOutside: .*/.exec(refusal)}`)).toBe('')
     const [override] = /start: env .*/.exec(refusal) ?? []
-    if (named?.startsWith('--')) return expect(override).toBeUndefined()
+    if (refusal.includes('Remove that setting')) return expect(override).toBeUndefined()
     const { env, words } = startsIn(directory, override ?? '')[0]?.commands[''] ?? {}
     expect([env?.DATA_DIR, words?.[1]]).toEqual([undefined, 'DATA_DIR=/nodes/n1'])
   },
 )
+
+test
+  .skipIf(!isInstalled('npm'))
+  .for([
+    { start: '. ./env.sh && sh migrate.sh && node a.js' },
+    { prestart: '. ./env.sh; sh migrate.sh', start: 'node a.js' },
+  ])("a build of %j never gets the user's folder (needs npm)", { tags: ['slow'] }, (scripts) => {
+  const more = { 'env.sh': 'export DATA_DIR=$PWD/mine', 'migrate.sh': 'rm -f "$DATA_DIR/log"' }
+  const directory = project('', { ...more, 'package.json': JSON.stringify({ scripts }) })
+  const [override = ''] = /start: env .*/.exec(refusalOf(directory, 'start: npm start')) ?? expect.fail('no refusal')
+  refusalOf(directory, override)
+  expect(readFileSync(join(directory, 'mine/log'), 'utf8')).toBe('x')
+})

@@ -22,8 +22,8 @@ export interface Escape extends Setting {
   readonly destination: Destination
   /** Where it is set, such as `.env`. */
   readonly source: string
-  /** Whether it is an argument in a script, which no variable overrides. */
-  readonly isArgument?: boolean
+  /** Whether only a change of the script can override it. */
+  readonly isFixed?: boolean
 }
 
 /** The variables of the package managers describe the package. */
@@ -56,23 +56,33 @@ export function readEnvFile(path: string, env: Variables, guard: Guard): { path:
   return { path: scratchFile(basename(path), text.replace(lines, '')), escapes }
 }
 
-/** The escapes among the variables that a script has set. */
-export function escapesInVariables(env: Variables, guard: Guard): Escape[] {
-  return Object.entries(env).flatMap(([name, value]) =>
-    value === null || ofManager.test(name) ? [] : escapeOf({ name, value }, 'the script', guard),
+/** The escapes among the variables that a script has set. If the definition sets one in `own`, it overrides the script. */
+export function escapesInVariables(
+  env: Variables,
+  own: Variables,
+  guard: Guard,
+): { escapes: Escape[]; overridden: string[] } {
+  const all = Object.entries(env).flatMap(([name, value]) =>
+    value === null || value === own[name] || ofManager.test(name)
+      ? []
+      : escapeOf({ name, value }, 'the script', { ...guard, allowed: [] }),
   )
+  return {
+    escapes: all.filter(({ name }) => !(name in own) && !guard.allowed.includes(name)),
+    overridden: all.map(({ name }) => name).filter((name) => name in own),
+  }
 }
 
 /** The escapes among the arguments of a script's program. `trusted` has the words and values of the definition. */
-export function escapesInArguments(args: readonly string[], trusted: readonly string[], guard: Guard): Escape[] {
+export function escapesInArguments(args: readonly string[], trusted: readonly unknown[], guard: Guard): Escape[] {
   return args.flatMap((word, at) => {
     const [, attached, value = word] = /^(--?[\w-]+)=(.*)$/s.exec(word) ?? []
     const name = attached ?? (/^--?[\w-]+$/.test(args[at - 1] ?? '') ? args[at - 1] : undefined)
     if (value.startsWith('-') || trusted.includes(word) || trusted.includes(value)) return []
     const found = escapeOf({ name: name ?? '', value }, 'the script', guard)
-    // An argument without a flag is allowed by its value.
+    // An argument without a flag is allowed by its last part.
     return found
-      .map((each) => ({ ...each, name: name ?? value, isArgument: true }))
+      .map((each) => ({ ...each, name: name ?? basename(value), isFixed: true }))
       .filter((each) => !guard.allowed.includes(each.name))
   })
 }

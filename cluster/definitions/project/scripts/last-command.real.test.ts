@@ -1,11 +1,11 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { asOneCommand } from '../../../base/scratch.ts'
 import { masked } from '../../../base/secrets.ts'
 import { isInstalled } from '../../check-definition.ts'
 import { projectWith, startsIn } from '../project.fixture.ts'
-import { forbidBuildsIn } from './run-script.ts'
+import { useScriptsOf } from './last-command.ts'
 
 function project(scripts: object, files: Record<string, string> = {}): string {
   return projectWith({
@@ -27,7 +27,7 @@ test.each([
   ['npm exec -- tsx a.ts --id n1', 'npx tsx ~/a.ts --id n1'],
   ['yarn run tsx watch --clear-screen=false --ignore data a.ts', 'npx tsx ~/a.ts'],
   ['yarn node .', 'node ~/dist/main.js'],
-  ['pnpm exec nodemon --watch src -e js,json -q a.js -w 1', 'node ~/a.js -w 1'],
+  ['pnpm exec nodemon --watch src -e js,json -q a.js -e js 5 -- -w 1', 'node ~/a.js 5 -w 1'],
   ['pnpm exec nodemon -r dotenv/config a.ts', 'npx ts-node -r dotenv/config ~/a.ts'],
   ['yarn node --watch-path . --watch-path=src -r ./a a.js --watch', 'node -r ~/a.js ~/a.js --watch'],
   ['pnpm exec ts-node-dev --respawn --watch src -T a.ts', 'npx ts-node -T ~/a.ts'],
@@ -64,11 +64,16 @@ describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] },
     expect(existsSync(join(directory, 'served'))).toBe(false)
   })
 
-  test('is never built for old code', () => {
-    const directory = project({ prestart: 'echo >built', start: 'echo >built && node a.js' })
-    forbidBuildsIn(directory)
-    expect(threeNodes(directory)[0]?.commands['']?.words).toContain(join(directory, 'a.js'))
-    expect(existsSync(join(directory, 'built'))).toBe(false)
+  test('never runs among old code, but its last command does', () => {
+    const directory = project(
+      { prestart: 'echo >built', start: '. ./build.sh && node a.js' },
+      { 'build.sh': 'echo >built' },
+    )
+    const copy = join(projectWith({}), directory)
+    cpSync(directory, copy, { recursive: true })
+    useScriptsOf(directory, copy)
+    expect(threeNodes(copy)[0]?.commands['']?.words).toContain(join(copy, 'a.js'))
+    expect(existsSync(join(copy, 'built'))).toBe(false)
   })
 
   test.for([{ prestart: './build.sh', start: 'node a.js' }, { start: './build.sh && node a.js' }])(
@@ -105,8 +110,13 @@ describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] },
     ['rm -rf $DATA && node a.js', /depends on the node/],
     ['sh init.sh && node a.js', /writes into the node's directory/],
     ['npm start', /in a loop/],
+    ['node clean.js && node a.js', /a build reads DATA/],
+    ['npm run name && node a.js', /a build reads ID/],
   ] as const)('such as %j is left to the package manager, with a warning', ([start, why]) => {
-    const directory = project({ start }, { 'init.sh': 'echo >$DATA/id' })
+    const directory = project(
+      { start, name: 'echo $ID >id' },
+      { 'init.sh': 'echo >$DATA/id', 'clean.js': 'process.env.DATA' },
+    )
     const { commands, warnings } = threeNodes(directory, 'env ID={id} DATA={dir} npm start')[1] ?? {}
     expect(commands?.['']).toEqual({
       words: ['env', 'ID=n2', 'DATA=/nodes/n2', 'npm', 'start'],
@@ -124,6 +134,15 @@ describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] },
     const { commands, warnings } = threeNodes(project({ start }))[1] ?? {}
     expect(commands?.['']?.managed).toBeUndefined()
     expect(warnings).toEqual(expected.map((each) => expect.stringMatching(each)))
+  })
+
+  test('is found within a plain line for a shell, and any other line gets the warning', () => {
+    const directory = project({ start: 'node a.js' })
+    const [plain] = threeNodes(directory, "sh -c 'A=1 exec npm start -- {id}'")
+    expect(plain?.commands['']?.words).toEqual(['env', 'A=1', 'node', join(directory, 'a.js'), 'n1'])
+    expect(threeNodes(directory, "sh -c 'sleep 1; npm start'")[0]?.warnings).toEqual([
+      expect.stringContaining('a line for a shell'),
+    ])
   })
 
   test('keeps its secrets out of the words, and has them masked', () => {

@@ -36,6 +36,12 @@ export interface Script {
   readonly directory: string
 }
 
+/** What a node passes to its script. */
+export interface Given {
+  readonly env: Variables
+  readonly args: readonly string[]
+}
+
 const argumentsMark = 'faultline_arguments'
 
 const prefixFlag = /^(--prefix|--dir|--cwd|-C)(?:=(.*))?$/
@@ -88,8 +94,17 @@ export function scriptsFor(call: ManagerCall, { directory, env }: Invocation): S
   return remembered(['scripts', asked, directory, settings], () => ask(asked, { directory, env: settings }))
 }
 
-/** Puts the arguments of a node into the text of its script. */
-export function withArguments(text: string, args: readonly string[]): string {
+/** The call of the shell that runs a script for one node. */
+export function invocationOf({ directory, env, shell, text }: Script, given: Given): Invocation {
+  const added = Object.entries(env).map(([name, value]) => [name, value && withArguments(value, given.args)])
+  return {
+    directory,
+    env: { ...given.env, ...Object.fromEntries(added) },
+    words: [shell, '-c', withArguments(text, given.args)],
+  }
+}
+
+function withArguments(text: string, args: readonly string[]): string {
   return text.replaceAll(new RegExp(`(["']?)${argumentsMark}\\1`, 'g'), () => args.map(quote).join(' '))
 }
 

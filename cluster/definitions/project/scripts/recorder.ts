@@ -32,8 +32,11 @@ export class NotRecordable extends Error {}
 const limitMinutes = 10
 const outputLines = 30
 
-/** Each shell sets these for itself, and a node has another working directory. */
-const shellVariables = ['PWD', 'OLDPWD', 'SHLVL', '_']
+/** Holds a line for the shell that runs before each build. */
+export const overridesVariable = 'FAULTLINE_OVERRIDES'
+
+/** Each shell sets the first four for itself, and a node has another working directory. */
+const shellVariables = ['PWD', 'OLDPWD', 'SHLVL', '_', overridesVariable]
 
 const [begin, end] = ['\0faultline-call\0', '\0faultline-end\0']
 const program = `#!/bin/sh

@@ -4,11 +4,11 @@
  * command may follow it, and `{ echo "a; (:); }` is a syntax error.
  */
 import { spawnSync } from 'node:child_process'
-import { NotRecordable } from './recorder.ts'
+import { remembered } from '../../../base/scratch.ts'
 
 export interface Step {
   readonly text: string
-  /** `&&`, `||`, `;` or a line break. Empty at the end of the script. */
+  /** `&&`, `||`, `;`, `&` or a line break. Empty at the end of the script. */
   readonly separator: string
   /** Absent unless the step consists of words alone, without a pipe, a redirection or a keyword. */
   readonly command?: SimpleCommand
@@ -21,8 +21,24 @@ export interface SimpleCommand {
   readonly words: readonly string[]
 }
 
-/** Throws `NotRecordable` for a script that starts a command in the background. */
+/** The commands that change or inspect the state of the shell. */
+const stateWords = String.raw`export|readonly|unset|set|cd|\.|source|eval|alias`
+const builtIn = new RegExp(String.raw`^(${stateWords}|\[|test|true|false|:|echo|printf|exit|ulimit|umask)$`)
+const changesState = new RegExp(
+  String.raw`(^|[;&|{)\n]|\b(then|else|do)\s)\s*((${stateWords}|exit)\s|\w+=\S*\s*($|[;&|}\n])|\w+\s*\(\))`,
+)
+
 export function stepsOf(script: string, shell: string): Step[] {
+  return remembered(['steps', shell, script], () => split(script, shell))
+}
+
+/** Whether a step runs a program, and leaves the state of the shell alone. */
+export function isBuild({ command, text }: Step): boolean {
+  if (command === undefined) return text.startsWith('(') || !changesState.test(text)
+  return command.words.length > 0 && !builtIn.test(command.words[0] ?? '')
+}
+
+function split(script: string, shell: string): Step[] {
   const parses = (text: string): boolean => spawnSync(shell, ['-n', '-c', text], { stdio: 'ignore' }).status === 0
   const steps: Step[] = []
   const add = (text: string, separator: string): void => {
@@ -34,7 +50,6 @@ export function stepsOf(script: string, shell: string): Step[] {
   for (const { 0: separator, index } of script.matchAll(/&&|\|\||[;&\n]/g)) {
     if (!parses(`{ ${script.slice(from, index)}${separator} (:); }`) || /\|\s*$/.test(script.slice(from, index)))
       continue
-    if (separator === '&') throw new NotRecordable('it starts a command in the background')
     add(script.slice(from, index), separator)
     from = index + separator.length
   }

@@ -44,7 +44,15 @@ export function nodeCommandOf({ directory, words }: Invocation): string[] {
     flags.some((flag) => /^(-x|--exec|--config|--cwd)(=|$)/.test(flag)) ||
     nodemonSettings(directory).some((name) => !watchSetting.test(name))
   if (isConfigured || !/\.[cm]?[jt]s$/.test(script)) throw new NotRecordable('nodemon chooses its command')
-  return [...(script.endsWith('ts') ? ['npx', 'ts-node'] : ['node']), ...flags, ...rest]
+  return [...(script.endsWith('ts') ? ['npx', 'ts-node'] : ['node']), ...flags, script, ...forProgram(rest.slice(1))]
+}
+
+/** nodemon takes its flags after the script too, up to `--`. */
+function forProgram([word, ...others]: readonly string[]): string[] {
+  if (word === undefined || word === '--') return others
+  const { alone, withValue } = watcherFlags.nodemon
+  if (withValue.test(word)) return forProgram(others.slice(1))
+  return [...(alone.test(word) ? [] : [word]), ...forProgram(others)]
 }
 
 /** Whether a word of an `npx` command names the tool. */
