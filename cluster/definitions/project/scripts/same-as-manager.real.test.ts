@@ -109,10 +109,14 @@ const differing = {
 /** Unlike npm, pnpm and Yarn pass flags on. */
 const withFlag: Case = ['node a.js --port $PORT', `start --id {id} 'two words' ""`]
 
+/** Yarn 2 and later run no `pre` scripts, source no files, and find only the programs of dependencies. */
+const isModernYarn = /^[2-9]/.test(String(spawnSync('yarn', ['--version']).stdout))
+const ofYarn = common.filter((each) => !isModernYarn || !/prestart|env\.sh|cross-env/.test(JSON.stringify(each)))
+
 const cases: Record<keyof typeof differing, readonly Case[]> = {
   npm: ofNpm,
   pnpm: [...common, withFlag, ['node a.js', '--filter sub start {id}'], ['node a.js', '-C sub start']],
-  yarn: [...common, withFlag, ['node a.js', 'workspace sub start {id}'], ['node a.js', '--cwd sub start']],
+  yarn: [...ofYarn, withFlag, ['node a.js', 'workspace sub start {id}'], ['node a.js', '--cwd sub start']],
 }
 
 for (const manager of ['npm', 'pnpm', 'yarn'] as const) {
