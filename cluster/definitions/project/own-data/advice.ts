@@ -10,7 +10,9 @@ import type { Escape, Guard } from './guard.ts'
 export function refuseEscapes(all: readonly Escape[], { allowed, hostnames, written }: Guard): void {
   const escapes = all.filter(({ name }, at) => all.findIndex((each) => each.name === name) === at)
   if (escapes.length === 0) return
-  const variables = escapes.filter(({ isFixed }) => !isFixed)
+  // An override comes too late for a variable that the script has also made an argument.
+  const fixed = all.filter(({ isFixed }) => isFixed)
+  const variables = escapes.filter(({ value }) => !fixed.some((each) => each.value.includes(value)))
   const names = [...allowed, ...escapes.map(({ name }) => name)]
   const peers = escapes.flatMap(({ destination: to }) =>
     to.kind === 'machine' && mayNameNode(to.host) && /^[a-z][^.]*\d/i.test(to.host) ? to.host : [],
