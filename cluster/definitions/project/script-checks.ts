@@ -4,7 +4,7 @@ import { DefinitionError } from '../../base/definition-error.ts'
 import { refuseEscapes } from './own-data/advice.ts'
 import { type Escape, escapesInArguments, escapesInVariables, type Guard, readEnvFile } from './own-data/guard.ts'
 import { definedIn, envFilesOf, projectFilesOf } from './project-files.ts'
-import { argumentsOf, withoutVariables } from './project-paths.ts'
+import { argumentsOf, nodeWordsIn, withoutVariables } from './project-paths.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 import type { Invocation } from './scripts/recorder.ts'
 
@@ -26,16 +26,26 @@ export function checkManaged(steps: readonly Invocation[], own: Invocation, guar
     throw new DefinitionError(
       `start runs a package manager, but there is no package.json in ${own.directory} or above it`,
     )
-  const inProject = { ...guard, workingDirectory: directory }
-  const { env = own.env, words = [] } = steps.at(-1) ?? {}
-  const last = withoutVariables(words)
-  const variables = { ...env, ...last.env }
+  // The store is the last step, or one that runs Node.js.
+  const stores = steps.filter((step, at) => at === steps.length - 1 || nodeWordsIn(step.words) !== undefined)
+  const all = stores.length > 0 ? stores : [{ ...own, directory, words: [] }]
+  refuseEscapes(
+    all.flatMap((step) => escapesInProject(step, own, guard)),
+    guard,
+  )
+}
+
+function escapesInProject({ directory, env, words }: Invocation, own: Invocation, given: Guard): Escape[] {
+  const guard = { ...given, workingDirectory: directory }
+  const command = withoutVariables(words)
+  const variables = { ...env, ...command.env }
   const changed = Object.fromEntries(Object.entries(variables).filter(([name, value]) => own.env[name] !== value))
-  const fixed = escapesInVariables(changed, {}, inProject).escapes.map((each) => ({ ...each, isFixed: true }))
   const trusted = [...own.words, ...Object.values(own.env), ...guard.allowed.map((name) => variables[name])]
-  const inArguments = escapesInArguments(argumentsOf(last.words), trusted, inProject)
-  const inFiles = escapesInFiles({ directory, env: variables, words }, inProject)
-  refuseEscapes([...fixed, ...inArguments, ...inFiles], guard)
+  return [
+    ...escapesInVariables(changed, {}, guard).escapes.map((each) => ({ ...each, isFixed: true })),
+    ...escapesInArguments(argumentsOf(command.words), trusted, guard),
+    ...escapesInFiles({ directory, env: variables, words }, guard),
+  ]
 }
 
 /** Reads the `.env` files of a step's directory, and those that its words name. */

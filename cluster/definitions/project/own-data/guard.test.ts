@@ -149,6 +149,9 @@ test.skipIf(!isInstalled('npm')).for([
   ['DATA_DIR=$PWD/mine node a.js | cat', '', 'DATA_DIR in the script'],
   ['node a.js --data ./mine 2>&1', '', '--data in the script'],
   ['export DATA_DIR=$PWD/mine; node a.js $DATA_DIR', '', 'DATA_DIR in the script'],
+  ['DATA_DIR=$PWD/mine node a.js; echo stopped', '', 'DATA_DIR in the script'],
+  ['echo >migrated || exit 1; node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
+  ['mkdir migrated && cd migrated && node ../a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
   ['echo >migrated && node a.js', 'DATA_DIR=@@/mine', 'DATA_DIR in'],
   ['node a.js | cat', 'DATA_DIR=./mine', 'DATA_DIR in'],
 ])(

@@ -13,6 +13,7 @@ import { isBuild, stepsOf } from './steps.ts'
 /** The words of a step up to its first pipe, redirection or command substitution. */
 const firstWords = /^(?:"(?:[^"`$\\]|\$(?!\())*"|'[^']*'|\$(?!\()|[^\n;|&<>()"'`$\\#])*/
 
+const lastStepVariable = 'FAULTLINE_LAST_STEP'
 const interpreter = /^(node|tsx|ts-node|sh|bash|python3?)$/
 const maxProgramSize = 1 << 20
 
@@ -20,12 +21,18 @@ const maxProgramSize = 1 << 20
 export function previewOf(script: Script, given: Given): Invocation[] {
   const steps = stepsOf(script.text, script.shell)
   const lines = steps.map((step, at) => {
-    const isKept = step.command !== undefined && !isBuild(step) && at < steps.length - 1
+    const isLast = at === steps.length - 1
     const separator = /^(&&|\|\|)$/.test(step.separator) ? step.separator : '\n'
-    return isKept ? `{ ${step.text}\n}${separator}` : `${quote(recorderPath())} ${firstWords.exec(step.text)?.[0]}\n`
+    if (step.command !== undefined && !isBuild(step) && !isLast) return `{ ${step.text}\n}${separator}`
+    return `${lastStepVariable}=${isLast} ${quote(recorderPath())} ${firstWords.exec(step.text)?.[0]}${separator}`
   })
   const command = invocationOf({ ...script, text: lines.join(' ') }, given)
   return remembered(['preview', command], () => [...record(command).calls])
+}
+
+/** A preview can end before its last step, if an earlier one needs the result of a build. */
+export function isLastStep({ env }: Invocation): boolean {
+  return env[lastStepVariable] === 'true'
 }
 
 /** The names in the file that a step executes, or in the scripts that it calls. A build may read these variables. */

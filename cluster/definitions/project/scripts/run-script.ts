@@ -11,7 +11,7 @@ import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
 import { type Given, invocationOf, type Script } from './package-manager.ts'
-import { namesReadBy, previewOf } from './preview.ts'
+import { isLastStep, namesReadBy, previewOf } from './preview.ts'
 import { type Invocation, NotRecordable, overridesVariable, record, recorderPath, type Variables } from './recorder.ts'
 import { isBuild, type SimpleCommand, type Step, stepsOf } from './steps.ts'
 import { isNpxTool, nodeOrWatcher } from './watchers.ts'
@@ -37,9 +37,10 @@ const overriding = `eval "$${overridesVariable}";`
  */
 export function lastCommandOf(scripts: readonly Script[], given: Given, options: ScriptOptions): Invocation {
   const previews = scripts.map((script) => previewOf(script, given))
-  options.onPreview(previews.at(-1) ?? [])
+  const main = previews.pop() ?? []
+  options.onPreview(main)
   const rewritten = scripts.map((script, at) => rewrite(script, { isMain: at === scripts.length - 1, ...options }))
-  const builds = previews.flat().slice(0, -1)
+  const builds = [...previews.flat(), ...main.filter((step) => !isLastStep(step))]
   const overridden = options.beforeBuilds(builds)
   const run = (env: Variables): Invocation | { readonly problem: string } => {
     const overrides = overridden.map((name) => `export ${name}=${quote(env[name] ?? '')};`).join(' ')
