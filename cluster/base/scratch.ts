@@ -11,15 +11,19 @@ import { dirname, join, resolve } from 'node:path'
 export const scratchVariable = 'FAULTLINE_SCRATCH'
 
 let ownDirectory: string | undefined
+let isUsed = false
 let activeCommands = 0
 
 /** Calls of the library that overlap count as one command, because a second build would replace the files of running nodes. */
 export async function asOneCommand<Result>(work: () => Promise<Result>): Promise<Result> {
-  if (activeCommands++ === 0) rmSync(useOwnDirectory(), { recursive: true, force: true })
+  if (activeCommands++ === 0) {
+    removeOwnDirectory()
+    useOwnDirectory()
+  }
   try {
     return await work()
   } finally {
-    activeCommands--
+    if (--activeCommands === 0) removeOwnDirectory()
   }
 }
 
@@ -27,6 +31,10 @@ export async function asOneCommand<Result>(work: () => Promise<Result>): Promise
 export function scratchFolder(key: unknown): string {
   const name = createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 24)
   const folder = join(process.env[scratchVariable] ?? useOwnDirectory(), name)
+  if (!isUsed && dirname(folder) === ownDirectory) {
+    isUsed = true
+    process.once('exit', removeOwnDirectory)
+  }
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   return folder
 }
@@ -53,11 +61,14 @@ function writeWhole(file: string, content: string): void {
 }
 
 function useOwnDirectory(): string {
-  if (ownDirectory === undefined) {
-    const directory = resolve(tmpdir(), `faultline-scratch-${randomUUID()}`)
-    process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
-    ownDirectory = directory
-  }
+  ownDirectory ??= resolve(tmpdir(), `faultline-scratch-${randomUUID()}`)
   process.env[scratchVariable] = ownDirectory
   return ownDirectory
+}
+
+/** A call of the library leaves no listener behind. */
+function removeOwnDirectory(): void {
+  if (ownDirectory !== undefined) rmSync(ownDirectory, { recursive: true, force: true })
+  process.off('exit', removeOwnDirectory)
+  isUsed = false
 }
