@@ -21,6 +21,9 @@ export const error = new SurelyFailed()
 export const model = { name: 'any', init: () => null, step: (state: null) => [state] }
 `
 
+/** Packing takes 40 CPU seconds, and CI runs it beside the clusters. */
+const setupMs = 600_000
+
 beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), 'faultline-user-'))
   const { stdout: tarball } = await execa('npm', ['pack', '--silent', '--pack-destination', project], { cwd: root })
@@ -30,7 +33,7 @@ beforeAll(async () => {
   const file = `./${tarball.split('\n').at(-1)}`
   await execa('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', file], { cwd: project })
   installed = join(project, 'node_modules', 'faultline')
-})
+}, setupMs)
 
 function typed(line: string) {
   const launcher = join(installed, 'controller', 'launch.js')

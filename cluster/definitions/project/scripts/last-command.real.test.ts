@@ -112,7 +112,7 @@ describe.skipIf(!isInstalled('npm'))('a script (needs npm)', { tags: ['slow'] },
     ['npm start', /in a loop/],
     ['node clean.js && node a.js', /a build reads DATA/],
     ['npm run name && node a.js', /a build reads ID/],
-  ] as const)('such as %j is left to the package manager, with a warning', ([start, why]) => {
+  ] as const)('such as %j is left to the package manager, with a warning', { tags: ['long'] }, ([start, why]) => {
     const directory = project(
       { start, name: 'echo $ID >id' },
       { 'init.sh': 'echo >$DATA/id', 'clean.js': 'process.env.DATA' },
