@@ -15,8 +15,9 @@ import type { SystemDefinition } from '../definition.ts'
 /** The definitions in YAML, by their function `connect`, which all copies of a definition share. */
 export const writtenInYaml = new WeakMap<object, Written>()
 
+/** A copy of the fields would call their getters, which may need a package that is not installed. */
 export function writtenOf(definition: Partial<Pick<SystemDefinition, 'connect'>>): Written {
-  return writtenInYaml.get(definition.connect ?? {}) ?? { format: 'TypeScript', fields: { ...definition } }
+  return writtenInYaml.get(definition.connect ?? {}) ?? { format: 'TypeScript', fields: definition }
 }
 
 /** An operation of a definition. Without `written`, the advice assumes YAML, and that the operation has no settings. */
