@@ -43,6 +43,8 @@ export interface CheckResult<Op> {
   /** In the order in which the keys first appear. */
   readonly partitions: readonly PartitionResult<Op>[]
   readonly explored: number
+  /** What a valid verdict does not cover, as text for users. Absent if every recorded fact was checked. */
+  readonly notes?: readonly string[]
   /** The annotations from the options, for `visualize`. */
   readonly annotations?: readonly Annotation[]
 }
