@@ -15,6 +15,7 @@ import {
   reduced,
   smallestCore,
 } from '../explain/minimize.ts'
+import { deadEndText, type NameOf, operationText } from '../explain/stuck.ts'
 import { isIllegalByBruteForce } from '../explain/trial.ts'
 import type { Model } from '../model.ts'
 import { wrapModelErrors } from '../model-error.ts'
@@ -45,6 +46,11 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly others?: readonly CoreExplanation<Op>[]
 }
 
+export interface DiagnoseOptions {
+  /** Names an operation in a text that the model does not provide. Default: `event` and its id. */
+  readonly nameOf?: NameOf | undefined
+}
+
 const maxListed = 8
 /** The latest operations before the history became illegal. One of them shows the anomaly. */
 const windowSize = 200
@@ -54,6 +60,7 @@ const prefixLimits = { maxConfigurations: 1_000_000, timeLimitMs: 2000 }
 export function diagnose<S, I, O, Op extends Operation<I, O>>(
   input: CheckInput<S, I, O, Op>,
   illegal: PartitionResult<Op>,
+  { nameOf = ({ id }) => `event ${id}` }: DiagnoseOptions = {},
 ): Diagnosis<Op> {
   const timeText = timeFormatOf(input.operations)
   const at = (time: number) => `at ${timeText(time)}`
@@ -71,7 +78,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
     ...found,
     kind: explained?.kind,
     arrows: explained?.arrows,
-    text: explained?.text ?? listOf(describeCore(input, found.core)),
+    text: explained?.text ?? unnamedText(input.model, illegal, found.core, nameOf),
     shown,
     mentioned: shown.filter(isIn(operations ?? found.core)),
     weaker: input.weaker?.(illegal.operations),
@@ -157,15 +164,26 @@ export function describeCore<S, I, O, Op extends Operation<I, O>>(
   core: readonly Op[],
 ): readonly DescribedOperation[] {
   return wrapModelErrors(model, core, (watched) =>
-    core.map(({ id, process, input, output }) => {
-      const text = watched.describeOperation?.(input, output) ?? `${JSON.stringify(input)} -> ${JSON.stringify(output)}`
-      return { id, process, text }
-    }),
+    core.map((each) => ({ id: each.id, process: each.process, text: operationText(watched, each) })),
   )
 }
 
-function listOf(core: readonly DescribedOperation[]): string {
-  const list = core.slice(0, maxListed).map(({ id, process, text }) => `event ${id}, process ${process}: ${text}`)
-  const more = core.length > maxListed ? `; and ${core.length - maxListed} more` : ''
-  return `These operations cannot be put in any order that fits their times and responses: ${list.join('; ')}${more}.`
+/** The text for a model that does not explain its anomalies. A long core says little, so it is not listed. */
+function unnamedText<S, I, O, Op extends Operation<I, O>>(
+  given: Model<S, I, O>,
+  illegal: PartitionResult<Op>,
+  core: readonly Op[],
+  nameOf: NameOf,
+): string {
+  return wrapModelErrors(given, illegal.operations, (model) => {
+    const { stuck, linearization } = illegal.stuck ? illegal : longestPrefix(model, illegal.operations, prefixLimits)
+    const list = core
+      .slice(-maxListed)
+      .map((each) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`)
+    const more = core.length > maxListed ? `; and ${core.length - maxListed} earlier ones` : ''
+    const ofCore = `These operations cannot be put in any order that fits their times and responses: ${list.join('; ')}${more}.`
+    if (stuck === undefined) return ofCore
+    const deadEnd = deadEndText(model, illegal.operations, { stuck, linearization }, nameOf)
+    return core.length > 1 && core.length <= maxListed ? `${deadEnd} ${ofCore}` : deadEnd
+  })
 }

@@ -47,7 +47,7 @@ export function replayIndexes<S, I, O>(
     if (operation.return < latestCall) {
       return `operation ${operation.id} returned before the call of an operation that precedes it in the order`
     }
-    states = step(model, states, operation)
+    states = nextStates(model, states, operation)
     if (states.length === 0) return `the model refuses operation ${operation.id}`
   }
   if (extent === 'part') return undefined
@@ -55,7 +55,12 @@ export function replayIndexes<S, I, O>(
   return missing === undefined ? undefined : `operation ${missing.id} is missing`
 }
 
-function step<S, I, O>(model: Model<S, I, O>, states: readonly S[], { input, output }: Operation<I, O>): readonly S[] {
+/** The states that can follow any of these states. */
+export function nextStates<S, I, O>(
+  model: Model<S, I, O>,
+  states: readonly S[],
+  { input, output }: Operation<I, O>,
+): readonly S[] {
   if (states.length !== 1)
     return distinct(
       model,
