@@ -1,6 +1,7 @@
 /** `check` as programs import it: each illegal partition offers a core, also if its engine found none. */
-import { type CheckOptions, type CheckResult, check as decide } from '../check/check.ts'
+import type { CheckOptions, CheckResult } from '../check/check.ts'
 import type { CallOrReturn, SequencedOperation } from '../check/events.ts'
+import { checkInClientOrder } from '../check/ties.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'
 import { exactCore, longHistory } from '../explain/minimize.ts'
 import type { Model } from '../model.ts'
@@ -27,7 +28,7 @@ export function check<S, I, O>(
   history: readonly Operation<I, O>[] | readonly CallOrReturn<I, O>[],
   options?: CheckOptions,
 ): CheckResult<Operation<I, O>> {
-  const result = decide(model, history as readonly Operation<I, O>[], options) // It takes both forms.
+  const result = checkInClientOrder(model, history as readonly Operation<I, O>[], options) // It takes both forms.
   const illegal = result.partitions.find(({ verdict }) => verdict === 'illegal')
   if (illegal === undefined || illegal.core || illegal.unconfirmedCore || model.removable === undefined) return result
   // The core takes further checks, so it is only searched when it is read. Copies of the result leave it out.

@@ -43,6 +43,8 @@ export interface Examination {
    * the verdict is `illegal`.
    */
   readonly anomalies: readonly Anomaly[]
+  /** What a valid verdict does not cover. */
+  readonly notes: readonly string[]
   /** Where the search for further anomalies reached its limit. */
   readonly unexamined: Unexamined
   /** The first few undecided partitions. Empty unless the verdict is `unknown`. */
@@ -128,12 +130,14 @@ function checkBatches(
 ): Omit<Examination, keyof Survey | 'explainMs'> & { readonly illegal?: Illegal } {
   const kept: (readonly PartitionResult<AnyOperation>[])[] = []
   const undecided: PartitionResult<AnyOperation>[] = []
-  const spent = { explored: 0, partitionCount: 0, checkMs: 0 }
+  const spent = { explored: 0, partitionCount: 0, checkMs: 0, notes: [] as readonly string[] }
   for (let batch = first; ; ) {
     const input = batch()
     const startMs = performance.now()
-    const { partitions, explored } = check(input.model, input.operations, limits)
+    const { partitions, explored, notes = [] } = check(input.model, input.operations, limits)
     spent.checkMs += performance.now() - startMs
+    // The notes of further batches would differ only in their examples.
+    if (spent.notes.length === 0) spent.notes = notes
     spent.explored += explored
     spent.partitionCount += partitions.length
     if (keepsPartitions) kept.push(partitions)

@@ -78,7 +78,7 @@ function decided<S, I, O, Op extends Operation<I, O>>(
   return { verdict: verdictOf(results), partitions: results, explored }
 }
 
-const defaultConfigurations = 5_000_000
+export const defaultConfigurations = 5_000_000
 const firstBudget = 1000
 /** A procedure starts again in each turn. Fast growth keeps the repeated work small. */
 const budgetGrowth = 8

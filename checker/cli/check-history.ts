@@ -186,6 +186,7 @@ function decided(
   const remark = verdict === 'valid' && isWhole && !options.isBrief ? input.remark?.(partitions) : undefined
   const allNotes = [
     history.notes,
+    verdict === 'valid' ? examined.notes : [],
     isAnswered ? [] : nothing,
     remark ?? [],
     unexaminedNote(examined.unexamined) ?? [],

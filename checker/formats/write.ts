@@ -105,5 +105,7 @@ const neverReturned = '9223372036854775807'
 /** Writes faultline's own format. */
 export function writeJsonl({ events, header, model, initial }: History): string {
   const first = header ?? { 'faultline-history': 1, workload: model, model, ...(initial === null ? {} : { initial }) }
-  return encodeHeader(first) + events.map((event, index) => encodeEvent({ ...event, index })).join('')
+  return (
+    encodeHeader(first) + events.map(({ isPipelined: _, ...event }, index) => encodeEvent({ ...event, index })).join('')
+  )
 }

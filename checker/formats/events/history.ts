@@ -47,6 +47,8 @@ export interface HistoryEvent {
   readonly error?: string
   readonly client?: number
   readonly node?: string
+  /** Set in the invocations of a client that does not wait for each response, if a file has whole operations. */
+  readonly isPipelined?: boolean
 }
 
 export interface ReadOptions {

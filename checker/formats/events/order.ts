@@ -137,6 +137,7 @@ function clockFor(times: readonly (bigint | undefined)[]): (time: bigint | undef
 function assignProcesses(invocations: readonly Draft[], events: readonly Draft[], width: number): void {
   /** For each client, the times when its processes are free again. */
   const freeAt = new Map<number, number[]>()
+  const pipelined = new Set<number>()
   let hasOthers = false
   for (const invocation of invocations) {
     const { process: client, timeUs, index } = invocation
@@ -147,6 +148,7 @@ function assignProcesses(invocations: readonly Draft[], events: readonly Draft[]
       own = []
       freeAt.set(client, own)
     }
+    if (own.some((freeUs) => freeUs > timeUs && freeUs < Number.POSITIVE_INFINITY)) pipelined.add(client)
     const free = own.findIndex((freeUs) => freeUs < timeUs)
     const lane = free === -1 ? own.length : free
     own[lane] = completion?.timeUs ?? Number.POSITIVE_INFINITY
@@ -154,7 +156,12 @@ function assignProcesses(invocations: readonly Draft[], events: readonly Draft[]
     if (completion !== undefined) completion.process = invocation.process
     hasOthers ||= lane > 0
   }
-  if (hasOthers) for (const event of events) event.client = event.process % width
+  if (!hasOthers) return
+  for (const event of events) {
+    event.client = event.process % width
+    // Only the whole history shows this, and the check may see a part of it.
+    if (event.type === 'invoke' && pipelined.has(event.client)) event.isPipelined = true
+  }
 }
 
 /**

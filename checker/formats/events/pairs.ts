@@ -172,6 +172,7 @@ function toOperation(invocation: HistoryEvent, completion: HistoryEvent | undefi
     completedAt: completion?.index,
   }
   if (client !== undefined) operation.client = client
+  if (invocation.isPipelined) operation.isPipelined = true
   if (node !== undefined) operation.node = node
   if (completion?.error !== undefined) operation.error = completion.error
   return operation
@@ -260,7 +261,7 @@ export function decodedOperations<I, O>(
   for (const { invocation, completion } of matched(inRealTime(events))) {
     // The operation did not take effect.
     if (completion?.type === 'fail' && codec.failed === undefined) continue
-    const { index, process, timeUs } = invocation
+    const { index, process, timeUs, client, isPipelined } = invocation
     const input = reading(index, () => codec.input(invocation))
     const end = completion?.type === 'info' ? undefined : completion
     const output =
@@ -272,6 +273,8 @@ export function decodedOperations<I, O>(
       call: timeUs,
       output,
       return: end?.timeUs ?? Number.POSITIVE_INFINITY,
+      ...(client !== undefined && { client }),
+      ...(isPipelined && { isPipelined }),
     })
   }
   return operations
