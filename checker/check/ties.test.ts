@@ -1,14 +1,16 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { check, examine, replay } from '../api/index.ts'
+import { check, examine, type Operation, replay } from '../api/index.ts'
 import { checkHistory } from '../cli/check-history.ts'
 import { readHistory } from '../formats/index.ts'
-import { register } from '../models/index.ts'
+import { type KvInput, type KvOutput, type KvValue, register } from '../models/index.ts'
 
 const never = Number.POSITIVE_INFINITY
 
-/** Each row is `[process, f, value, call, return]`. */
-function historyOf(...rows) {
+type Row = readonly [process: number, f: 'read' | 'write', value: number | null, call: number, end: number]
+type Op = Operation<KvInput, KvOutput>
+
+function historyOf(...rows: readonly Row[]): Op[] {
   return rows.map(([process, f, value, call, end], id) => ({
     id,
     process,
@@ -19,28 +21,29 @@ function historyOf(...rows) {
   }))
 }
 
-function fileOf(history) {
-  const lineOf = ({ process, input, output, call, return: end }) =>
+function fileOf(history: readonly Op[]) {
+  const lineOf = ({ process, input, output, call, return: end }: Op) =>
     JSON.stringify({
       client: process,
       op: input.f,
       key: input.key,
-      value: input.value ?? output.value,
+      value: 'value' in input ? input.value : output?.value,
       start: call,
       end,
     })
   return readHistory(history.map(lineOf).join('\n'))
 }
 
-const staleRead = [
+const staleRead: Row[] = [
   [1, 'write', 1, 0, 1],
   [1, 'write', 2, 1, 2],
   [1, 'read', 1, 2, 3],
 ]
-const shifted = (rows, by) => rows.map(([process, f, value, call, end]) => [process, f, value, call + by, end + by])
-const otherReads = [0, 1, 2].map((call) => [2, 'read', null, call, call + 1]).with(2, [2, 'read', 2, 2, 3])
+const shifted = (rows: readonly Row[], by: number): Row[] =>
+  rows.map(([process, f, value, call, end]) => [process, f, value, call + by, end + by])
+const otherReads = [0, 1, 2].map((call): Row => [2, 'read', null, call, call + 1]).with(2, [2, 'read', 2, 2, 3])
 
-describe.each([
+describe.each<[string, Row[], string, boolean]>([
   ['a client reads an older value than it wrote in the tick before', staleRead, 'illegal', false],
   ['the same with the times of Date.now()', shifted(staleRead, 1_790_000_000_000), 'illegal', false],
   ['the same while another client has ties in those ticks', [...otherReads, ...staleRead], 'illegal', false],
@@ -106,21 +109,22 @@ test('a client that overlaps its operations on another key is not taken to wait 
   const elsewhere = historyOf([1, 'read', null, 5, 8], [1, 'read', null, 6, 7])
   const history = [
     ...historyOf(...staleRead),
-    ...elsewhere.map((each) => ({ ...each, input: { f: 'read', key: 'j' } })),
+    ...elsewhere.map((each) => ({ ...each, input: { f: 'read' as const, key: 'j' } })),
   ]
   expect(checkHistory(fileOf(history), { key: 'k' }).verdict).toBe('valid')
 })
 
 test('times that leave no room between ticks get the note', () => {
-  const rows = staleRead.map(([process, f, value, ...times]) => [process, f, value, ...times.map((t) => 2 ** 52 + t)])
+  const rows = shifted(staleRead, 2 ** 52)
   expect(check(register, historyOf(...rows))).toMatchObject({ verdict: 'valid', notes: [expect.any(String)] })
 })
 
 /** Whether some order fits the register, the times, and `precedes` among the operations of each client. */
-function hasOrder(left, precedes, value = null) {
+function hasOrder(left: readonly Op[], precedes: (a: Op, b: Op) => boolean, value: KvValue = null): boolean {
   if (left.every((each) => each.return === never)) return true
   return left.some((next) => {
-    const mustWait = (other) => other.return < next.call || (other.process === next.process && precedes(other, next))
+    const mustWait = (other: Op) =>
+      other.return < next.call || (other.process === next.process && precedes(other, next))
     if (left.some((other) => other !== next && other.return !== never && mustWait(other))) return false
     const rest = left.filter((other) => other !== next)
     if (next.input.f === 'write') return hasOrder(rest, precedes, next.input.value)
@@ -140,23 +144,23 @@ test('a history with ties is illegal only if its true order is, and passes witho
   tags: 'slow',
 }, () => {
   const seen = { illegalByTies: 0, noted: 0 }
-  const law = (steps) => {
+  const law = fc.property(fc.array(step, { minLength: 2, maxLength: 7 }), (steps) => {
     const clocks = [0, 0, 0]
-    const rows = steps.map(({ process, f, value, pause, length }) => {
-      const call = clocks[process] + pause
+    const rows = steps.map(({ process, f, value, pause, length }): Row => {
+      const call = (clocks[process] ?? 0) + pause
       clocks[process] = length === never ? call : call + length
       return [process, f, value, call, call + length]
     })
     const history = historyOf(...rows)
     const { verdict, notes, partitions } = check(register, history.toReversed())
-    const isCertain = (a, b) => a.id < b.id && (a.call < b.call || (b.return > b.call && b.return !== never))
+    const isCertain = (a: Op, b: Op) => a.id < b.id && (a.call < b.call || (b.return > b.call && b.return !== never))
     if (verdict === 'illegal') expect(hasOrder(history, (a, b) => a.id < b.id)).toBe(false)
-    else expect(replay(register, partitions[0].linearization, history)).toBeUndefined()
+    else expect(replay(register, partitions[0]?.linearization ?? [], history)).toBeUndefined()
     if (verdict === 'valid' && notes === undefined) expect(hasOrder(history, isCertain)).toBe(true)
     if (verdict === 'illegal' && hasOrder(history, () => false)) seen.illegalByTies++
     if (notes !== undefined) seen.noted++
-  }
-  fc.assert(fc.property(fc.array(step, { minLength: 2, maxLength: 7 }), law), { numRuns: 2000 })
+  })
+  fc.assert(law, { numRuns: 2000 })
   expect(seen.illegalByTies).toBeGreaterThan(20)
   expect(seen.noted).toBeGreaterThan(20)
 })
