@@ -11,7 +11,7 @@ import type { Model } from '../model.ts'
 import { ModelError } from '../model-error.ts'
 import { isModelName, isObjectName, modelNamed, objects, withInitial } from '../models/index.ts'
 import type { IsolationLevel, LogRules } from '../object-model.ts'
-import { type Codec, type CoreExplanation, checksRules, UnreadableOp } from '../object-model.ts'
+import { type Codec, type CoreExplanation, checksRules, type RecordedOp, UnreadableOp } from '../object-model.ts'
 import { isPending, type Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult } from '../result.ts'
@@ -223,10 +223,11 @@ export function customCheckInput(
 }
 
 const asRecorded: Codec<unknown, unknown> = {
-  input: ({ f, key, value }) => ({
+  input: ({ f, key, value, fields }: RecordedOp & Pick<HistoryEvent, 'fields'>) => ({
     f,
     ...(key === undefined ? {} : { key }),
     ...(value === undefined ? {} : { value }),
+    ...fields,
   }),
   output: (_, output: Json) => output,
 }
@@ -244,11 +245,11 @@ function guarded(codec: Codec<unknown, unknown>): Codec<unknown, unknown> {
     }
   }
   return {
-    input: (op) =>
+    input: (op: RecordedOp & Pick<HistoryEvent, 'fields'>) =>
       guard(
         'input',
         () => JSON.stringify({ f: op.f, key: op.key, value: op.value }),
-        () => codec.input(op),
+        () => codec.input({ ...op.fields, ...op }),
       ),
     output: (input, output) =>
       guard(

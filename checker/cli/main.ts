@@ -106,6 +106,7 @@ async function reportOn(file: string, args: Arguments, harness: Harness): Promis
     const { format, history } = await historyAt(file, args.format, {
       ...args.reading,
       workload,
+      keepsAllFields: args.checking.customModel !== undefined,
       otherModels: harness.models,
     })
     const { page, ...facts } = withSuccessRequired(harness.check(file, history, args.checking), history, args.checking)

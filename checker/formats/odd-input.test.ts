@@ -94,7 +94,6 @@ const damaged: readonly [title: string, text: string, message: string][] = [
     '{"ClientId":0,"Input":{"f":"read"},"Call":5,"Output":1,"Return":4}',
     'line 1, column 1: the operation has a return before its call',
   ],
-  ['a process below 0', '{"process":-1,"type":"ok","f":"read"}', 'process should be a whole number of at least 0'],
   ['an index with a fraction', '{"process":0,"type":"ok","f":"read","index":1.5}', 'index should be a whole number'],
   [
     'a number in a log that would be rounded',
@@ -104,7 +103,7 @@ const damaged: readonly [title: string, text: string, message: string][] = [
   [
     'a process with a fraction',
     '{:process 0.5, :type :invoke, :f :get, :key "k", :value nil}',
-    'process should be a whole number of at least 0, or a name',
+    'process should be a whole number or a name',
   ],
 ]
 

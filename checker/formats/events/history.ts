@@ -1,5 +1,5 @@
 /** A history, as the readers of all formats return it, and the options for reading one. */
-import type { Json } from '../../json.ts'
+import type { Fields, Json } from '../../json.ts'
 import type { KvValue } from '../../register/kv-operations.ts'
 
 /** The first line. It can have further fields, such as the seed, the plan and versions. */
@@ -49,6 +49,8 @@ export interface HistoryEvent {
   readonly node?: string
   /** Set in the invocations of a client that does not wait for each response, if a file has whole operations. */
   readonly isPipelined?: boolean
+  /** The further recorded fields of an invocation, if it was read with `keepsAllFields`. */
+  readonly fields?: Fields
 }
 
 export interface ReadOptions {
@@ -72,6 +74,8 @@ export interface ReadOptions {
   readonly separateOperations?: boolean
   /** The field that holds the key of an operation. Default: `key`. */
   readonly keyField?: string
+  /** Keeps every recorded field for a model of your own, and refuses none as unknown. */
+  readonly keepsAllFields?: boolean
   /** Fields to skip. */
   readonly ignoredFields?: readonly string[]
   /**

@@ -8,6 +8,8 @@ import { type AnswerRole, answerRoleOf, outcomeIn } from './roles.ts'
 export interface Op {
   readonly type: HistoryEvent['type']
   readonly process: number
+  /** Only if the client has several processes (`paired-ids.ts`). */
+  readonly client?: number
   readonly f: string
   readonly error: string | undefined
   /** Offset in the text. */
@@ -20,6 +22,8 @@ export interface Op {
   readonly value: Json
   /** Further facts about the answer. */
   readonly answer: Answer
+  /** Whether `value` is from a field for responses, although the event also has a value, which may hold its key. */
+  readonly isValueApart?: true
 }
 
 /** The recorded answer to an operation. `value` is the returned value, or an object with fields of these roles. */
@@ -97,7 +101,7 @@ export function isOpaque(value: Json): boolean {
   return names.length > 0 && names.every((name) => answerRoleOf(plainName(name)) === undefined)
 }
 
-function isError(error: Json | undefined): boolean {
+export function isError(error: Json | undefined): boolean {
   return !noError.test(String(error ?? ''))
 }
 

@@ -20,6 +20,7 @@ export class Fields {
   readonly records: readonly RawRecord[]
   readonly fail: Records['fail']
   readonly process: (record: RawRecord) => number
+  readonly notes: string[] = []
   readonly #roles: Roles
   readonly #units: Units
   readonly #storeFunction = remembered(storeFunction)
@@ -136,12 +137,19 @@ export class Fields {
       const value = fields[name]
       return value instanceof Unreadable ? value.text : value
     }
-    const odd = records.find((each) => !isCount(idOf(each)) && typeof idOf(each) !== 'string')
-    if (odd !== undefined) this.fail('process should be a whole number of at least 0, or a name', odd.at)
+    const odd = records.find((each) => !Number.isSafeInteger(idOf(each)) && typeof idOf(each) !== 'string')
+    if (odd !== undefined) this.fail('process should be a whole number or a name', odd.at)
     const ids = [...new Set(records.map(idOf))]
-    const numbers = ids.map((id) => Number(/^\D*(\d{1,6})$/.exec(String(id))?.[1] ?? Number.NaN))
+    const isNegative = (id: unknown) => typeof id === 'number' && id < 0
+    const given = ids.map((id) => (isNegative(id) ? -1 : Number(/^\D*(\d{1,6})$/.exec(String(id))?.[1] ?? Number.NaN)))
+    // Negative processes, which often set up a test, get the numbers after all others.
+    let last = given.reduce((most, each) => Math.max(most, each), -1)
+    const numbers = given.map((each) => (each < 0 ? ++last : each))
     const isNumbered = new Set(numbers).size === ids.length && !numbers.includes(Number.NaN)
     const processes = new Map(ids.map((id, place) => [id, isNumbered ? numbers[place] : place]))
+    const renamed = ids.filter(isNegative).map((id) => `${id} is shown as ${processes.get(id)}`)
+    if (renamed.length > 0)
+      this.notes.push(`process ${renamed.slice(0, 3).join(', ')}${renamed.length > 3 ? ', and so on' : ''}`)
     return (record) => processes.get(idOf(record)) ?? 0
   }
 }

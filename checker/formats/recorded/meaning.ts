@@ -153,7 +153,7 @@ function withoutKeys(ops: readonly Op[], options: ReadOptions, fail: Fail): read
     const split = keyedValue(op)
     if (split !== undefined) return { ...op, ...split }
     if (op.type === 'invoke') return fail('the value should be [key value], like those of the other operations', op.at)
-    if (options.independent === undefined && op.type === 'ok' && op.value !== null) {
+    if (options.independent === undefined && op.type === 'ok' && op.value !== null && !op.isValueApart) {
       return fail(
         'the invocations seem to have the value [key value], but this operation does not; pass --independent or --no-independent',
         op.at,

@@ -11,7 +11,7 @@ import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainName
 import type { History, ReadOptions } from '../events/history.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrder, ofLog, type Timed } from '../events/order.ts'
-import type { Text } from '../text/text.ts'
+import { FormatError, type Text } from '../text/text.ts'
 import type { Op } from './answers.ts'
 import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
 import { readTable } from './csv.ts'
@@ -19,6 +19,8 @@ import { Fields, isCount, isNothing } from './fields.ts'
 import { isKafka, kafkaEvents, kafkaRecords, rewindsIn } from './kafka.ts'
 import { hasList, isPoll } from './logs.ts'
 import { isTransaction, meaningOf } from './meaning.ts'
+import { addRecordedFields, readAsRecorded } from './own-model.ts'
+import { pairedByIds, type Step } from './paired-ids.ts'
 import { type Notation, type RawRecord, type Records, readRecords, twoTests } from './records.ts'
 import { eventTypeIn, isId, isSkipped, outcomeIn, rolesOf } from './roles.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './split-transactions.ts'
@@ -27,6 +29,20 @@ import { refuseUnknownFields } from './unknown-fields.ts'
 import { isFinalMark, workloadHistory, workloadRecords } from './workloads.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
+  if (!options.keepsAllFields) return readByRoles(text, notation, options)
+  const others = { ...options, keepsAllFields: false }
+  const skipping = { isSkipped: (name: string) => isSkipped(name, options), isId: () => false, keepsRequests: true }
+  const whole = () => (notation === 'csv' ? readTable(text, options) : readRecords(text, notation, skipping))
+  try {
+    return readByRoles(text, notation, others, whole)
+  } catch (error) {
+    if (!(error instanceof FormatError) || error.problem === twoTests) throw error
+    return readAsRecorded(whole(), others)
+  }
+}
+
+/** `whole` reads the same records with all their fields, if the events need these. */
+function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOptions, whole?: () => Records): History {
   const { ops, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(text, notation, options)
   const ofWorkload = workloadHistory(ops, options, { finals, isLog, notes, fail })
   if (ofWorkload !== undefined) return ofWorkload
@@ -38,7 +54,11 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
   }
   const times = ops.map(({ time }) => time)
   const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
+  if (whole !== undefined) notes.push(...addRecordedFields(drafts, ops, whole, options))
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
+  if (ops[0]?.client !== undefined) {
+    for (const [place, event] of drafts.entries()) event.client = ops[place]?.client ?? event.process
+  }
   const part = isLog || options.separateOperations ? undefined : withSharedTimes(events)
   if (part !== undefined) fail(sharedTimes, ops[drafts.indexOf(part)]?.at ?? 0)
   expandDrains(events) // Refuses a drain that makes the history undecidable.
@@ -63,12 +83,16 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   refuseUnknownFields(read, found.roles, found.unknown)
   const fields = new Fields(read, found)
   const isLog = fields.has('type') || read.records.length === 0 || areUntimedTransactions(fields)
-  const ops = isLog ? eventsIn(fields) : operationsIn(fields)
+  const ops = isLog ? eventsIn(fields, read.ids) : operationsIn(fields)
   if (isLog && fields.has('index')) refuseSecondTest(ops, read.fail)
   if (!options.separateOperations) refuseSharedIds(read, ops, fields.has('client'))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
-  const notes = [...read.notes, ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog })]
+  const notes = [
+    ...read.notes,
+    ...fields.notes,
+    ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog }),
+  ]
   return { ops, isLog, isFirstExample, kafka, finals: all.finals, notes, fail: read.fail }
 }
 
@@ -96,14 +120,18 @@ function areUntimedTransactions(fields: Fields): boolean {
   return !isTimed && fields.records.every((record) => hasParts(fields.value(record, 'value')))
 }
 
-function eventsIn(fields: Fields): readonly Op[] {
+function eventsIn(fields: Fields, ids: Records['ids']): readonly Op[] {
   const toTime = fields.clock(['time'])
   const typeOf = remembered(eventTypeIn)
   const functions = new Map<number, string>()
   const arguments_ = new Map<number, Json | undefined>()
-  return fields.records.map((record): Op => {
-    const named = fields.has('type') ? (typeOf(fields.value(record, 'type')) ?? fields.missing(record, 'type')) : 'ok'
-    const process = fields.process(record)
+  const typeIn = (record: RawRecord) =>
+    fields.has('type') ? (typeOf(fields.value(record, 'type')) ?? fields.missing(record, 'type')) : 'ok'
+  const stepOf = (record: RawRecord): Step => ({ at: record.at, type: typeIn(record), process: fields.process(record) })
+  const steps = ids.size === 0 ? [] : pairedByIds(fields.records.map(stepOf), ids)
+  return fields.records.map((record, place): Op => {
+    const named = typeIn(record)
+    const { process = fields.process(record), client } = steps[place] ?? {}
     const begun =
       named === 'invoke' || (fields.value(record, 'f') ?? null) !== null ? undefined : functions.get(process)
     const f = begun ?? fields.function(record)
@@ -117,7 +145,7 @@ function eventsIn(fields: Fields): readonly Op[] {
     const answer = fields.answer(record)
     const given = type === 'invoke' ? argumentOf(fields, record, f) : (fields.value(record, 'answer') ?? value)
     if (type === 'invoke') arguments_.set(process, given)
-    return {
+    const op: Op = {
       at: record.at,
       index,
       type,
@@ -131,6 +159,9 @@ function eventsIn(fields: Fields): readonly Op[] {
       answer: f === 'cas' ? { done: true, ...answer } : answer,
       error: isError ? value.slice(1) : fields.error(record),
     }
+    const isValueApart = type === 'ok' && given !== value && Array.isArray(value)
+    if (client === undefined && !isValueApart) return op
+    return { ...op, ...(client !== undefined && { client }), ...(isValueApart && { isValueApart }) }
   })
 }
 

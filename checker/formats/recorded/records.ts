@@ -38,6 +38,8 @@ export type Notation = 'edn' | 'json' | 'lines'
 interface Skipping {
   isSkipped(name: string): boolean
   isId(name: string): boolean
+  /** Whether a request stays one field. By default its fields count as fields of the record. */
+  readonly keepsRequests?: boolean
 }
 
 export function readRecords(text: Text, notation: Notation, skipping: Skipping): Records {
@@ -68,6 +70,7 @@ export function hasLoggedEvent(text: Text): boolean {
 const tuple = ['process', 'type', 'f', 'value'] as const
 /** Objects whose fields count as fields of the record. */
 const requests = /^(?:input|args|arguments|request|params|op|operation|kind|command|action|invocation)$/
+export const isRequestName = (name: string): boolean => requests.test(name)
 const noRecord = 'an op should have the form {:process 0, :type :invoke, :f :read, :value nil}'
 /** A list that is empty or begins with a record. The tuple of an old version of Jepsen begins with its process instead. */
 const listOfRecords = /^.(?:[\s,]|;[^\n]*\n)*[[({#\])]/
@@ -180,7 +183,8 @@ class RecordReader {
       if (!/^(?:nil|null|"")$/.test(text)) this.ids.get(name)?.set(this.#at, text)
       return
     }
-    if (reader.peek() === '{' && requests.test(known)) return this.#readFields(fields, known)
+    if (reader.peek() === '{' && requests.test(known) && !this.#skipping.keepsRequests)
+      return this.#readFields(fields, known)
     // Rust writes an enum as {"Put": {"key": "x", "value": 1}} or {"Write": 1}.
     if (request !== undefined && isStoreFunction(storeFunction(name))) {
       this.names.set(request, request)

@@ -100,7 +100,7 @@ export function isSkipped(name: string, options: ReadOptions): boolean {
   // Every verdict depends on the times.
   if (isIgnored(name, options)) return !isTimeName(name)
   const isNamed = [keyField, ...Object.values(fields)].some((each) => each !== undefined && plainName(each) === name)
-  return skipped.test(name) && !isNamed
+  return skipped.test(name) && !isNamed && !options.keepsAllFields
 }
 
 /** Whether this is a skipped field whose repeated values show the parts of a transaction (`split-transactions.ts`). */

@@ -1,0 +1,85 @@
+/** A model that the user wrote receives every recorded field. */
+import { expect, test } from 'vitest'
+import { customCheckInput } from '../../api/check-input.ts'
+import type { Model } from '../../model.ts'
+import { readHistory } from '../guess.ts'
+import { verdictOf } from '../verdict.fixture.ts'
+
+const lines = (...records: readonly object[]) => records.map((each) => JSON.stringify(each)).join('\n')
+const options = { keepsAllFields: true }
+
+function received(text: string) {
+  const { events } = readHistory(text, undefined, options)
+  const { operations } = customCheckInput({ init: () => 0, step: () => [0] }, events)
+  return operations.map(({ input, output }) => ({ input, output }))
+}
+
+const tags: Model<string, { f: string; if_match: string }, { eTag: string }> = {
+  init: () => 't0',
+  step: (tag, { f, if_match }, output) => (f === 'put' && if_match === tag ? [output?.eTag ?? ''] : []),
+}
+
+const put = (n: number, if_match: string) => ({ f: 'put', key: 'k', value: n, if_match })
+const forms: Record<string, (second: string) => string> = {
+  'nested records': (second) =>
+    lines(
+      { process: 1, input: put(1, 't0'), output: { eTag: 't1' }, call: 1, return: 5 },
+      { process: 2, input: put(2, second), output: { eTag: 't2' }, call: 6, return: 9 },
+    ),
+  'flat records': (second) =>
+    lines({ ...put(1, 't0'), eTag: 't1', start: 1, end: 5 }, { ...put(2, second), eTag: 't2', start: 6, end: 9 }),
+  'a table': (second) => `client,op,key,value,if_match,eTag,start,end\n1,put,k,1,t0,t1,1,5\n2,put,k,2,${second},t2,6,9`,
+  'events in JSON': (second) =>
+    lines(
+      { process: 1, type: 'invoke', ...put(1, 't0') },
+      { process: 1, type: 'ok', ...put(1, 't0'), eTag: 't1' },
+      { process: 2, type: 'invoke', ...put(2, second) },
+      { process: 2, type: 'ok', output: { eTag: 't2' } },
+    ),
+  'events in EDN': (second) => `
+    {:process 1 :type :invoke :f :put :value 1 :if_match "t0"} {:process 1 :type :ok :f :put :value 1 :eTag "t1"}
+    {:process 2 :type :invoke :f :put :value 2 :if_match "${second}"} {:process 2 :type :ok :f :put :value 2 :eTag "t2"}`,
+}
+
+test.each(Object.entries(forms))('the further fields of %s decide the verdict', (_, form) => {
+  const verdicts = ['t1', 't0'].map((tag) => verdictOf(form(tag), { ...options, customModel: tags }))
+  expect(verdicts).toEqual(['valid', 'illegal'])
+})
+
+test.each([
+  [{ f: 'scan', start: 'a', end: 'z', id: 7 }, ['b']],
+  [{ f: 'acquire', timeout: 500, owner: 'a' }, { ok: false }],
+  [{ f: 'move', from: 'a', to: 'b' }, { status: 'conflict' }],
+  [
+    { f: 'get', key: 'k' },
+    { value: 1, etag: 't1' },
+  ],
+])('%j and its response arrive as they were recorded', (input, output) => {
+  expect(received(lines({ process: 1, input, output, call: 1, return: 2 }))).toEqual([{ input, output }])
+})
+
+test.each([{ status: 'timeout' }, { status: 503 }, { error: 'reset' }, { output: { error: 'timeout' } }])(
+  'an operation with %j has no response',
+  (outcome) => {
+    expect(received(lines({ op: 'lease', ttl: 5, start: 1, end: 2, ...outcome }))[0]?.output).toBeUndefined()
+  },
+)
+
+test('a timeout in a field without a role is refused', () => {
+  expect(() => received(lines({ op: 'lease', state: 'timeout', start: 1, end: 2 }))).toThrow('--fields outcome=state')
+})
+
+test('a history that the built-in roles explain keeps their forms, and gains what they lack', () => {
+  const [write, read, claim] = received(
+    lines(
+      { input: { op: 'put', key: 1, value: 2 }, output: null, call: 1, return: 2 },
+      { input: { f: 'get', key: 1 }, output: 2, call: 3, return: 4 },
+      { input: { f: 'claim', id: 'job' }, output: { leaseId: 3 }, call: 5, return: 6 },
+    ).replace('"op"', '"f"'),
+  )
+  expect(write).toEqual({ input: { f: 'write', key: '1', value: 2 }, output: {} })
+  expect(read).toEqual({ input: { f: 'read', key: '1' }, output: { value: 2 } })
+  expect(claim?.input).toMatchObject({ f: 'claim', id: 'job' })
+  expect(JSON.stringify(claim?.output)).toBe('{"leaseid":3}')
+  expect(claim?.output).toHaveProperty('leaseId', 3)
+})
