@@ -27,8 +27,8 @@ function faultsIn({ options }: Case): string[] {
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const expected = expectedOutcomeOf(each)
-  // CI runs each case once, and prefers the cheaper simulation.
-  const tags = [isAlsoSimulated(each) ? 'long' : 'slow']
+  // Each run of CI looks for false alarms, and prefers the cheaper simulation. The broken systems take turns.
+  const tags = [isAlsoSimulated(each) || !each.isCorrect ? 'long' : 'slow']
   test.concurrent(`run ${each.options} is ${expected}`, { tags }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)

@@ -10,7 +10,7 @@ const system = join(import.meta.dirname, 'kv.yaml')
 test.for([
   ['no-check-quorum', '--scenario holdout --nodes 5 --time 15', 'no progress'],
   ['no-pre-vote', '--scenario returnee --nodes 3 --time 9', 'needless election'],
-] as const)('%s breaks a promise that the correct store keeps', { tags: ['slow'] }, async ([bug, flags, kind]) => {
+] as const)('%s breaks a promise that the correct store keeps', { tags: ['long'] }, async ([bug, flags, kind]) => {
   const outcomeWith = (name: string) => outcomeOf(system, `--set bug=${name} ${flags}`)
   expect(await outcomeWith(bug)).toMatchObject({ outcome: 'illegal', anomaly: { class: kind } })
   const { outcome, warnings } = await outcomeWith('none')

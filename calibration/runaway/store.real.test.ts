@@ -73,7 +73,7 @@ describe('a store that runs wild', () => {
     })
   }
 
-  test('names the active faults, and keeps the anomalies before it', { tags: ['slow'] }, async () => {
+  test('names the active faults, and keeps the anomalies before it', { tags: ['long'] }, async () => {
     const code = (text: string) => withWrongReads(text).replace('log.length >= 10', 'process.uptime() > 5')
     const options = { system: join(copy({ code }), 'store.yaml'), faults: ['pause:n3'], faultLengthMs: 6000 }
     const { outcome } = await runSimulated(planFor({ ...options, systemOptions: { bug: 'timers' } }), {
@@ -86,7 +86,7 @@ describe('a store that runs wild', () => {
     })
   })
 
-  test('in a loop that has begun to wait for a fault fails if the loop outlasts it', { tags: ['slow'] }, async () => {
+  test('in a loop that has begun to wait for a fault fails if the loop outlasts it', { tags: ['long'] }, async () => {
     const systemOptions = { habit: 'asks-again', bug: 'asks-for-ever' }
     const { outcome } = await runSimulated(planFor({ ...longPause, systemOptions }), { repeats: 'never' })
     expect(outcome.cause).toMatch(/^n2 kept sending `POST \/lease` to n3.* went on when no fault was active/)

@@ -75,7 +75,7 @@ test('later runs get what earlier ones have missed, and their commands repeat th
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
 
-test('a scenario that few runs can play still gets its turns after its first one', { tags: ['slow'] }, () => {
+test('a scenario that few runs can play still gets its turns after its first one', { tags: ['long'] }, () => {
   const { summary } = imagined({}, 45)
   const times = summary.coverage?.rows.filter(({ kind }) => kind === 'scenario').map(({ times }) => times) ?? []
   expect(Math.min(...times)).toBeGreaterThanOrEqual(5)
@@ -135,7 +135,7 @@ const holdsOf = ({ plan }: PlannedRun) =>
   faultsOf(plan).flatMap(({ fault, target }) => (fault === 'hold' ? target.pick : []))
 const raftStore = { system: 'calibration/library/kv.yaml', firstSeed: 'v4-1' }
 
-test('a hold that never catches its message is reported, and no longer drawn', { tags: ['slow'] }, () => {
+test('a hold that never catches its message is reported, and no longer drawn', { tags: ['long'] }, () => {
   const { runs, table } = imagined({ ...raftStore, scenario: ['rounds', 'figure-8'] }, 24, { idle: 'hold:commit' })
   expect(table).toContainEqual(expect.stringMatching(/^never: hold:commit \| No such message was ever caught/))
   expect(holdsOf(runs[0]!)).toContain('commit')

@@ -193,7 +193,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     expect(await page.locator('#moment tbody td').first().innerText()).toBe('down (SIGKILL)')
   })
 
-  test('of 100,000 ops can be searched and zoomed', async () => {
+  test('of 100,000 ops can be searched and zoomed', { tags: ['long'] }, async () => {
     await open(written('big.html', reportHtml(bigRun(100_000, { stale: true }))))
     await page.getByLabel('whole run').click()
     await expect.poll(shown).toBe('100,000 of 100,000 operations in this range, the first 2,000 are drawn')

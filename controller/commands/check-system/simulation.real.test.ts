@@ -6,7 +6,7 @@ import { recordingChecklist } from './testbed.fixture.ts'
 
 const calibration = join(import.meta.dirname, '../../../calibration')
 
-test('a node that runs wild in the simulated trial is shown with its failure', { tags: ['slow'] }, async () => {
+test('a node that runs wild in the simulated trial is shown with its failure', { tags: ['long'] }, async () => {
   const { checklist, lines } = recordingChecklist()
   const system = join(calibration, 'runaway/store.yaml')
   await trySimulation(checklist, planOf({ seed: 'v4-plain-1', system, systemOptions: { bug: 'timers' }, faults: [] }))

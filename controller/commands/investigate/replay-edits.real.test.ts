@@ -52,7 +52,7 @@ const outcomes = {
   leaders: 'invariant',
 }
 
-test('each kind of outcome replays and keeps its name', { tags: ['slow'], timeout: 300_000 }, async () => {
+test('each kind of outcome replays and keeps its name', { tags: ['long'], timeout: 300_000 }, async () => {
   const [first, second] = [join(dir, 'ci'), join(dir, 'some/other/checkout')]
   mkdirSync(first)
   writeFileSync(join(first, 'store.mjs'), store)

@@ -216,7 +216,7 @@ test.each([
   ['commit-minority', 'v2-103', 100],
 ])(
   'a blind failure of %s shrinks to one scenario within the time of real runs',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async (bug, seed, seconds) => {
     const runs = simulatedRuns({ system: 'raft-kv-blind', systemOptions: { bug }, seed }, 1)
     const failed = await simulate(runs.at(0))

@@ -215,7 +215,7 @@ test('a store that takes each chunk for one message fails only if segments are s
   ])
 })
 
-test('a failure replays byte for byte in a new process, also with more log lines', { tags: ['slow'] }, async () => {
+test('a failure replays byte for byte in a new process, also with more log lines', { tags: ['long'] }, async () => {
   const system = primaryWith((code) => code)
   const options = {
     ...short,

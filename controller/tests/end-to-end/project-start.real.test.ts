@@ -103,7 +103,7 @@ function runIn(cwd: string, isSimulated: boolean) {
   return run({ ...place, isSimulated, seed: 'v4-plain-1', faults: ['kill'], durationMs: 3000, clients: 2 })
 }
 
-withNpm('each call of the library tests a new build (needs npm)', { tags: ['slow'] }, async () => {
+withNpm('each call of the library tests a new build (needs npm)', { tags: ['long'] }, async () => {
   const cwd = singleNode({ prestart: 'cp src.js built.js', start: 'node built.js' })
   expect((await runIn(cwd, true)).outcome).toBe('valid')
   writeFileSync(join(cwd, 'src.js'), durable.replace(/.*appendFileSync.*/, ''))
