@@ -6,6 +6,7 @@
 export { Audit, auditOf, auditTraces } from './audit/audit.ts'
 export type { TermRuns, TracedEvent } from './audit/events.ts'
 export { type LineReader, logEvent } from './audit/log-lines.ts'
-export { readTraceFiles, readTraces, TraceError } from './audit/trace.ts'
+export { TraceError } from './audit/trace.ts'
+export { type AuditedFiles, readTraceFiles, readTraces } from './audit/trace-files.ts'
 export { childEntry, programs } from './node/programs.ts'
 export { simulation } from './sim/simulation.ts'

@@ -3,24 +3,33 @@
  * that all nodes share and the name of the node: `{"timeUs":1200,"node":"n1","type":"apply","index":7}`. Terms and
  * indexes are those of the Raft paper. `docs/audit.md` describes the format for other systems.
  */
-import { readdirSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileLines } from '../../base/file-pieces.ts'
 import { traceSuffix } from '../../interfaces/program/program.ts'
 import type { RaftEvent, TracedEvent } from './events.ts'
-import { eventsOfLog, type LineReader } from './log-lines.ts'
 
-/** The events of all nodes whose traces are in `directory`, in the order of their times. */
-export function readTraces(directory: string): readonly TracedEvent[] {
-  return [...mergedTraces(directory)]
+/** A line or a field of a trace that was not read. */
+export interface Omission {
+  readonly file: string
+  readonly line: number
+  /** What was skipped and why, such as `an incomplete line`. */
+  readonly what: string
+  /** Whether a whole event that the node wrote is lost. */
+  readonly isEvent: boolean
 }
 
-/** Like `readTraces`, but keeps only the next event of each node, as the traces of a long run take gigabytes. */
-export function* mergedTraces(directory: string): Generator<TracedEvent> {
+type OnOmission = (omission: Omission) => void
+
+/**
+ * The events of all nodes whose traces are in `directory`, in the order of their times. Keeps only the next event of each
+ * node, as the traces of a long run take gigabytes.
+ */
+export function* mergedTraces(directory: string, onOmission?: OnOmission): Generator<TracedEvent> {
   const traces = readdirSync(directory)
     .filter((file) => file.endsWith(traceSuffix))
     .map((file) => join(directory, file))
-    .map((path) => eventsIn(fileLines(path), path))
+    .map((path) => eventsIn(fileLines(path), path, onOmission))
   try {
     const heads = traces.map((trace) => trace.next().value)
     for (;;) {
@@ -36,42 +45,64 @@ export function* mergedTraces(directory: string): Generator<TracedEvent> {
   }
 }
 
-/** Each file is a trace, or a log that `eventsOfLog` understands with the patterns `own`. */
-export function readTraceFiles(files: readonly string[], own: readonly LineReader[] = []): readonly TracedEvent[] {
-  return files
-    .flatMap((file) => {
-      const text = readFileSync(file, 'utf8')
-      const events = parseTrace(text, file)
-      return events.length > 0 ? events : eventsOfLog(text, basename(file, '.log'), own)
-    })
-    .sort((a, b) => a.timeUs - b.timeUs)
-}
-
 /** A line of a trace that is not in the format above. */
 export class TraceError extends Error {}
 
-/** Ignores lines that are incomplete because the node was killed or its disk was full. */
-export function parseTrace(text: string, file: string): readonly TracedEvent[] {
-  return [...eventsIn(text.split('\n'), file)]
+/** Skips lines that are no events, such as those that are incomplete because the node was killed. */
+export function parseTrace(text: string, file: string, onOmission?: OnOmission): readonly TracedEvent[] {
+  return [...eventsIn(text.split('\n'), file, onOmission)]
 }
 
-function* eventsIn(lines: Iterable<string>, file: string): Generator<TracedEvent, undefined> {
+function* eventsIn(lines: Iterable<string>, file: string, onOmission?: OnOmission): Generator<TracedEvent, undefined> {
   let number = 0
-  for (const line of lines) {
+  const skip = (what: string, isEvent = false) => onOmission?.({ file, line: number, what, isEvent })
+  for (const given of lines) {
     number++
-    if (!line.startsWith('{') || !line.endsWith('}')) continue
-    let traced: Readonly<Record<string, unknown>>
-    try {
-      traced = JSON.parse(line)
-    } catch {
+    // This also removes a byte order mark and a carriage return.
+    const line = given.trim()
+    if (line === '') continue
+    const traced = objectIn(line)
+    if (traced === undefined) {
+      if (holdsEvent(line)) skip('an event that does not have a line to itself', true)
+      else if (!line.startsWith('{')) skip('a line that is no JSON object')
+      else if (line.split('{').length > line.split('}').length) skip('an incomplete line')
+      else skip('a line of invalid JSON', line.includes('timeUs'))
       continue
     }
-    const { timeUs, node, ...event } = traced
-    if (typeof timeUs !== 'number' || typeof node !== 'string') continue
+    const { timeUs: time, node, ...event } = traced
+    // Some JSON libraries write 64-bit numbers as strings.
+    const timeUs = typeof time === 'string' && /^\d+(?:\.\d+)?$/.test(time) ? Number(time) : time
+    if (typeof timeUs !== 'number' || typeof node !== 'string') {
+      const lacking = typeof timeUs === 'number' ? 'a string as its "node"' : 'a number as its "timeUs"'
+      const isEvent = time !== undefined || Object.hasOwn(fieldsOf, String(event.type))
+      skip(`${isEvent ? 'an event' : 'a line'} without ${lacking}`, isEvent)
+      continue
+    }
+    if (typeof event.role === 'string') event.role = event.role.trim().toLowerCase()
     const wrong = wrongField(event)
     if (wrong !== undefined) throw new TraceError(`line ${number} of ${file} has no valid "${wrong}": ${line}`)
+    if (onOmission !== undefined) for (const what of unread(event)) skip(what)
     yield { timeUs, node, event: event as unknown as RaftEvent }
   }
+}
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** The items of a JSON list end with a comma. */
+function objectIn(line: string): Record<string, unknown> | undefined {
+  if (!line.startsWith('{')) return undefined
+  try {
+    return JSON.parse(line.endsWith(',') ? line.slice(0, -1) : line)
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether a line that is no JSON object has a whole event, for example after the prefix of a logger. */
+function holdsEvent(line: string): boolean {
+  const starts = [line.indexOf('{'), line.lastIndexOf('{"timeUs"')]
+  const ends = [line.lastIndexOf('}'), line.indexOf('}{')]
+  return starts.some((start) => ends.some((end) => objectIn(line.slice(start, end + 1))?.timeUs !== undefined))
 }
 
 const isNumber = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0
@@ -93,28 +124,56 @@ const isVoters = (value: unknown): boolean =>
   isNumber(value.index) &&
   Array.isArray(value.voters) &&
   value.voters.every(isName)
-const configuration = (value: unknown): boolean => value === undefined || isVoters(value)
-const configurations = (value: unknown): boolean =>
-  value === undefined || (Array.isArray(value) && value.every(isVoters))
 
-/** The fields that each event must have, and the optional ones that are lists or objects. */
-const required: Readonly<Record<RaftEvent['type'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
-  start: { voters: isNumber, term: isNumber, snapshot: isPosition, terms: isRuns, configurations },
-  role: { role: isName, term: isNumber },
-  vote: { term: isNumber },
+type Test = (value: unknown) => boolean
+
+const optional =
+  (test: Test): Test =>
+  (value) =>
+    value === undefined || test(value)
+const number = optional((value) => value === null || Number.isSafeInteger(value))
+const name = optional((value) => value === null || isName(value))
+const configuration = optional(isVoters)
+const configurations = optional((value) => Array.isArray(value) && value.every(isVoters))
+const sums = optional((value) => value === null || Array.isArray(value))
+
+/** The fields of each type of event. */
+const fieldsOf: Readonly<Record<RaftEvent['type'], Readonly<Record<string, Test>>>> = {
+  start: {
+    voters: isNumber,
+    term: isNumber,
+    vote: name,
+    snapshot: isPosition,
+    terms: isRuns,
+    member: name,
+    configurations,
+  },
+  role: { role: isName, term: isNumber, commit: number, voters: number },
+  vote: { term: isNumber, vote: name },
   'vote-received': { term: isNumber, from: isName },
-  append: { index: isNumber, terms: isRuns, configurations },
+  append: { index: isNumber, terms: isRuns, sums, configurations },
   configuration: { commit: isNumber, configuration },
-  apply: { index: isNumber },
+  apply: { index: isNumber, commit: number },
   snapshot: { index: isNumber, configuration },
   install: { index: isNumber, term: isNumber, configuration },
-  reveal: { term: isNumber },
-  refuse: { leader: isName, index: isNumber },
+  reveal: { term: isNumber, vote: name, index: number, last: number },
+  refuse: { leader: isName, index: isNumber, ownTerm: number },
 }
 
-function wrongField(event: Readonly<Record<string, unknown>>): string | undefined {
+function wrongField(event: Fields): string | undefined {
   const type = String(event.type)
-  if (!Object.hasOwn(required, type)) return 'type'
-  const fields = Object.entries(required[type as RaftEvent['type']])
+  if (!Object.hasOwn(fieldsOf, type)) return 'type'
+  const fields = Object.entries(fieldsOf[type as RaftEvent['type']])
   return fields.find(([name, isValid]) => !isValid(event[name]))?.[0]
+}
+
+/** The facts of a valid event that the audit does not know. */
+function unread({ type, ...fields }: Fields): readonly string[] {
+  const known = fieldsOf[type as RaftEvent['type']]
+  const others = Object.keys(fields).filter((name) => !Object.hasOwn(known, name))
+  const isOtherRole = type === 'role' && !/^(?:follower|(?:pre-?)?candidate|leader)$/.test(String(fields.role))
+  return [
+    ...others.map((name) => `the unknown field "${name}"`),
+    ...(isOtherRole ? [`the unknown role "${fields.role}", which does not count as leader`] : []),
+  ]
 }

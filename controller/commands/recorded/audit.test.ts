@@ -63,3 +63,55 @@ test('patterns find the events in the log of another program', () => {
 test.each(['n3.log', 'n4.log'])('refuses %s, which has no events of Raft or does not exist', (file) => {
   expect(() => outputOf(join(dir, file))).toThrow(UsageError)
 })
+
+const leads = (node: string, more: object = {}) =>
+  JSON.stringify({ timeUs: 5, node, type: 'role', role: 'leader', term: 2, ...more })
+
+/** Audits a trace in which n1 leads term 2, and a second file. */
+function outputWith(contents: string | Buffer): string {
+  writeFileSync(join(run, 'second.jsonl'), contents)
+  return outputOf(join(dir, 'n1.trace.jsonl'), join(run, 'second.jsonl'))
+}
+
+test.each([
+  ['CRLF', `${leads('n2')}\r\n`],
+  ['CR', `${leads('n2', { role: 'follower' })}\r${leads('n2')}\r`],
+  ['a byte order mark', `\ufeff${leads('n2')}`],
+  ['UTF-16', Buffer.from(`\ufeff${leads('n2')}\r\n`, 'utf16le')],
+  ['blanks', `\n  ${leads('n2')} \n`],
+  ['a list', `[\n${leads('n2')},\n${leads('n2', { role: 'follower' })}\n]`],
+  ['a time as a string', leads('n2', { timeUs: '5' })],
+  ['a role in capitals', leads('n2', { role: 'Leader' })],
+])('finds a second leader in a trace with %s', (_, contents) => {
+  expect(outputWith(contents)).toContain('both became leader of term 2')
+})
+
+test.each([
+  ['', 'second.jsonl is empty'],
+  ['session opened', 'no line is an event of Raft'],
+  [leads('n2', { timeUs: '10:00' }), 'skipped an event without a number as its "timeUs" (line 1)'],
+  [`${leads('n2', { term: 3 })}\n${leads('n2', { node: 2 })}`, 'without a string as its "node" (line 2)'],
+  [`n2 | ${leads('n2')}\nn2 | ${leads('n2')}`, 'a line to itself (line 1 and 1 more)'],
+  [leads('n2').replace('5', 'NaN'), 'a line of invalid JSON'],
+  [leads('n2') + leads('n2'), 'a line to itself'],
+  [JSON.stringify(JSON.parse(leads('n2')), null, 2), 'Write each event as one line'],
+])('a file with %j is no pass', (contents, note) => {
+  expect(outputWith(contents)).toContain(note)
+  expect(process.exitCode).toBe(2)
+})
+
+test.each([
+  [`${leads('n2', { term: 3 })}\n{"timeUs":7,"no`, 'skipped an incomplete line (line 2)'],
+  [`listening\n${leads('n2', { term: 3 })}`, 'skipped a line that is no JSON object (line 1)'],
+  [leads('n2', { term: 3, commitIndex: 1 }), 'skipped the unknown field "commitIndex"'],
+  [leads('n2', { role: 'primary' }), 'the unknown role "primary"'],
+  ['[INFO] raft: entering follower state', 'no line is an event of Raft'],
+  ['a2 became leader at term 3\nlistening', 'skipped 1 of 2 lines'],
+])('a file with %j passes with a note', (contents, note) => {
+  expect(outputWith(contents)).toContain(note)
+  expect(process.exitCode).toBe(0)
+})
+
+test.each([{ type: 'elected' }, { commit: '4' }])('refuses an event with %j', (more) => {
+  expect(() => outputWith(leads('n2', more))).toThrow(/has no valid "(?:type|commit)"/)
+})

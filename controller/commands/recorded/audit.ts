@@ -6,12 +6,12 @@ import pc from 'picocolors'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import {
+  type AuditedFiles,
   auditOf,
   type LineReader,
   logEvent,
   readTraceFiles,
   readTraces,
-  type TracedEvent,
   TraceError,
 } from '../../../cluster/raft-kv/index.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
@@ -45,10 +45,10 @@ export function auditCommand(print: (text: string) => void = console.log): Comma
         .default([], 'none'),
     )
     .action((files: readonly string[], options: AuditOptions) => {
-      const events = read(files, options)
-      const result = auditOf(events).result(events[0]?.timeUs)
-      print(textOf(events, result))
-      process.exitCode = result.invariant ? outcomes.invariant.exitCode : 0
+      const audited = read(files, options)
+      const result = auditOf(audited.events).result(audited.events[0]?.timeUs)
+      print(textOf(audited, result))
+      process.exitCode = outcomes[result.invariant ? 'invariant' : audited.lacksEvents ? 'unknown' : 'valid'].exitCode
     })
 }
 
@@ -62,17 +62,17 @@ function logEventOption(text: string, before: readonly LineReader[]): readonly L
   }
 }
 
-function read(files: readonly string[], { logEvent: logEvents, root }: AuditOptions): readonly TracedEvent[] {
+function read(files: readonly string[], { logEvent: logEvents, root }: AuditOptions): AuditedFiles {
   const usage = {
     expected: 'traces, logs of etcd or hashicorp/raft, or patterns that find the events in other logs (docs/audit.md)',
     type: "npx faultline audit --log-event 'leader-elected=became leader at term (?<term>\\d+)' n1.log n2.log n3.log",
   }
-  let events: readonly TracedEvent[]
+  let audited: AuditedFiles
   try {
     const [first = ''] = files
     const found = statSync(first, { throwIfNoEntry: false })
     const isRun = files.length === 1 && (found?.isDirectory() ?? isRunOrFinding(root, first))
-    events = isRun
+    audited = isRun
       ? eventsOfRun(found ? first : resolveRunOrFinding(root, first).dir, logEvents)
       : readTraceFiles(files, logEvents)
   } catch (error) {
@@ -80,26 +80,32 @@ function read(files: readonly string[], { logEvent: logEvents, root }: AuditOpti
     if (isUsers) throw new UsageError({ given: reasonOf(error), ...usage })
     throw error
   }
-  if (events.length === 0) throw new UsageError({ given: `${files.join(' ')}, with no Raft events`, ...usage })
-  return events
+  if (audited.events.length > 0) return audited
+  const causes = audited.notes.slice(0, 3).map((note) => ` ${note}`)
+  const given = `${files.join(' ')}, with no Raft events.${causes.join('')}`
+  throw new UsageError({ given: given.slice(0, -1), ...usage })
 }
 
 /** Reads the traces of our own nodes, or else the log of each node. */
-function eventsOfRun(dir: string, logEvents: readonly LineReader[]): readonly TracedEvent[] {
+function eventsOfRun(dir: string, logEvents: readonly LineReader[]): AuditedFiles {
   const logs = join(dir, 'logs')
   const traced = readTraces(logs)
-  if (traced.length > 0) return traced
+  if (traced.events.length > 0) return traced
   const paths = nodeNames(readSmallFiles(dir).plan.system).map((node) => join(logs, `${node}.log`))
   return readTraceFiles(paths.filter(existsSync), logEvents)
 }
 
-function textOf(events: readonly TracedEvent[], result: AuditResult): string {
+function textOf({ events, notes, lacksEvents }: AuditedFiles, result: AuditResult): string {
   const nodes = new Set(events.map(({ node }) => node))
   const hasEntries = events.some(({ event }) => event.type === 'append')
   const { invariant } = result
   return [
     ...(invariant === undefined
-      ? ['No Raft invariant was violated.']
+      ? [
+          lacksEvents
+            ? 'Undecided: some events or files could not be read. The others violate no invariant.'
+            : 'No Raft invariant was violated.',
+        ]
       : [
           pc.red('INVARIANT'),
           visible(`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`),
@@ -107,6 +113,7 @@ function textOf(events: readonly TracedEvent[], result: AuditResult): string {
     ...hintLines(result).map(visible),
     '',
     visible(`Read ${events.length} ${events.length === 1 ? 'event' : 'events'} from ${[...nodes].sort().join(', ')}.`),
+    ...notes.map(visible),
     ...(hasEntries
       ? []
       : ['These files do not show which entries the nodes have, so only terms, votes and elections were checked.']),
