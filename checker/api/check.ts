@@ -1,4 +1,4 @@
-/** `check` as programs import it: each illegal partition offers a core, also if its engine found none. */
+/** Checks operations of the right shape. Each illegal partition offers a core, also if its engine found none. */
 import type { CheckOptions, CheckResult } from '../check/check.ts'
 import type { CallOrReturn, SequencedOperation } from '../check/events.ts'
 import { checkInClientOrder } from '../check/ties.ts'

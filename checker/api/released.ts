@@ -2,7 +2,7 @@
  * The names of the first release (commit 6088cb4), so that programs written for it keep working. New programs use what
  * stands behind them. `CHANGELOG.md` lists the names that are gone.
  */
-import { type CheckOptions, type CheckResult, check } from '../check/check.ts'
+import type { CheckOptions, CheckResult } from '../check/check.ts'
 import type { History, ReadOptions } from '../formats/events/history.ts'
 import { HistoryError, pairs } from '../formats/events/pairs.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
@@ -10,6 +10,7 @@ import { FormatError } from '../formats/text/text.ts'
 import { type ModelName, modelNamed, withInitial } from '../models/index.ts'
 import type { Operation } from '../operation.ts'
 import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'
+import { check } from './guarded-check.ts'
 
 export {
   type WeakerConsistency as Weaker,

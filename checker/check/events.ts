@@ -29,8 +29,9 @@ export interface SequencedOperation<I, O> extends Operation<I, O> {
 export function isSequence<I, O>(
   history: readonly Operation<I, O>[] | readonly CallOrReturn<I, O>[],
 ): history is readonly CallOrReturn<I, O>[] {
-  const first: object | undefined = history[0]
-  return first !== undefined && 'kind' in first
+  const first: unknown = history[0]
+  // An operation may have a further field with the name `kind`.
+  return typeof first === 'object' && first !== null && 'kind' in first && !('input' in first && 'call' in first)
 }
 
 /**
@@ -49,6 +50,10 @@ export function pairCalls<I, O>(events: readonly CallOrReturn<I, O>[]): readonly
       const open = { id, process, input: event.value, output: undefined, call: place, return: Number.POSITIVE_INFINITY }
       operations.push(metadata === undefined ? open : { ...open, metadata })
       continue
+    }
+    if (event.kind !== 'return') {
+      const { kind }: { readonly kind: unknown } = event
+      throw new TypeError(`event ${place}: its kind is ${String(kind)}; expected call or return`)
     }
     const open = known === undefined ? undefined : operations[known]
     if (known === undefined || open === undefined) {

@@ -7,7 +7,7 @@ import { isObjectName, objects } from './objects.ts'
 export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp } from '../object-model.ts'
 export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
 export { appendKv, casRegister, kvModel, register, withInitial } from './kv.ts'
-export { isObjectName, type ObjectName, objects } from './objects.ts'
+export { type BuiltInModel, type InputOf, isObjectName, type ObjectName, type OutputOf, objects } from './objects.ts'
 export {
   type WholeKvInput,
   type WholeKvModel,

@@ -18,6 +18,8 @@ import { versions } from '../register/versions.ts'
 import { relaxedKv, removableGroups } from './kv-core.ts'
 import { shrinkingKv } from './kv-shrink.ts'
 import { simplifyKv } from './kv-simplify.ts'
+import { declareSignatures } from './shape.ts'
+import { kvSignatures } from './shapes-kv.ts'
 
 const refused: readonly KvState[] = []
 
@@ -27,6 +29,7 @@ export function kvModel(functions: readonly KvInput['f'][]): KvModel {
     if (!functions.includes(input.f)) throw new Error(`the model knows ${functions.join(', ')}, but not ${input.f}`)
     return step(state, input, output)
   }
+  declareSignatures(ownStep, kvSignatures(functions))
   return {
     functions,
     init: () => ({ value: null, version: 0 }),

@@ -4,49 +4,108 @@
  */
 import { etcd } from '../etcd/model.ts'
 import { log } from '../logs/model.ts'
-import type { ObjectModel } from '../object-model.ts'
+import type { Model } from '../model.ts'
+import type { IsolationLevel, Item, LogRules, ObjectModel, PartitionContext } from '../object-model.ts'
 import { transactions } from '../transactions/model.ts'
 import { bank, bankTotal } from './bank.ts'
 import { priorityQueue, queue, stack, unorderedQueue } from './containers.ts'
-import { counter } from './counter.ts'
+import { type CounterInput, type CounterOutput, counter } from './counter.ts'
 import { itemSet } from './item-set.ts'
 import { list } from './list.ts'
 import { fencedLock, mutex } from './locks.ts'
+import { declareSignatures, type Signatures } from './shape.ts'
+import { versionedKvSignatures } from './shapes-kv.ts'
+import {
+  bankSignatures,
+  counterSignatures,
+  fencedLockSignatures,
+  listSignatures,
+  mutexSignatures,
+  priorityQueueSignatures,
+  queueSignatures,
+  setSignatures,
+  stackSignatures,
+  transactionSignatures,
+  unorderedQueueSignatures,
+} from './shapes-objects.ts'
+import { etcdSignatures, logSignatures } from './shapes-stores.ts'
 import { versionedKv } from './versioned-kv.ts'
 
-const all = {
-  counter,
-  set: itemSet,
-  list,
-  queue,
-  'unordered-queue': unorderedQueue,
-  'priority-queue': priorityQueue,
-  stack,
-  mutex,
-  'fenced-lock': fencedLock,
-  transactions,
-  'versioned-kv': versionedKv,
-  etcd,
-  bank,
-  'bank-total': bankTotal,
-  log,
-} satisfies Record<string, ObjectModel<unknown, unknown, unknown>>
+/** `check` converts these to `add`. The default amount is 1. */
+export interface CounterStep {
+  readonly f: 'increment' | 'decrement'
+  readonly key?: string
+  readonly value?: number
+}
 
-export type ObjectName = keyof typeof all
+export const objects = {
+  counter: builtIn<number, CounterInput | CounterStep, CounterOutput>(counter, counterSignatures),
+  set: builtIn(itemSet, setSignatures),
+  list: builtIn(list, listSignatures),
+  queue: builtIn(queue, queueSignatures),
+  'unordered-queue': builtIn(unorderedQueue, unorderedQueueSignatures),
+  'priority-queue': builtIn(priorityQueue, priorityQueueSignatures),
+  stack: builtIn(stack, stackSignatures),
+  mutex: builtIn(mutex, mutexSignatures),
+  'fenced-lock': builtIn(fencedLock, fencedLockSignatures),
+  transactions: builtIn(transactions, transactionSignatures),
+  'versioned-kv': builtIn(versionedKv, versionedKvSignatures),
+  etcd: builtIn(etcd, etcdSignatures),
+  bank: builtIn(bank, bankSignatures),
+  'bank-total': builtIn(bankTotal, bankSignatures),
+  log: builtIn(log, logSignatures),
+} as const
 
-/**
- * Inputs and outputs have the type `unknown` here, because they are only passed from the codec of a model to the model.
- */
-export const objects = Object.fromEntries(
-  Object.entries(all).map(([name, model]) => [name, explainingAlone(model)]),
-) as Readonly<Record<ObjectName, BuiltInModel>> // It has the names of `all`.
+export type ObjectName = keyof typeof objects
+
+export function isObjectName(name: string): name is ObjectName {
+  return Object.hasOwn(objects, name)
+}
 
 type AnyModel = ObjectModel<unknown, unknown, unknown>
 type Explain = NonNullable<AnyModel['explain']>
 
-export interface BuiltInModel extends AnyModel {
+/**
+ * A model of `objects`. Its functions accept `unknown`, because a program that chooses a model by name only passes data
+ * from the codec to the model. `check` and `recorder` use the real types, which `InputOf` and `OutputOf` name.
+ */
+export interface BuiltInModel<I = unknown, O = unknown> extends AnyModel, Typed<I, O> {
   /** Without the third argument, it treats the core as the whole history and returns only the sentence. */
   readonly explain?: ((core: Parameters<Explain>[0], at: Parameters<Explain>[1]) => string | undefined) & Explain
+  withInitial?(value: Item | null): BuiltInModel<I, O>
+  withIsolation?(level: IsolationLevel, failed?: PartitionContext<unknown, unknown>['failed']): BuiltInModel<I, O>
+  withRules?(rules: LogRules): BuiltInModel<I, O>
+}
+
+declare const types: unique symbol
+
+/** Exists only for the compiler. A spread drops the accessors of a class, so a copy with another step has no such types. */
+export declare class Typed<I, O> {
+  get [types](): { readonly input: I; readonly output: O }
+}
+
+export interface Untyped {
+  readonly [types]?: never
+}
+
+/** The type of a model's inputs, such as `InputOf<typeof objects.queue>`. */
+export type InputOf<M> =
+  M extends Typed<infer I, unknown> ? I : M extends Model<infer _S, infer I, infer _O> ? I : never
+export type OutputOf<M> =
+  M extends Typed<unknown, infer O> ? O : M extends Model<infer _S, infer _I, infer O> ? O : never
+
+/** Declares the signatures of a model and of its variants, each of which has its own step. */
+function builtIn<S, I, O>(given: ObjectModel<S, I, O>, signatures: Signatures): BuiltInModel<I, O> {
+  const model: AnyModel = given
+  const { withInitial, withIsolation, withRules } = model
+  const variant = (other: AnyModel) => builtIn(other, signatures)
+  const variants: Partial<AnyModel> = {
+    ...(withInitial && { withInitial: (value) => variant(withInitial(value)) }),
+    ...(withIsolation && { withIsolation: (level, failed) => variant(withIsolation(level, failed)) }),
+    ...(withRules && { withRules: (rules) => variant(withRules(rules)) }),
+  }
+  declareSignatures(model.step, signatures)
+  return { ...explainingAlone(model), ...variants } as BuiltInModel<I, O>
 }
 
 function explainingAlone(model: AnyModel): AnyModel {
@@ -59,8 +118,4 @@ function explainingAlone(model: AnyModel): AnyModel {
       return context === undefined && typeof found === 'object' ? found.text : found
     },
   }
-}
-
-export function isObjectName(name: string): name is ObjectName {
-  return Object.hasOwn(objects, name)
 }

@@ -2,6 +2,8 @@
 import { groupBy } from '../group-by.ts'
 import type { Model } from '../model.ts'
 import type { KvInput, KvModel, KvOutput, KvState } from '../register/kv-operations.ts'
+import { declareSignatures, signaturesOf } from './shape.ts'
+import { wholeKvSignatures } from './shapes-kv.ts'
 
 /** One operation on a key, or several at one moment. */
 export type WholeKvInput = KvInput | { readonly f: 'txn'; readonly value: readonly KvInput[] }
@@ -17,7 +19,7 @@ export function wholeKv(each: KvModel): WholeKvModel {
     return (input.f === 'txn' ? input.value : [input]).map((part, i) => ({ input: part, output: results[i] }))
   }
   const keysOf = (input: WholeKvInput) => partsOf(input, undefined).map((part) => part.input.key ?? '')
-  return {
+  const model: WholeKvModel = {
     init: () => ({}),
     step(state, input, output) {
       let whole = state
@@ -38,4 +40,7 @@ export function wholeKv(each: KvModel): WholeKvModel {
       return [...groupBy(indexes, (index) => keysOf(operations[index]?.input ?? { f: 'read' })[0]).values()]
     },
   }
+  const signatures = signaturesOf(each)
+  if (signatures !== undefined) declareSignatures(model.step, wholeKvSignatures(signatures))
+  return model
 }

@@ -1,5 +1,6 @@
 /** The thread of `checkInWorker`: loads the model, checks, and returns a result with indexes instead of operations. */
 import { parentPort, workerData } from 'node:worker_threads'
+import { guarded } from '../api/guarded-check.ts'
 import { checkInClientOrder } from '../check/ties.ts'
 import type { Progress } from '../check/watch.ts'
 import type { Model } from '../model.ts'
@@ -15,8 +16,8 @@ const send = (report: Report) => parentPort?.postMessage(report)
 try {
   const model = await load(source)
   const watching = hasProgress ? { onProgress: (progress: Progress) => send({ kind: 'progress', progress }) } : {}
-  const places = new Map(operations.map((operation, index) => [operation.id, index]))
-  const result = checkInClientOrder(model, operations, { ...options, ...watching })
+  const places = new Map(operations.map((operation, index) => [operation.id ?? index, index]))
+  const result = guarded(model, operations, (each) => checkInClientOrder(model, each, { ...options, ...watching }))
   send({ kind: 'result', result: withOperations(result, (operation) => places.get(operation.id) ?? -1) })
 } catch (error) {
   report(error)

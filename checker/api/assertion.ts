@@ -1,0 +1,147 @@
+/** The assertion of a recorder: checks its calls, and explains why they do not pass. */
+import type { CheckOptions, CheckResult, PartitionResult } from '../check/check.ts'
+import { explain } from '../explain/explain.ts'
+import { adviseUnknown } from '../explain/unknown.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
+import type { Model } from '../model.ts'
+import { register } from '../models/kv.ts'
+import { signatureOf, signaturesOf } from '../models/shape.ts'
+import type { ObjectModel } from '../object-model.ts'
+import { isPending } from '../operation.ts'
+import { plural } from '../plural.ts'
+import type { KvState } from '../register/kv-operations.ts'
+import type { AnyInput, AnyOperation } from './anomaly.ts'
+import { describeCore, diagnose } from './diagnose.ts'
+import { check } from './guarded-check.ts'
+import { shown } from './inspect.ts'
+
+/** A call as the recorder saw it. Its times are the values of a counter. */
+export interface Call {
+  readonly time: number
+  readonly process: number | undefined
+  readonly input: unknown
+  /** Absent while the call is open. */
+  end?:
+    | { readonly time: number; readonly output: unknown; readonly isVoid: boolean }
+    | { readonly time: number; readonly error: unknown; readonly isFailure: boolean }
+}
+
+type AnyModel = Model<unknown, unknown, unknown> & Partial<ObjectModel<unknown, unknown, unknown>>
+
+/** Splits the calls into those that took effect or may have, and those that surely failed. */
+export function operationsOf(model: AnyModel, calls: readonly Call[]) {
+  const operations: AnyOperation[] = []
+  const failed: AnyOperation[] = []
+  // A call without a process gets its own, because nothing says which calls one client made.
+  let unnamed = calls.reduce((next, { process = -1 }) => Math.max(next, process + 1), 0)
+  for (const { time, process = unnamed++, input, end } of calls) {
+    // Calls of one process may overlap. The counter has no ties, so it shows their whole order.
+    const call = { id: time, process, input, output: undefined, call: time, isPipelined: true }
+    if (end !== undefined && 'output' in end) operations.push({ ...call, output: end.output, return: end.time })
+    else if (end?.isFailure !== true) operations.push({ ...call, return: Number.POSITIVE_INFINITY })
+    else if (model.codec?.failed === undefined) failed.push({ ...call, return: end.time })
+    else operations.push({ ...call, output: model.codec.failed, return: end.time })
+  }
+  return { operations, failed }
+}
+
+export function assertRecorded(
+  model: AnyModel,
+  calls: readonly Call[],
+  options: CheckOptions | undefined,
+): CheckResult<AnyOperation> {
+  const { operations, failed } = operationsOf(model, calls)
+  const result = check(model, operations, options)
+  const { verdict, partitions, notes = [] } = result
+  const worst = partitions.find((each) => each.verdict === verdict)
+  const lines =
+    verdict === 'illegal' && worst !== undefined
+      ? [...illegalLines(inputOf(model, operations, failed), worst), ...voidHint(model, calls)]
+      : (vacuousLines(model, calls) ?? undecidedLines(worst, notes))
+  if (lines.length === 0) return result
+  const message = [...lines, ...notes.map((note) => `note: ${note}`)].join('\n  ')
+  throw Object.assign(new Error(message), { name: 'AssertionError' })
+}
+
+const maxListed = 12
+
+function illegalLines(input: AnyInput, illegal: PartitionResult<AnyOperation>): readonly string[] {
+  const { text, shown: all } = diagnose(input, illegal)
+  const listed = all.slice(-maxListed)
+  const lines = describeCore(input, listed).map(({ process, text: described }, index) => {
+    const each = listed[index] as AnyOperation
+    const span = isPending(each) ? `event ${each.call}, no response` : `events ${each.call} to ${each.return}`
+    return `  ${span}, c${process}: ${described}`
+  })
+  const earlier = all.length > maxListed ? [`  (${plural(all.length - maxListed, 'earlier operation')})`] : []
+  return ['the history is not linearizable', text, ...earlier, ...lines]
+}
+
+/** A step that expects `undefined` for an absent value refuses `null`. */
+function voidHint(model: AnyModel, calls: readonly Call[]): readonly string[] {
+  const hasVoid = calls.some(({ end }) => end !== undefined && 'isVoid' in end && end.isVoid)
+  return hasVoid && signaturesOf(model) === undefined ? ['A call that resolved to undefined has the output null.'] : []
+}
+
+/** Says why the calls prove nothing, if none succeeded, or none of those that observe the state. */
+function vacuousLines(model: AnyModel, calls: readonly Call[]): readonly string[] | undefined {
+  if (calls.length === 0) return ['the history is empty, so it proves nothing']
+  const signatures = signaturesOf(model)
+  const observers = calls.filter(
+    ({ input }) => signatures && signatureOf(signatures, input)?.isBlind?.(undefined, input),
+  )
+  const needed = observers.length > 0 ? observers : calls
+  if (needed.some(({ end }) => end !== undefined && 'output' in end)) return undefined
+  const errors = needed.flatMap(({ end }) => (end !== undefined && 'error' in end ? [end.error] : []))
+  const open = needed.length - errors.length
+  const [first] = errors
+  return [
+    `no call ${needed.length < calls.length ? 'that observes the state ' : ''}succeeded, so the history proves nothing`,
+    ...(errors.length === 0
+      ? []
+      : [`${plural(errors.length, 'call')} threw, the first with ${first instanceof Error ? first : shown(first)}`]),
+    ...(open === 0 ? [] : [`${plural(open, 'call')} had no response yet. Await each call before the assertion`]),
+  ]
+}
+
+/** Empty if the partition is valid and there are no notes. */
+function undecidedLines(worst: PartitionResult<AnyOperation> | undefined, notes: readonly string[]): readonly string[] {
+  if (worst?.verdict !== 'unknown') return notes.length === 0 ? [] : ['a part of the history was not checked']
+  const advice = adviseUnknown(worst)
+    .text.replace('--budget', 'maxConfigurations')
+    .replace('--time-limit', 'timeLimitMs')
+  return ['it is unknown whether the history is linearizable', advice]
+}
+
+/** Offers `diagnose` the explanations of a built-in model. */
+function inputOf(model: AnyModel, operations: readonly AnyOperation[], failed: readonly AnyOperation[]): AnyInput {
+  const base = { name: 'recorded', model, operations }
+  if (signaturesOf(model) === undefined) return base
+  if (isKv(model)) {
+    const { value: initial } = model.init() as KvState
+    // `check` has inspected the operations.
+    const asKv = (some: readonly AnyOperation[]) => some as readonly RecordedOperation[]
+    const explained = (core: readonly AnyOperation[], { operations: history }: PartitionResult<AnyOperation>) =>
+      explain(asKv(core), { history: asKv(history), failed: asKv(failed), initial })
+    const anomaly: AnyInput['anomaly'] = (among, partition) => {
+      const found = explained(among, partition)
+      return found.kind === 'no order' ? undefined : found
+    }
+    return { ...base, explain: explained, anomaly }
+  }
+  const explained: NonNullable<AnyInput['explain']> = (core, partition, at) => {
+    const found = model.explain?.(core, at, { operations: partition.operations, failed: () => failed })
+    return typeof found === 'string' ? { text: found } : found
+  }
+  const anomaly: AnyInput['anomaly'] = (among, partition, at) => {
+    const contradiction = model.contradiction?.(among)
+    const found = contradiction && explained(contradiction, partition, at)
+    return found && { operations: contradiction, ...found }
+  }
+  return { ...base, explain: explained, ...(model.contradiction && { anomaly }) }
+}
+
+/** All models that `kvModel` creates share this function. */
+function isKv(model: AnyModel): boolean {
+  return model.describeOperation === register.describeOperation
+}

@@ -1,0 +1,95 @@
+/** `check` as programs import it. Their operations have passed no reader, so they are inspected first. */
+import type { CheckOptions, CheckResult } from '../check/check.ts'
+import { type CallOrReturn, isSequence, pairCalls, type SequencedOperation } from '../check/events.ts'
+import type { Model } from '../model.ts'
+import type { InputOf, OutputOf, Typed, Untyped } from '../models/objects.ts'
+import { type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
+import type { Operation } from '../operation.ts'
+import { check as checkWithCore } from './check.ts'
+import { inspect, nameOf, shown } from './inspect.ts'
+
+type AnyOperation = Operation<unknown, unknown>
+
+/**
+ * Decides whether a history is linearizable. The history is a list of operations with times, or a list of calls and
+ * returns in their order. The check ends at the first illegal partition. The result's `notes` name the facts that it did
+ * not check.
+ *
+ * Throws a `TypeError` that names an operation of the wrong shape, and a `ModelError` if a function of the model throws.
+ */
+export function check<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O> & Untyped,
+  history: readonly Op[],
+  options?: CheckOptions,
+): CheckResult<Op>
+export function check<S, I, O>(
+  model: Model<S, I, O>,
+  history: readonly CallOrReturn<I, O>[],
+  options?: CheckOptions,
+): CheckResult<SequencedOperation<I, O>>
+export function check<M extends Typed<unknown, unknown>, const Op extends AnyOperation>(
+  model: M,
+  history: readonly Op[] & NoInfer<Fitting<Op, M>>,
+  options?: CheckOptions,
+): CheckResult<Op>
+export function check(
+  model: Model<unknown, unknown, unknown>,
+  history: readonly AnyOperation[] | readonly CallOrReturn<unknown, unknown>[],
+  options?: CheckOptions,
+): CheckResult<AnyOperation> {
+  const given = isSequence(history) ? pairCalls(history) : history
+  return guarded(model, given, (operations) => checkWithCore(model, operations, options))
+}
+
+/** Inspects the operations, lets `decide` check them, and adds the notes. */
+export function guarded<Op extends AnyOperation>(
+  model: Model<unknown, unknown, unknown>,
+  given: readonly Op[],
+  decide: (operations: readonly Op[]) => CheckResult<Op>,
+): CheckResult<Op> {
+  const signatures = signaturesOf(model)
+  const { operations, notes, allBlind } = inspect(given, signatures)
+  const result = decide(operations)
+  const [blind] = allBlind
+  if (result.verdict === 'valid' && signatures !== undefined && blind !== undefined) {
+    // The history shows nothing. That is harmless only if it is also valid with `undefined` as a real result.
+    const completed = asCompleted(operations, new Set(allBlind.map(({ id }) => id)), signatures)
+    if (completed === undefined || decide(completed).verdict === 'illegal') throw provesNothing(blind)
+  }
+  return notes.length === 0 ? result : { ...result, notes: [...notes, ...(result.notes ?? [])] }
+}
+
+/**
+ * Demands the types of a model of `objects` if an input or an output cannot have them. Wider types such as `unknown`
+ * or `{ f: string }` pass, and are inspected at run time.
+ */
+type Fitting<Op extends AnyOperation, M> = unknown extends Op['input']
+  ? unknown
+  : [Misfit<Op['input'], InputOf<M>> | Misfit<Op['output'], OutputOf<M> | undefined>] extends [never]
+    ? unknown
+    : readonly Operation<InputOf<M>, OutputOf<M>>[]
+
+type Misfit<Given, Wanted> = Given extends unknown ? ([Given & Wanted] extends [never] ? Given : never) : never
+
+/** Reads each missing output as that of a call that resolved to `undefined`. Returns `undefined` if there is none. */
+function asCompleted<Op extends AnyOperation>(
+  operations: readonly Op[],
+  blindIds: ReadonlySet<number>,
+  signatures: Signatures,
+): readonly Op[] | undefined {
+  const completed = operations.map((each) => {
+    const signature = blindIds.has(each.id) ? signatureOf(signatures, each.input) : undefined
+    if (signature === undefined) return each
+    const output = signature.outputOf(Array.isArray(each.output) ? each.output : undefined, each.input)
+    return signature.output(each.input, output).accepts(output) ? { ...each, output } : undefined
+  })
+  return completed.every((each) => each !== undefined) ? completed : undefined
+}
+
+function provesNothing(blind: AnyOperation): TypeError {
+  return new TypeError(
+    `${nameOf(blind)} completed with the output ${shown(blind.output)}, which leaves its result unknown. No other ` +
+      'operation shows the state, so a verdict would prove nothing. Record the result, such as null for an absent ' +
+      'value, or return: Infinity for a timeout',
+  )
+}

@@ -1,0 +1,162 @@
+import { expect, expectTypeOf, test } from 'vitest'
+import type { Model } from '../model.ts'
+import { casRegister, type InputOf, type OutputOf, objects, register, wholeKv, withInitial } from '../models/index.ts'
+import type { ObjectName } from '../models/objects.ts'
+import type { Operation } from '../operation.ts'
+import { checkInWorker } from '../threads/worker.ts'
+import { check, minimize, recorder } from './index.ts'
+
+type AnyModel = Model<unknown, unknown, unknown>
+type Row = readonly [input: unknown, output: unknown, rest?: object]
+
+/** One operation after the other. */
+function checked(model: AnyModel, ...rows: readonly Row[]) {
+  const history = rows.map(([input, output, rest], id) => ({
+    id,
+    process: 0,
+    input,
+    output,
+    call: 2 * id,
+    return: 2 * id + 1,
+    ...rest,
+  }))
+  return check(model, history)
+}
+
+const never = { return: Number.POSITIVE_INFINITY }
+const read = { f: 'read' }
+const wrote: Row = [{ f: 'write', value: 8 }, {}]
+const own: AnyModel = { init: () => 0, step: (state) => [state] }
+
+test.each<[object, string]>([
+  [{ call: 2n, return: 3n }, 'its times are bigints; expected numbers, such as Number(time - start)'],
+  [{ call: Number.NaN }, 'call is NaN; expected a number'],
+  [{ call: '2' }, "call is '2'; expected a number"],
+  [{ return: undefined }, 'return is undefined; expected a number, or Infinity if there was no response'],
+  [{ return: null }, 'return is null; expected a number, or Infinity if there was no response'],
+  [{ return: 1 }, 'it returns at 1, before its call at 2'],
+  [{ id: 0 }, 'an earlier operation has the same id'],
+])('an operation with %o is refused for every model', (rest, problem) => {
+  for (const model of [own, register])
+    expect(() => checked(model, wrote, [read, { value: 8 }, rest])).toThrow(`({ f: 'read' }): ${problem}`)
+})
+
+test.each<[AnyModel, unknown, unknown, string]>([
+  [register, read, null, 'output is null; expected an object like { value, version, revision }'],
+  [register, read, 8, 'output is 8; expected an object like'],
+  [register, read, Promise.resolve(), 'output is an instance of Promise; expected an object like'],
+  [
+    register,
+    { f: 'write', value: { a: 1 } },
+    {},
+    'input.value is { a: 1 }; expected a string, a number, a boolean or null. Record objects as JSON strings',
+  ],
+  [register, { f: 'write', value: Number.NaN }, {}, 'input.value is NaN'],
+  [register, { f: 'write' }, {}, 'input.value is undefined'],
+  [register, { f: 'get' }, {}, `input.f is 'get'; expected "read" or "write"`],
+  [register, 'read', {}, `input is 'read'; expected an object like { f }`],
+  [withInitial(casRegister, 0), { f: 'cas', value: 1 }, {}, 'input.value is 1; expected a list of length 2'],
+  [wholeKv(register), { f: 'txn', value: [read] }, { results: [8] }, 'output.results[0] is 8'],
+  [wholeKv(register), { f: 'txn', value: [] }, { results: [{}] }, 'output.results[0] is {}; expected no result'],
+  [objects.counter, read, { value: 0 }, 'output is { value: 0 }; expected a number'],
+  [objects.counter, { f: 'add', value: '1' }, null, "input.value is '1'"],
+  [objects.set, read, new Set([1]), 'output is an instance of Set; expected a list'],
+  [objects.queue, { f: 'enqueue', value: null }, null, 'input.value is null'],
+  [objects.mutex, { f: 'lock' }, true, `input.f is 'lock'; expected "acquire" or "release"`],
+  [objects.bank, { f: 'transfer', from: 'a', to: 'b' }, null, 'input.amount is undefined'],
+  [
+    objects.transactions.withIsolation?.('serializable') ?? own,
+    { parts: [['r', 'x']] },
+    [1],
+    "input.parts[0] is ['r', 'x']",
+  ],
+  [objects.log.withRules?.({}) ?? own, { f: 'send', value: 1 }, 1, 'input.kind is undefined'],
+])('a wrong shape is an error that names the operation (%#)', (model, input, output, problem) => {
+  expect(() => checked(model, [input, output])).toThrow(/^operation 0 \(/)
+  expect(() => checked(model, [input, output])).toThrow(problem)
+})
+
+test('a read of { value: undefined } found nothing', () => {
+  expect(checked(register, wrote, [read, { value: undefined }]).verdict).toBe('illegal')
+  expect(checked(register, [read, { value: undefined }], wrote)).toEqual(expect.objectContaining({ verdict: 'valid' }))
+  expect(checked(register, wrote, [read, { value: undefined }, never]).verdict).toBe('valid')
+})
+
+test.each<[string, AnyModel, Row, Row]>([
+  ['a register', register, wrote, [read, undefined]],
+  ['a register with a misspelt field', register, wrote, [read, { val: 7 }]],
+  ['a queue', objects.queue, [{ f: 'enqueue', value: 1 }, null], [{ f: 'dequeue' }, undefined]],
+  ['a mutex', objects.mutex, [{ f: 'acquire' }, undefined], [{ f: 'acquire' }, undefined]],
+])('a history of %s is refused if it shows nothing and could hide a bug', (_name, model, ...rows) => {
+  expect(() => checked(model, ...rows)).toThrow(/^operation \d .* so a verdict would prove nothing/)
+})
+
+test('undefined still stands for a timeout, with a note if the operation has returned', () => {
+  expect(checked(register, wrote, [read, undefined, never])).not.toHaveProperty('notes')
+  expect(checked(register, [wrote[0], undefined], [read, { value: 8 }])).not.toHaveProperty('notes')
+  for (const other of [[[read, { value: 8 }] as const], []]) {
+    const { verdict, notes } = checked(register, [read, undefined], wrote, ...other)
+    expect([verdict, notes]).toEqual([
+      'valid',
+      [expect.stringMatching(/1 completed operation is missing.*operation 0/)],
+    ])
+  }
+})
+
+test('notes name ignored fields of inputs, and the outputs of operations that never returned', () => {
+  const { notes } = checked(register, [{ f: 'write', value: 8, ttl: 5 }, {}], [read, { value: 7 }, never])
+  expect(notes).toEqual([
+    'input.ttl of write was not checked (1 time, first in operation 0)',
+    'output of read was not checked, because return: Infinity means that there was none (1 time, first in operation 1)',
+  ])
+})
+
+test('a counter has increments, decrements and inexact sums', () => {
+  const changes: Row[] = [
+    [{ f: 'increment' }, 1],
+    [{ f: 'decrement', value: 0.9 }, null],
+    [{ f: 'add', value: 0.2 }, null],
+  ]
+  expect(checked(objects.counter, ...changes, [read, 0.1 + 0.2]).verdict).toBe('valid')
+  expect(checked(objects.counter, ...changes, [read, 2.1]).verdict).toBe('illegal')
+})
+
+test('operations may lack ids and have a field with the name kind', () => {
+  const rest = { id: undefined, kind: 'call' }
+  expect(checked(register, [wrote[0], {}, rest], [read, { value: 7 }, rest]).verdict).toBe('illegal')
+})
+
+test('a copy of a built-in model with another step may have other shapes', () => {
+  expect(checked({ ...objects.counter, step: own.step }, [{ f: 'reset' }, 'done']).verdict).toBe('valid')
+})
+
+test('a check in a thread inspects its operations too', { tags: ['slow'] }, async () => {
+  const history = [{ id: 4, process: 0, input: read, output: 8, call: 0, return: 1 }]
+  await expect(checkInWorker({ name: 'register' }, history)).rejects.toThrow(/^operation 4 .* output is 8/)
+})
+
+test('the compiler knows the inputs and outputs of the built-in models, and accepts wider types', () => {
+  expectTypeOf<OutputOf<typeof objects.counter>>().toEqualTypeOf<number | null>()
+  expectTypeOf<InputOf<typeof objects.stack>['f']>().toEqualTypeOf<'push' | 'pop'>()
+  expectTypeOf<InputOf<typeof register>['f']>().toExtend<string>()
+  const times = { id: 0, process: 0, call: 0, return: 1 }
+  // @ts-expect-error A queue has no `push`.
+  expect(() => check(objects.queue, [{ ...times, input: { f: 'push', value: 1 }, output: null }])).toThrow()
+  // @ts-expect-error A sum is a number.
+  expect(() => check(objects.counter, [{ ...times, input: { f: 'read' }, output: '0' }])).toThrow()
+  // @ts-expect-error An enqueue needs a value.
+  void recorder(objects.queue).record({ f: 'enqueue' }, () => {})
+  const widened = [{ ...times, input: { f: 'dequeue' }, output: null }]
+  const opaque: readonly Operation<unknown, unknown>[] = widened
+  const byName = <Name extends ObjectName>(name: Name) => check(objects[name], opaque)
+  const results = [
+    check(objects.queue, [{ ...times, input: { f: 'dequeue' }, output: null }]),
+    check(objects.queue, [{ kind: 'call', id: 0, process: 0, value: { f: 'dequeue' } }]),
+    check(objects.queue, widened),
+    check(objects['queue' as ObjectName], widened),
+    check({ ...objects.queue, step: own.step }, [{ ...times, input: { f: 'peek' } as const, output: 1 }]),
+    byName('queue'),
+  ]
+  expect(results.map(({ verdict }) => verdict)).toEqual(results.map(() => 'valid'))
+  expectTypeOf(() => minimize(objects.queue, opaque, undefined)).toBeFunction()
+})

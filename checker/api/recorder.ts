@@ -1,0 +1,158 @@
+/** Records the calls of a test as a history, and asserts that it is linearizable. It depends on no test runner. */
+import type { CheckOptions, CheckResult } from '../check/check.ts'
+import type { Model } from '../model.ts'
+import type { InputOf, OutputOf, Typed } from '../models/objects.ts'
+import { isLiteral, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
+import type { Operation } from '../operation.ts'
+import type { KvModel } from '../register/kv-operations.ts'
+import { assertRecorded, type Call, operationsOf } from './assertion.ts'
+import { shown } from './inspect.ts'
+
+export interface RecorderOptions<I> {
+  /**
+   * Whether an error proves that its call had no effect, and never will. Such a call is left out of the history. By
+   * default, a call that throws or rejects is indeterminate: it may take effect at any later time, or never.
+   */
+  isFailure?(error: unknown, input: I): boolean
+  /**
+   * After this time, `record` rejects with a `TimeoutError`. The call is indeterminate, unless its response still
+   * arrives before the assertion. The timer is the global `setTimeout`, so it follows fake timers. Default: no limit.
+   */
+  readonly timeoutMs?: number
+}
+
+/** `R` is what a call may resolve to. The functions need no `this`. */
+export interface Recorder<I, O, R = unknown> {
+  /**
+   * Calls `run` at once, and records it as an operation with this input. Resolves or rejects as `run` does. Calls with
+   * the same `process` have one name in explanations, and form a session of transactions.
+   */
+  record<T extends R>(input: I, run: () => T | PromiseLike<T>, options?: { readonly process?: number }): Promise<T>
+  /**
+   * Throws an error with the explanation unless the history so far is linearizable. Also throws if the verdict is
+   * unknown, if the history proves nothing, or if a part of it was not checked. Open calls are indeterminate.
+   */
+  assertLinearizable(options?: CheckOptions): CheckResult<Operation<I, O>>
+  /** The history so far, for `check`. Its times count the calls and responses. */
+  operations(): readonly Operation<I, O>[]
+}
+
+/**
+ * Returns a recorder for one history.
+ *
+ * For a built-in model, a call resolves to its plain result: a read to its value or to `undefined` for an absent one, a
+ * compare-and-set to a boolean, and a write to nothing. It may also resolve to a whole output of the model.
+ *
+ * For your own model, the result is the output. `undefined` is recorded as `null`, because `step` takes `undefined` for
+ * an unknown output. So the type of the outputs must include `null` if a call resolves to nothing.
+ */
+export function recorder<M extends Typed<unknown, unknown>>(
+  model: M,
+  options?: RecorderOptions<InputOf<M>>,
+): Recorder<InputOf<M>, OutputOf<M>>
+export function recorder<S, I, O>(
+  model: Model<S, I, O> & Pick<KvModel, 'functions'>,
+  options?: RecorderOptions<I>,
+): Recorder<I, O>
+export function recorder<S, I, O>(
+  model: Model<S, I, O>,
+  options?: RecorderOptions<I>,
+  // biome-ignore lint/suspicious/noConfusingVoidType: A call may return nothing.
+): Recorder<I, O, O | (null extends O ? void : never)>
+export function recorder(
+  model: Model<unknown, unknown, unknown>,
+  { isFailure, timeoutMs }: RecorderOptions<unknown> = {},
+): Recorder<unknown, unknown> {
+  if (timeoutMs !== undefined && !(timeoutMs >= 0))
+    throw new TypeError(`timeoutMs is ${shown(timeoutMs)}, but must be at least 0`)
+  const signatures = signaturesOf(model)
+  const calls: Call[] = []
+  let clock = 0
+
+  async function recorded<T>(call: Call, run: () => T | PromiseLike<T>): Promise<T> {
+    let result: T
+    try {
+      const returned = run()
+      // A synchronous call has ended by now, before the calls that follow it in the same turn.
+      result = isThenable(returned) ? await returned : returned
+    } catch (error) {
+      call.end = { time: clock++, error, isFailure: false }
+      call.end = { ...call.end, isFailure: isFailure?.(error, call.input) === true }
+      throw error
+    }
+    call.end = { time: clock++, output: copyOf(outputOf(signatures, result, call.input)), isVoid: result === undefined }
+    return result
+  }
+
+  return {
+    record(input, run, { process } = {}) {
+      const call: Call = { time: clock++, process, input: copyOf(input) }
+      if (typeof run !== 'function')
+        throw new TypeError(`record(${shown(input)}) needs a function that makes the call, not ${shown(run)}`)
+      calls.push(call)
+      const response = recorded(call, run)
+      return timeoutMs === undefined || timeoutMs > longestTimerMs ? response : within(timeoutMs, response, input)
+    },
+    assertLinearizable: (options) => assertRecorded(model, calls, options),
+    operations: () => operationsOf(model, calls).operations,
+  }
+}
+
+/** A longer timer would fire at once. */
+const longestTimerMs = 2 ** 31 - 1
+
+function within<T>(timeoutMs: number, response: Promise<T>, input: unknown): Promise<T> {
+  // A test may switch between real and fake timers before the response arrives.
+  const clear = clearTimeout
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      reject(
+        Object.assign(new Error(`${shown(input)} had no response after ${timeoutMs} ms`), { name: 'TimeoutError' }),
+      )
+    }, timeoutMs)
+    response.finally(() => clear(timer)).then(resolve, reject)
+  })
+}
+
+/** Never returns `undefined`, which would mean that the output is unknown. */
+function outputOf(signatures: Signatures | undefined, result: unknown, input: unknown): unknown {
+  const signature = signatures && signatureOf(signatures, input)
+  return (signature === undefined ? result : signature.outputOf(result, input)) ?? null
+}
+
+function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as Partial<PromiseLike<T>> | null | undefined)?.then === 'function'
+}
+
+/**
+ * Copies data, which the test or the system may change later. Functions and instances of other classes than those below
+ * are kept as they are: they may have private state, and a model may compare them by identity.
+ */
+function copyOf(value: unknown, copies?: Map<object, unknown>): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  const known = copies ?? new Map<object, unknown>()
+  if (known.has(value)) return known.get(value)
+  const noted = <T>(copy: T): T => {
+    known.set(value, copy)
+    return copy
+  }
+  if (Array.isArray(value) || isLiteral(value)) {
+    const copy = noted<object>(Array.isArray(value) ? [...value] : { ...value })
+    for (const [name, each] of Object.entries(copy)) Reflect.set(copy, name, copyOf(each, known))
+    return copy
+  }
+  if (value instanceof Map) {
+    const copy = noted(new Map())
+    for (const [key, each] of value) copy.set(copyOf(key, known), copyOf(each, known))
+    return copy
+  }
+  if (value instanceof Set) {
+    const copy = noted(new Set())
+    for (const each of value) copy.add(copyOf(each, known))
+    return copy
+  }
+  // A Buffer's own `slice` shares its memory, and `structuredClone` would lose its class.
+  if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value)
+  const isCloneable = value instanceof Date || value instanceof ArrayBuffer || ArrayBuffer.isView(value)
+  return isCloneable ? structuredClone(value) : value
+}

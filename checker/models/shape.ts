@@ -1,0 +1,140 @@
+/**
+ * Describes the inputs and outputs that a built-in model understands. A step trusts its types, and JavaScript does not
+ * enforce them. So `check` compares each operation with its signature first.
+ */
+
+export interface Shape {
+  /** What it accepts, for an error message: `a string`. */
+  readonly expected: string
+  accepts(value: unknown): boolean
+  /** The fields of an object that the model uses. Other fields are reported as unchecked. */
+  readonly fields?: Readonly<Record<string, Shape>>
+  /** The shape of each item of a list. */
+  itemAt?(index: number, item: unknown): Shape
+  /** Whether the model ignores this value, although it says something. */
+  ignores?(value: unknown): boolean
+}
+
+/** The input and output of one function of a model. Its methods only get inputs that have the shape `input`. */
+export interface Signature<I = unknown, O = unknown> {
+  readonly input: Shape
+  /** `output` has any shape. */
+  output(input: I, output: unknown): Shape
+  /** Whether a completed operation shows nothing, although this function observes the state. Default: false. */
+  isBlind?(output: O | undefined, input: I): boolean
+  /** The output of a call that resolved to `result`. A result that it does not understand stays as it is. */
+  outputOf(result: unknown, input: I): unknown
+  /** Convert other spellings to the ones that the model's step expects. They return their argument if it is fine. */
+  normalInput?(input: I): I
+  normalOutput?(output: O): O
+}
+
+export interface Signatures {
+  /** The field of an input that names its function. Absent if the model has only one. */
+  readonly by?: string
+  readonly functions: Readonly<Record<string, Signature>>
+}
+
+/** A copy of a model with another step may have other inputs and outputs, so signatures belong to the step. */
+const declared = new WeakMap<object, Signatures>()
+
+export function declareSignatures(step: object, signatures: Signatures): void {
+  declared.set(step, signatures)
+}
+
+/** `undefined` for a user's own model. */
+export function signaturesOf({ step }: { readonly step: object }): Signatures | undefined {
+  return declared.get(step)
+}
+
+/** The name of the function that an input calls, or `undefined` if the model has no such function. */
+export function functionOf({ by, functions }: Signatures, input: unknown): string | undefined {
+  const name = by === undefined ? Object.keys(functions)[0] : fieldOf(input, by)
+  return typeof name === 'string' && Object.hasOwn(functions, name) ? name : undefined
+}
+
+export function signatureOf(signatures: Signatures, input: unknown): Signature | undefined {
+  return signatures.functions[functionOf(signatures, input) ?? '']
+}
+
+export function fieldOf(value: unknown, name: string): unknown {
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[name] : undefined
+}
+
+/** An object with fields, unlike a list, a promise, an error or a map. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (typeof value !== 'object' || value === null) return false
+  return value.constructor === Object || Object.prototype.toString.call(value) === '[object Object]'
+}
+
+/** An object literal. Some test runners have a second `Object.prototype`, so any root prototype counts. */
+export function isLiteral(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (!isRecord(value)) return false
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === null || Object.getPrototypeOf(prototype) === null
+}
+
+/**
+ * Whether the result of a change says only that it was made: nothing, `true`, `'OK'`, or a handle such as the store
+ * itself or a function that releases a lock. An error or an HTTP response with `ok: false` is no such handle.
+ */
+export function isAcknowledgement(result: unknown): boolean {
+  if (result === undefined || result === null || result === true || typeof result === 'function') return true
+  if (typeof result !== 'object') return result === 'OK' || result === 'ok'
+  return !isLiteral(result) && !Array.isArray(result) && !(result instanceof Error) && fieldOf(result, 'ok') !== false
+}
+
+export function shape(expected: string, accepts: (value: unknown) => boolean): Shape {
+  return { expected, accepts }
+}
+
+export function oneOf(...values: readonly unknown[]): Shape {
+  return shape(values.map((each) => JSON.stringify(each)).join(' or '), (value) => values.includes(value))
+}
+
+/** Accepts these values too. */
+export function or(main: Shape, ...values: readonly unknown[]): Shape {
+  const expected = [main.expected, ...values.map(String)].join(' or ')
+  return { ...main, expected, accepts: (value) => main.accepts(value) || values.includes(value) }
+}
+
+export function optional(main: Shape): Shape {
+  return { ...main, accepts: (value) => value === undefined || main.accepts(value) }
+}
+
+export function record(fields: Readonly<Record<string, Shape>>): Shape {
+  const names = Object.keys(fields).join(', ')
+  return { expected: names === '' ? '{}' : `an object like { ${names} }`, accepts: isRecord, fields }
+}
+
+export function listOf(item: Shape | NonNullable<Shape['itemAt']>, length?: number): Shape {
+  return {
+    expected: length === undefined ? 'a list' : `a list of length ${length}`,
+    accepts: (value) => Array.isArray(value) && (length ?? value.length) === value.length,
+    itemAt: typeof item === 'function' ? item : () => item,
+  }
+}
+
+export function tuple(...items: readonly Shape[]): Shape {
+  return listOf((index) => items[index] ?? anything, items.length)
+}
+
+/** The input of a function: `f`, an optional key, and these fields. */
+export function inputWith(fields: Readonly<Record<string, Shape>> = {}): Shape {
+  return record({ f: text, key: optional(name), ...fields })
+}
+
+export const anything = shape('anything', () => true)
+export const text = shape('a string', (value) => typeof value === 'string')
+export const flag = shape('true or false', (value) => typeof value === 'boolean')
+export const whole = shape('a whole number', Number.isSafeInteger)
+export const finite = shape('a number', Number.isFinite)
+/** JavaScript programs also use numbers as keys. */
+export const name = shape('a string', (value) => typeof value === 'string' || Number.isFinite(value))
+/** The models compare items with `===`, which would tell equal objects apart, and NaN from itself. */
+export const item = shape(
+  'a string, a number or a boolean',
+  (value) =>
+    typeof value === 'string' || typeof value === 'boolean' || (typeof value === 'number' && !Number.isNaN(value)),
+)
+export const itemOrNull = { ...or(item, null), expected: 'a string, a number, a boolean or null' }

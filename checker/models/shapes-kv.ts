@@ -1,0 +1,127 @@
+/** The signatures of the key-value models. */
+import type { KvInput, KvOutput } from '../register/kv-operations.ts'
+import {
+  fieldOf,
+  flag,
+  inputWith,
+  isAcknowledgement,
+  isLiteral,
+  isRecord,
+  item,
+  itemOrNull,
+  listOf,
+  oneOf,
+  optional,
+  record,
+  type Shape,
+  type Signature,
+  type Signatures,
+  shape,
+  signatureOf,
+  text,
+  tuple,
+  whole,
+} from './shape.ts'
+
+const counts = { version: optional(whole), revision: optional(whole) }
+const changed = record(counts)
+const valueRead = record({ value: optional(itemOrNull), ...counts })
+const withoutFound = record({ swapped: optional(flag), ...counts })
+const refused = record({ swapped: flag, found: optional(itemOrNull), ...counts })
+
+const all: Readonly<Record<KvInput['f'], Signature<KvInput, KvOutput>>> = {
+  read: {
+    input: inputWith(),
+    output: () => valueRead,
+    isBlind: (output) => output?.value === undefined && !hasCount(output),
+    outputOf: (result) => (isLiteral(result) ? result : { value: result ?? null }),
+    // `{ value: map.get(key) }` is the response of a read that found nothing.
+    normalOutput: (output) => (output.value === undefined && 'value' in output ? { ...output, value: null } : output),
+  },
+  write: change({ value: itemOrNull }),
+  append: change({ value: item }),
+  delete: { ...change({}), outputOf: (result) => (result !== true && isAcknowledgement(result) ? {} : result) },
+  cas: {
+    input: inputWith({ value: tuple(itemOrNull, itemOrNull) }),
+    output(input, output) {
+      if (fieldOf(output, 'swapped') !== true) return fieldOf(output, 'swapped') === false ? refused : withoutFound
+      if (fieldOf(output, 'found') === undefined || input.f !== 'cas') return withoutFound
+      // A compare-and-set that succeeded has found the value that it expected.
+      return record({ ...refused.fields, found: oneOf(input.value[0]) })
+    },
+    isBlind: (output) => output?.swapped === undefined && !hasCount(output),
+    outputOf: (result) => (typeof result === 'boolean' ? { swapped: result } : (result ?? {})),
+  },
+}
+
+export function kvSignatures(functions: readonly KvInput['f'][]): Signatures {
+  return { by: 'f', functions: Object.fromEntries(functions.map((f) => [f, all[f]])) }
+}
+
+/** Adds `txn`, whose value is a list of inputs, and whose `results` are their outputs. */
+export function wholeKvSignatures(each: Signatures): Signatures {
+  type Results = { readonly results: readonly unknown[] }
+  const unknownPart = record({ f: oneOf(...Object.keys(each.functions)) })
+  const surplus = shape('no result, as the transaction has no such part', () => false)
+  const txn: Signature<{ readonly value: readonly KvInput[] }, Results> = {
+    input: record({ f: text, value: listOf((_index, part) => signatureOf(each, part)?.input ?? unknownPart) }),
+    output({ value: parts }) {
+      const resultAt = (index: number, result: unknown) =>
+        optional(signatureOf(each, parts[index])?.output(parts[index], result) ?? surplus)
+      return record({ results: listOf(resultAt) })
+    },
+    isBlind: (output, { value: parts }) =>
+      parts.some((part, index) => signatureOf(each, part)?.isBlind?.(output?.results[index], part)),
+    outputOf(result, { value: parts }) {
+      const given = fieldOf(result, 'results') ?? result ?? parts.map(() => undefined)
+      if (!Array.isArray(given) || given.length !== parts.length) return result
+      const results = parts.map((part, index) => signatureOf(each, part)?.outputOf(given[index], part))
+      return { ...(isRecord(result) && result), results }
+    },
+    normalOutput(output) {
+      const results = output.results.map((result) => (isRecord(result) ? all.read.normalOutput?.(result) : result))
+      return results.every((result, index) => result === output.results[index]) ? output : { ...output, results }
+    },
+  }
+  return { by: 'f', functions: { ...each.functions, txn } }
+}
+
+const versionRead = record({ f: oneOf('get'), value: text, version: whole })
+const putResult = record({ f: oneOf('put'), result: oneOf('applied', 'refused', 'perhaps') })
+
+export const versionedKvSignatures: Signatures = {
+  by: 'f',
+  functions: {
+    get: {
+      input: inputWith(),
+      output: () => versionRead,
+      isBlind: (output) => output === undefined,
+      outputOf(result) {
+        const found = result ?? { value: '', version: 0 }
+        return isRecord(found) ? { f: 'get', ...found } : found
+      },
+    },
+    put: {
+      input: inputWith({ value: text, version: whole }),
+      output: () => putResult,
+      isBlind: (output) => output === undefined,
+      outputOf(result) {
+        if (result === false || isAcknowledgement(result))
+          return { f: 'put', result: result === false ? 'refused' : 'applied' }
+        return isLiteral(result) ? { f: 'put', ...result } : { f: 'put', result }
+      },
+    },
+  },
+}
+
+function hasCount(output: KvOutput | undefined): boolean {
+  return (output?.version ?? output?.revision) !== undefined
+}
+
+function change(fields: Readonly<Record<string, Shape>>): Signature<KvInput, KvOutput> {
+  return {
+    input: inputWith(fields),
+    output: () => changed,
+    outputOf: (result) => (isAcknowledgement(result) ? {} : result),
+  }
+}

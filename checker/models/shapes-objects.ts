@@ -1,0 +1,156 @@
+/** The signatures of counters, collections, locks, banks and transactions. */
+import type { TxnInput, TxnOutput } from '../transactions/spec/transaction.ts'
+import { type CounterInput, counter } from './counter.ts'
+import {
+  anything,
+  fieldOf,
+  finite,
+  flag,
+  inputWith,
+  isAcknowledgement,
+  isRecord,
+  item,
+  itemOrNull,
+  listOf,
+  name,
+  oneOf,
+  optional,
+  or,
+  record,
+  type Shape,
+  type Signature,
+  type Signatures,
+  shape,
+  text,
+  whole,
+} from './shape.ts'
+
+type Fields = Readonly<Record<string, Shape>>
+
+const nothing = oneOf(null)
+const isMissing = (output: unknown) => output === undefined || output === null
+const ofItem = { value: item }
+
+const amount = shape('a number with at most 6 decimals', (value) => Number.isFinite(value) && sumOf(value) === value)
+
+export const counterSignatures = byFunction({
+  add: adding(amount, 1),
+  increment: adding(optional(amount), 1),
+  decrement: adding(optional(amount), -1),
+  read: { ...observer({}, finite, 0), normalOutput: sumOf },
+})
+
+const items = listOf(item)
+const itemsRead: Signature = {
+  ...observer({}, items, []),
+  outputOf: (result) => (result instanceof Set ? [...result] : (result ?? [])),
+}
+const setChange: Signature = {
+  ...change(ofItem, or(flag, null)),
+  outputOf: (result) => (result !== true && isAcknowledgement(result) ? null : result),
+}
+
+export const setSignatures = byFunction({
+  add: setChange,
+  remove: setChange,
+  contains: { ...observer(ofItem, or(flag, null), false), isBlind: isMissing },
+  read: itemsRead,
+})
+
+export const listSignatures = byFunction({ append: change(ofItem), read: itemsRead })
+
+const take = observer({}, itemOrNull, null)
+
+export const queueSignatures = byFunction({ enqueue: change(ofItem), dequeue: take })
+export const unorderedQueueSignatures = byFunction({ ...queueSignatures.functions, drain: change(ofItem) })
+export const stackSignatures = byFunction({ push: change(ofItem), pop: take })
+export const priorityQueueSignatures = byFunction({
+  insert: change({ value: or(finite, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY) }),
+  'remove-min': take,
+})
+
+const attempt: Signature = {
+  ...observer({ owner: optional(item) }, flag, true),
+  // Some locks resolve to `null` if they are taken, and others if they succeed. So `null` is refused.
+  outputOf: (result) => (result !== null && isAcknowledgement(result) ? true : result),
+}
+const token = or(whole, false)
+
+export const mutexSignatures = byFunction({ acquire: attempt, release: attempt })
+export const fencedLockSignatures = byFunction({ acquire: { ...attempt, output: () => token }, release: attempt })
+
+const balance = or(whole, null)
+
+export const bankSignatures = byFunction({
+  transfer: change({ from: name, to: name, amount: whole }),
+  read: {
+    ...observer({}, anything, {}),
+    output(_input, output) {
+      const accounts = Object.keys(isRecord(output) ? output : {})
+      const balances = record(Object.fromEntries(accounts.map((account) => [account, balance])))
+      return { ...balances, expected: 'an object with the balance of each account' }
+    },
+  },
+})
+
+const parts: Readonly<Record<string, Shape>> = {
+  r: record({ f: text, key: name }),
+  w: record({ f: text, key: name, value: itemOrNull }),
+  append: record({ f: text, key: name, value: item }),
+}
+const unknownPart = record({ f: oneOf(...Object.keys(parts)) })
+
+const txn: Signature<TxnInput, TxnOutput> = {
+  input: record({
+    f: optional(oneOf('txn')),
+    key: optional(name),
+    parts: listOf((_index, part) => parts[String(fieldOf(part, 'f'))] ?? unknownPart),
+  }),
+  // `checkResponse` refuses outputs that do not belong to the parts.
+  output: () => listOf((_index, seen) => (Array.isArray(seen) ? items : optional(itemOrNull))),
+  isBlind: (output, input) => input.parts.some(({ f }, index) => f === 'r' && output?.[index] === undefined),
+  outputOf(result, input) {
+    if (result === undefined) return input.parts.map(() => null)
+    return Array.isArray(result) ? Array.from(result, (seen) => seen ?? null) : result
+  },
+}
+
+export const transactionSignatures: Signatures = { functions: { txn } }
+
+function byFunction(functions: Signatures['functions']): Signatures {
+  return { by: 'f', functions }
+}
+
+/** A function whose output need not say anything. */
+function change(fields: Fields, output = nothing): Signature {
+  return {
+    input: inputWith(fields),
+    output: () => output,
+    outputOf: (result) => (isAcknowledgement(result) ? null : result),
+  }
+}
+
+/** A function whose output shows the state. A call that resolves to nothing has the output `absent`. */
+function observer(fields: Fields, output: Shape, absent: unknown): Signature {
+  return {
+    input: inputWith(fields),
+    output: () => output,
+    isBlind: (given) => given === undefined,
+    outputOf: (result) => result ?? absent,
+  }
+}
+
+/** The model's step only knows `add`, so an increment and a decrement become one. */
+function adding(value: Shape, sign: 1 | -1): Signature<{ readonly f: string; readonly value?: number }> {
+  return {
+    ...change({ value }, or(finite, null)),
+    normalInput: (input) => (input.f === 'add' ? input : { ...input, f: 'add', value: sign * (input.value ?? 1) }),
+    normalOutput: sumOf,
+  }
+}
+
+/** Rounds as the model does, so that a sum of 0.1 and 0.2 is 0.3. */
+function sumOf(output: unknown): unknown {
+  const read: CounterInput = { f: 'read' }
+  return typeof output === 'number' ? counter.codec.output(read, output) : output
+}
