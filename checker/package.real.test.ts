@@ -1,7 +1,16 @@
 /** Tests the package as users get it: packed, installed into an empty project, and used as in its README. */
 // It takes long to pack and install.
 // @module-tag slow
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import { stripTypeScriptTypes } from 'node:module'
 import type { AddressInfo } from 'node:net'
@@ -38,7 +47,8 @@ console.log(limited.verdict) // valid
 `
 const examples = [...Array.from(readme.matchAll(/```ts\n(.*?)```/gs), ([, code = '']) => code), otherParts, inThread]
 /** The expected output of an example, from the comments behind its `console.log` calls. */
-const promises = (example: string) => Array.from(example.matchAll(/\) \/\/ (\S.*)$/gm), ([, promised = '']) => promised)
+const promises = (example: string) =>
+  Array.from(example.matchAll(/^(?:console.*)?\) \/\/ (\S.*)$/gm), ([, promised = '']) => promised)
 
 let project: string
 
@@ -48,6 +58,10 @@ beforeAll(async () => {
   writeFileSync(join(project, 'package.json'), '{ "name": "user", "private": true, "type": "module" }\n')
   const install = ['install', '--offline', '--no-audit', '--no-fund', '--ignore-scripts', tarball]
   await execa('npm', install, { cwd: project })
+  // The examples of tests also need these.
+  mkdirSync(join(project, 'node_modules/@types'))
+  for (const name of ['fast-check', '@types/node'])
+    symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name))
 })
 afterAll(() => rmSync(project, { recursive: true, force: true }))
 
@@ -137,7 +151,7 @@ test('each example of the README passes the type check, as do the declarations o
     return file
   })
   const options = { strict: true, exactOptionalPropertyTypes: true, module: 'nodenext', target: 'es2024' }
-  const compilerOptions = { ...options, noEmit: true, types: [], lib: ['es2024', 'dom'], skipLibCheck: false }
+  const compilerOptions = { ...options, noEmit: true, types: ['node'], lib: ['es2024', 'dom'], skipLibCheck: false }
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
   const { stdout, exitCode } = await execa('tsc', ['-p', project], { preferLocal: true, localDir: root, reject: false })
   expect(stdout).toBe('')
@@ -221,7 +235,7 @@ const browser = (process.env.PATH ?? '')
   .find((path) => existsSync(path))
 
 describe.skipIf(browser === undefined)('in a browser (skipped where there is no Chromium on the PATH)', () => {
-  test('the examples that need no thread run too', async () => {
+  test('the examples that need no thread and no test library run too', async () => {
     const server = createServer((request, response) => serve(request.url ?? '/', response))
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const chrome = await chromium.launch({ executablePath: browser ?? '', args: ['--no-sandbox', '--disable-gpu'] })
@@ -233,7 +247,7 @@ describe.skipIf(browser === undefined)('in a browser (skipped where there is no 
       await page.goto(`http://127.0.0.1:${portOf(server)}/`)
       await page.waitForFunction('globalThis.isDone === true')
       expect(printed.filter((line) => /[Ee]rror|Failed/.test(line))).toEqual([])
-      const promised = examples.filter(needsNoThread).flatMap(promises)
+      const promised = examples.filter(runsInPage).flatMap(promises)
       expect(promised.length).toBeGreaterThan(3)
       expect(printed.filter((line) => promised.includes(line))).toEqual(promised)
     } finally {
@@ -243,8 +257,8 @@ describe.skipIf(browser === undefined)('in a browser (skipped where there is no 
   })
 })
 
-function needsNoThread(example: string): boolean {
-  return !example.includes("'porcupine-ts/worker'")
+function runsInPage(example: string): boolean {
+  return !/'(porcupine-ts\/worker|node:test|fast-check)'/.test(example)
 }
 
 function portOf(server: Server): number {
@@ -274,7 +288,7 @@ function pageOfExamples(): string {
     `/${target}`,
   ])
   const modules = examples
-    .filter(needsNoThread)
+    .filter(runsInPage)
     .map((example) => `<script type="module">${stripTypeScriptTypes(example)}</script>`)
   const map = JSON.stringify({ imports: Object.fromEntries(names) })
   const done = '<script type="module">globalThis.isDone = true</script>'
