@@ -13,7 +13,7 @@ import { visible } from '../../results/report/wording/html.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { exampleFrom, exampleOf, type Found } from '../investigate/shrink/example.ts'
 import { keepingOthers, type Trials } from '../investigate/try-plans.ts'
-import { hasMoved } from '../investigate/verify/next.ts'
+import { hasMoved, refutingTry } from '../investigate/verify/next.ts'
 import { isOutdated, measuredIn } from '../investigate/verify/other-failures.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
 import type { Verification } from '../investigate/verify/verify.ts'
@@ -94,15 +94,17 @@ export interface Afterwards {
 }
 
 /** Makes the failed try the reproducer of its finding, if the old reproducer now passes. */
-export function storeMoved(verification: Verification, afterwards: Afterwards): void {
+export function storeMoved(given: Reproducer, verification: Verification, afterwards: Afterwards): void {
   const { root } = afterwards.trials
-  const { changes, failure, mode, named, used } = verification
+  const { changes, failure, mode, named, now, used } = verification
   const stored = findingNamed(readFindings(root), named)
   const dir = failure?.run.dir
-  if (mode === 'real' || Object.keys(changes).length > 0 || !hasMoved(verification) || !stored || !dir) return
+  const isRefuted = refutingTry(now) !== undefined
+  const hasPassed = isRefuted || (mode === 'sim' && hasMoved(verification))
+  if (Object.keys(changes).length > 0 || !hasPassed || !stored || !dir) return
   const own = reproducerOfFinding(root, stored)
   const found = failuresIn(failure.run).find((each) => isOwn(each, stored))
-  if (own === undefined || idOf(own) !== idOf(used) || found === undefined) return
+  if (own === undefined || idOf(own) !== idOf(isRefuted ? given : used) || found === undefined) return
   replaceReproducer(stored, exampleOf({ ...failure, mode, dir }, soughtOf(found)), afterwards)
 }
 

@@ -66,6 +66,7 @@ async function verifyChecked(options: VerifyOptions): Promise<VerifyResult> {
   const verification = await verifyReproducer(reproducer, {
     trials: { root, signal, doRuns },
     set: storedOptions(options.systemOptions ?? {}),
+    refutes: true,
     forMs: options.forMs ?? usualVerifyMs,
   })
   const { answer, passes, needed, failure } = verification

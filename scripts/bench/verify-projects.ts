@@ -147,6 +147,7 @@ export async function verified(
     trials: { root, jobs: 1, signal: decided.signal, nowMs: () => cpuSeconds() * 1000, doRuns },
     forMs: mostS * 1000,
     keptCode: {},
+    refutes: true,
     search: { onExample: (failed, example) => storeExample(failed, example, { root, campaign: 'verify' }) },
     onTry: untilFailure(decided),
   })

@@ -5,6 +5,7 @@ import { Command } from 'commander'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { onMachine } from '../../../cluster/interfaces/runtime.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
@@ -61,14 +62,15 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     })
   }
   // Saving runs nothing, so this machine does not need to support the faults.
-  const plan = onMachine({}, () => runnablePlan(reproducer.plan, reproducer.mode, changes))
-  const text = reproducerText({ ...reproducer, plan, rate }, file)
+  const runnable = (plan: Plan): Plan => onMachine({}, () => runnablePlan(plan, reproducer.mode, changes))
+  const { otherPlans = [], plan } = reproducer
+  const text = reproducerText({ ...reproducer, plan: runnable(plan), otherPlans: otherPlans.map(runnable), rate }, file)
   wrapStoreError(file, () => {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
   })
   const needed = savedPassesNeeded(rate, reproducer.mode)
-  console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row
+  console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row, and a few nearby plans
   command  npx faultline verify ${quoted(file)}
   test     const { answer, text } = await verify({ file: ${JSON.stringify(file)} })
            expect(answer, text).toBe('fixed')`)

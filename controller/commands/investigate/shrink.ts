@@ -1,4 +1,5 @@
 /** `faultline shrink RUN`: searches for a small plan that quickly shows the failure of a stored run. */
+
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -19,6 +20,7 @@ import { type RunWithoutHistory, versionText } from '../../../results/store/run.
 import { defaultRoot, files, readWithoutHistory } from '../../../results/store/store.ts'
 import { findingMs } from '../../campaign/work/budget.ts'
 import { realExample, simulatedExample, soughtIn } from '../../investigate/shrink/example.ts'
+import { originalOf } from '../../investigate/shrink/original.ts'
 import { progressText, type Search } from '../../investigate/shrink/shrink.ts'
 import type { Trials } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
@@ -120,7 +122,11 @@ function changeSince({ plan, environment }: RunWithoutHistory): string {
 function exampleFrom(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example | undefined> {
   const { mode, repeat, repeatsPlanFile } = run.environment
   if (mode === 'real') return realExample(run, sought, search)
-  return simulatedExample({ plan: run.plan, repeat: repeatsPlanFile ? undefined : repeat }, sought, search)
+  return simulatedExample(
+    { plan: run.plan, original: originalOf(run), repeat: repeatsPlanFile ? undefined : repeat },
+    sought,
+    search,
+  )
 }
 
 /** Throws a `UsageError` if the run has no failure with this name, or of the finding with this name. */

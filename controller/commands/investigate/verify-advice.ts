@@ -5,11 +5,13 @@ import type { NextStep } from '../../../results/findings/advice.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { issueOf } from '../../../results/findings/known-issues.ts'
+import { failsOften } from '../../../results/findings/reproducers.ts'
 import { failureNamed, systemWord } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { defaultRoot, files } from '../../../results/store/run.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
+import { refutingTry } from '../../investigate/verify/next.ts'
 import { campaignOptions, withChanges } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
 import { isUntested, setFlags } from '../../investigate/verify/text.ts'
@@ -25,16 +27,20 @@ interface Call {
 }
 
 export function stepAfter(verification: Verification, { reproducer, given, root, remaining }: Call): NextStep {
-  const { answer, changes, named, newer, now } = verification
+  const { answer, changes, failure, named, newer, now } = verification
   const { isFromFile, plan, planFile } = reproducer
   const withOptions = (command: string): string => `${command} ${setFlags(changes)}`.trimEnd()
   // `latest` has moved on by now.
-  const name = given === 'latest' && planFile ? join(planFile, '..') : given
+  const own = given === 'latest' && planFile ? join(planFile, '..') : given
+  const name = (!isFromFile && refutingTry(now) && failure?.run.dir) || own
   const again = withOptions(commandOn('verify', name, root))
-  const fix = ({ example: { run }, signature }: Finding): NextStep => ({
-    purpose: `Fix ${signature}${run === undefined ? '' : ` (report: ${join(root, run, files.page)})`}, and then run`,
-    command: withOptions(commandOn('verify', signature, root)),
-  })
+  const fix = ({ example, signature }: Finding): NextStep => {
+    const it = `${signature}${example.run === undefined ? '' : ` (report: ${join(root, example.run, files.page)})`}`
+    // Real runs keep no old code, so the rate cannot be measured after the fix.
+    return example.mode === 'real' && !failsOften(example)
+      ? { purpose: `Before you fix ${it}, measure how often it fails`, command: commandOn('shrink', signature, root) }
+      : { purpose: `Fix ${it}, and then run`, command: withOptions(commandOn('verify', signature, root)) }
+  }
   const [other] = remaining
   if (answer === 'still failing') {
     const isSymptom = now.every(({ failures }) => failures.every((each) => each.signature !== named || each.isSymptom))
@@ -57,7 +63,13 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
     issueOf(finding) === undefined &&
     failureNamed(finding).system === systemWord(plan.system.name)
   const open = other ?? (isFromFile ? undefined : readFindings(root).find(isOpen))
-  if (open) return open === other ? fix(open) : { ...fix(open), purpose: `Test the next open finding, or fix it first` }
+  if (open)
+    return open === other
+      ? fix(open)
+      : {
+          purpose: 'Test the next open finding, or fix it first',
+          command: withOptions(commandOn('verify', open.signature, root)),
+        }
   return { purpose: 'Look for further bugs', command: campaignCommand(reproducer, changes, root) }
 }
 

@@ -8,6 +8,7 @@ import { plural } from '../../../results/report/wording/figures.ts'
 import { visible } from '../../../results/report/wording/html.ts'
 import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
 import { progressText } from '../../investigate/shrink/shrink.ts'
+import { isNearby } from '../../investigate/verify/nearby.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
 import type { Assignments } from '../../investigate/verify/options.ts'
 import { runOf } from '../../investigate/verify/reproducer.ts'
@@ -49,7 +50,7 @@ const answers = {
 export function verifyCommand(): Command {
   const command = new Command('verify')
     .description(
-      'Repeat a reproducer with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
+      'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
     )
     .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
     .addOption(setOption())
@@ -91,6 +92,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const verification = await verify(reproducer, {
     trials,
     set: storedOptions(options.set),
+    refutes: true,
     forMs: timeLeft(options.for),
     keptCode: { trustsRuns: yes, onOldCode: (source) => print(`Running the old code ${source}.`) },
     search: searched && {
@@ -110,7 +112,8 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     onExperiment: (experiment) => print(experimentText(experiment)),
     onTry(made, evidence) {
       const standing = stateOf(evidence)
-      state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}`
+      const nearby = standing.count.filter(isNearby).length
+      state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}${nearby > 0 ? `, ${plural(nearby, 'nearby plan')}` : ''}`
       if (mode === 'real') print(tryText(made, standing))
     },
   }).finally(progress?.stop)
@@ -120,7 +123,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
   // Storing a try takes another simulation, for which the answer need not wait.
   const afterwards = { trials, forMs: timeLeft(options.for), print: (text: string) => console.log(visible(text)) }
-  if (!isFromFile) storeMoved(verification, afterwards)
+  if (!isFromFile) storeMoved(reproducer, verification, afterwards)
   const remaining = isFromFile ? [] : await storeRemaining(verification, afterwards)
   await searched?.store(campaign)
   if (!isFromFile) removeUncited(root, verification)

@@ -22,6 +22,7 @@ import type { OldCode } from '../../run/simulate/old-code.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { nowOf } from '../try-plans.ts'
+import { originalOf, writeOriginal } from './original.ts'
 import { type Search, type Shrunk, shrink } from './shrink.ts'
 
 /** The time to write the report of a real reproducer again. */
@@ -35,6 +36,8 @@ export interface FailedPlan {
   readonly plan: Plan
   /** Absent if the command needs the file of a plan, which may be removed. The example has its own plan. */
   readonly repeat: string | undefined
+  /** The plan from which it was made. Default: none. */
+  readonly original?: Plan | undefined
   /** The code with which it fails. Default: today's. */
   readonly oldCode?: OldCode | undefined
   /** A run of it that can be stored. Without time for a search, it spares a simulation. */
@@ -64,7 +67,7 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
  * still stores its best plan.
  */
 export async function simulatedExample(
-  { plan: given, repeat, oldCode, recorded, measured = { experiments: [] } }: FailedPlan,
+  { plan: given, original = given, repeat, oldCode, recorded, measured = { experiments: [] } }: FailedPlan,
   sought: Sought,
   { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
@@ -88,6 +91,7 @@ export async function simulatedExample(
   const outcome = withFacts(run.outcome, shrunk, 'sim')
   const stored = oldCode?.withOwnName(smallest) ?? smallest
   const { dir } = await storeSimulated(stored, { ...run, outcome }, { root: trials.root, oldCode, ...own })
+  if (smallest !== plan || original !== given) writeOriginal(dir, original)
   const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
   return search.isForProof ? { ...example, isShrunk: false } : example
 }
@@ -109,6 +113,7 @@ export async function realExample(
   if (hit === undefined || dir === undefined)
     return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, shrunk)
   writeOutcome(dir, withFacts(hit.outcome, shrunk, 'real'))
+  writeOriginal(dir, originalOf(run) ?? run.plan)
   writeReport(dir)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)

@@ -27,7 +27,7 @@ import { isStaleRead } from '../../../results/findings/origins.ts'
 import { isVague, type Layer, relate } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
-import type { Try } from './tries.ts'
+import type { TriedKind, Try } from './tries.ts'
 
 export interface Question {
   /** The signature of the failure that may be fixed. */
@@ -148,7 +148,7 @@ const rareShare = 0.1
 
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
 function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
-  const others = kindsIn(tries, ({ isSymptom, signature }) => !isSymptom && signature !== named)
+  const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
   if (others.length === 0) return []
   const unfixed = new Set(before.filter((each) => each.code === 'old' && isFailed(each)).map(({ call }) => call))
   const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
@@ -174,7 +174,7 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
 }
 
 /** Each cause once, in the order of their first tries. */
-export function kindsIn(tries: readonly Try[], isWanted: (kind: Kind) => boolean = () => true): Kind[] {
+export function kindsIn(tries: readonly Try[], isWanted: (kind: TriedKind) => boolean = () => true): Kind[] {
   const all = tries.flatMap(({ failures }) => failures.filter(isWanted))
   const distinct = [...Map.groupBy(all, ({ signature }) => signature).values()].flatMap((same) => same.slice(0, 1))
   return [...Map.groupBy(distinct, ({ signature }) => causeOf(signature)).values()].flatMap((same) => same.slice(0, 1))

@@ -14,11 +14,12 @@ import { withoutExaminations } from '../shrink/loop.ts'
 import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { hidingFields, type Observed, observedIn } from './changes.ts'
 import { isFailed, kindsIn } from './comparison.ts'
-import { isOfSystem, judged, remainingGrowth } from './judged.ts'
-import type { Evidence, Experiment, Runs, Search } from './next.ts'
+import { isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
+import { isNearby, nearbyPlan, nearbySeed, nearbySeedOf } from './nearby.ts'
+import { type Evidence, type Experiment, type Refutation, type Runs, refutingTry, type Search } from './next.ts'
 import { type Assignments, changesOf } from './options.ts'
 import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
-import { idOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
+import { distinct, idOf, needsOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
 import { type BetterSearch, betterThan, knownBetter } from './search.ts'
 import { readTries, storedTries, storeTry, type Try } from './tries.ts'
 
@@ -30,6 +31,8 @@ export interface ExperimentOptions {
   readonly keptCode?: OldCodeOptions | undefined
   /** Allows the search for a better reproducer. Default: there is none. */
   readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress'> | undefined
+  /** Whether a fix must also pass nearby plans. Default: false, for a campaign that searches by itself. */
+  readonly refutes?: boolean
   /** Draws the seed of each try. Default: random, as a repeated simulated try would count twice. */
   readonly nextSeed?: () => string
   readonly onTry?: (made: Made, evidence: Evidence) => void
@@ -58,12 +61,19 @@ export class Experiments {
 
   /** Throws a `UsageError` for a wrong option. */
   constructor(given: Reproducer, options: ExperimentOptions) {
-    const { keptCode, search, set = {}, trials } = options
+    const { keptCode, refutes, search, set = {}, trials } = options
     const { finding, isFromFile, mode, otherPlans = [], plan, title } = given
     this.given = given
     this.changes = changesOf(plan, mode, set)
     this.#options = options
-    const repeated = otherPlans.map((other) => ({ finding, title, mode, plan: other, keepsSeed: false, faults: [] }))
+    const repeated = (isFromFile ? [] : otherPlans).map((other) => ({
+      finding,
+      title,
+      mode,
+      plan: other,
+      keepsSeed: false,
+      faults: [],
+    }))
     const others = [...(search ? knownBetter(given, trials.root) : []), ...(mode === 'sim' ? repeated : [])]
     const all = [given, ...others].flatMap((each) => [each, ...branchOf(each)])
     const run = keptCode && runOf(given)
@@ -80,6 +90,8 @@ export class Experiments {
       tries: [...storedTries(given), ...readTries(trials.root, { given, reproducers: all, changes: this.changes })],
       old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
       searches: search && [],
+      // The files of releases up to 0.5.0 keep their tries.
+      refutation: refutes && (!isFromFile || given.otherPlans) ? refutationOf(given) : undefined,
       isHidden: hidingFields(given).length > 0,
     }
     this.#reproducers.set(idOf(given), given)
@@ -105,13 +117,16 @@ export class Experiments {
   }
 
   /** Judges and stores a try. */
-  add(finished: FinishedRun, { code, isExact, reproducer }: Pick<Try, 'code' | 'isExact' | 'reproducer'>): Made {
+  add(finished: FinishedRun, runs: Pick<Runs, 'code' | 'firstTurn' | 'isExact' | 'reproducer' | 'seed'>): Made {
+    const { code, firstTurn, isExact, reproducer, seed: asked = '' } = runs
     const own = this.reproducer(reproducer)
+    const isOfNearby = firstTurn !== undefined || isNearby({ seed: asked })
     const tried: Try = {
-      ...judged(own, finished, this.#besideFailure()),
+      ...(isOfNearby ? judgedNearby(own, finished) : judged(own, finished, this.#besideFailure())),
       code,
       reproducer,
-      seed: lastSeedOf(finished.plan),
+      seed: isOfNearby ? nearbySeedOf(finished.plan) : lastSeedOf(finished.plan),
+      ...(finished.effects && { effects: finished.effects }),
       call: this.evidence.call,
       purpose: code === 'old' ? 'measure' : 'test',
       ...(isExact && { isExact }),
@@ -165,6 +180,7 @@ export class Experiments {
         this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
         const made = this.add(finished, runs)
         if (runs.reason === 'stored run' && runs.code === 'current') this.#offerBranch(made)
+        if (runs.reason === 'refutation' && refutingTry(this.made) === made) this.#adopt(made)
       },
     })
     return tries > 0
@@ -172,15 +188,19 @@ export class Experiments {
 
   *#plans(all: readonly Runs[]): Generator<Plan> {
     const { nextSeed = randomSeed } = this.#options
-    for (const { code, isDelayed, other, reproducer, runsToEnd, seed } of all) {
-      const drawn = seed ?? `${isDelayed ? delayed.prefix : ''}${nextSeed()}`
+    for (const [at, { code, firstTurn, isDelayed, other, reproducer, runsToEnd, seed }] of all.entries()) {
+      const random = seed ?? `${isDelayed ? delayed.prefix : ''}${nextSeed()}`
+      const drawn = firstTurn === undefined ? random : nearbySeed(firstTurn + at, random)
       const own = planOfTry(this.reproducer(reproducer), code === 'old' ? {} : this.changes, drawn)
       const aimed = other?.focus === undefined ? own : this.#aimedAt(other.signature, other.focus, own)
       // With another end, a run would have another fingerprint before its branch.
-      const isBranch = aimed === own && this.reproducer(reproducer).keptFingerprint !== undefined
+      const isBranch =
+        aimed === own && !isNearby({ seed: drawn }) && this.reproducer(reproducer).keptFingerprint !== undefined
       const plan = runsToEnd && !isBranch ? runningToEnd(aimed) : aimed
       const asBefore = code === 'old' && this.#keptCode
-      yield asBefore ? asBefore.planOf({ ...plan, system: this.reproducer(reproducer).plan.system }) : plan
+      const stored = this.reproducer(reproducer)
+      const { system } = isNearby({ seed: drawn }) ? nearbyPlan(stored, drawn) : stored.plan
+      yield asBefore ? asBefore.planOf({ ...plan, system }) : plan
     }
   }
 
@@ -248,7 +268,8 @@ export class Experiments {
   /** A reproducer with the plan of an earlier one only adds its tries. */
   #offer(reproducer: Reproducer, { repeatsRun = true } = {}): void {
     const { candidates, tries } = this.evidence
-    const own = { ...reproducer, finding: this.given.finding }
+    const { finding, otherPlans = [], plan } = this.given
+    const own = { ...reproducer, finding, otherPlans: distinct([...otherPlans, plan], reproducer.plan) }
     const { storedSeed, ...drawn } = candidateOf(own)
     const candidate = { ...drawn, ...(repeatsRun && storedSeed !== undefined && { storedSeed }) }
     const isKnown = this.#reproducers.has(candidate.id)
@@ -258,6 +279,15 @@ export class Experiments {
       candidates: isKnown ? candidates : [...candidates, candidate],
       tries: [...storedTries(own), ...tries],
     }
+  }
+
+  /** The plan that has refuted the fix replaces all reproducers, so that the remaining tries measure its rate. */
+  #adopt({ finished }: Made): void {
+    const { finding, mode, title } = this.given
+    const { evidence = [], outcome, plan } = finished
+    const own = { finding, title, mode, plan, keepsSeed: mode === 'real', ...needsOf({ evidence, outcome }) }
+    this.#reproducers.set(idOf(own), own)
+    this.evidence = { ...this.evidence, candidates: [candidateOf(own)], searches: undefined }
   }
 
   /** The rate of a branch holds only for code that reaches it in the same way. */
@@ -286,6 +316,12 @@ export class Experiments {
   #trials(isKept: Trials['isKept']): Trials {
     return { ...this.#options.trials, mode: this.given.mode, isKept: isKept ?? (() => false) }
   }
+}
+
+function refutationOf(given: Reproducer): Refutation {
+  const { otherPlans = [], plan } = given
+  const longest = Math.max(plan.durationMs, ...otherPlans.map(({ durationMs }) => durationMs))
+  return { otherPlans: otherPlans.length, tryMs: (candidateOf(given).passMs * longest) / plan.durationMs }
 }
 
 function branchOf({ branch, ...reproducer }: Reproducer): Reproducer[] {

@@ -44,6 +44,26 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   }
 }
 
+/**
+ * The same for a nearby plan, which has its own faults and length. It reaches other bugs too, so another failure matters
+ * only if it may be the named one under another name.
+ */
+export function judgedNearby(reproducer: Reproducer, finished: FinishedRun): Judgement {
+  const { operations: _operations, shownMs: _shownMs, keptFingerprint: _fingerprint, ...general } = reproducer
+  const { finding } = reproducer
+  const { isRelated: _isRelated, ...judgement } = judged(
+    { ...general, plan: finished.plan, faults: [], isFromFile: false },
+    finished,
+  )
+  const alike = failuresIn(finished.run).filter((each) => ['peer', 'deeper'].includes(relationTo(finding, each)))
+  const matters = (signature: string): boolean =>
+    signature === finding.signature || (!reproducer.isFromFile && alike.some((each) => each.signature === signature))
+  const failures = judgement.failures.map((kind) =>
+    matters(kind.signature) ? kind : { ...kind, isAside: true as const },
+  )
+  return { ...judgement, failures }
+}
+
 /** The warning of a try in which the named leak may have stayed below its limit. That limit was lower in 0.5.0. */
 export function remainingGrowth({ finding }: Reproducer, { outcome }: FinishedRun): string | undefined {
   const warning = outcome.warnings?.find(({ kind }) => kind === 'memory-growth')

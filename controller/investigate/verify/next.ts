@@ -21,6 +21,7 @@ import {
   type Standing,
   standingOf,
 } from './comparison.ts'
+import { isNearby } from './nearby.ts'
 import type { Try } from './tries.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
@@ -32,8 +33,17 @@ export interface Evidence extends Question {
   readonly old?: 'kept code' | 'options' | undefined
   /** The searches of this call. Absent if it may not search. */
   readonly searches?: readonly Search[] | undefined
+  /** Present if the call tries to refute a fix with nearby plans. */
+  readonly refutation?: Refutation | undefined
   /** An edit of the definition can hide the failure, or a leak may remain below its limit. */
   readonly isHidden?: boolean
+}
+
+export interface Refutation {
+  /** The number of other plans that have shown the failure. */
+  readonly otherPlans: number
+  /** The time of the longest nearby try. */
+  readonly tryMs: number
 }
 
 /** A reproducer, as far as the decision needs it. */
@@ -51,11 +61,13 @@ export interface Candidate {
 
 /** So many runs of one reproducer. They may stop earlier, if the decision changes. */
 export interface Runs extends Pick<Try, 'code' | 'reproducer' | 'isExact'> {
-  readonly reason: 'stored run' | 'failed seed' | 'rate' | 'test' | 'other failure'
+  readonly reason: 'stored run' | 'failed seed' | 'rate' | 'test' | 'other failure' | 'refutation'
   readonly times: number
   /** Default: a new one for each run. */
   readonly seed?: string
   readonly isDelayed?: boolean
+  /** The runs have nearby plans, from this turn on. */
+  readonly firstTurn?: number
   /** Default: a run ends at its first violation. */
   readonly runsToEnd?: boolean
   /** The failure that the old code may have too. With a `focus`, the runs repeat only the faults around it. */
@@ -95,6 +107,11 @@ export const fewestInTable = 3
 /** A search pays if the proof needs more passes and more time than this. It gets this share of the remaining time. */
 const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { passes: 100, ms: 0, share: 0.5 } }
 
+/** The variations that a fix must pass, and those that it gets if the time allows. A regression test runs with every build. */
+const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16 } }
+/** A real try need not fail again, so a nearby plan that has refuted an earlier edit gets so many. */
+const repetitions = { sim: 1, real: 4 }
+
 type Step = (state: State) => Experiment | 'answer' | undefined
 
 const steps: readonly Step[] = [
@@ -109,6 +126,7 @@ const steps: readonly Step[] = [
   searchOfCurrentCode,
   passes,
   remainingFailures,
+  refutation,
 ]
 /** A regression test fails at once, and has no other evidence than its file. */
 const savedSteps: readonly Step[] = [
@@ -116,6 +134,7 @@ const savedSteps: readonly Step[] = [
   ({ now }) => (now.some(isFailed) ? 'answer' : undefined),
   hopeless,
   passes,
+  refutation,
 ]
 
 export function next(evidence: Evidence, leftMs: number): Experiment | Answer {
@@ -126,7 +145,7 @@ export function next(evidence: Evidence, leftMs: number): Experiment | Answer {
     if (experiment) return firstOnOldCode(experiment, state) ?? experiment
   }
   if (state.now.some(isFailed)) return 'still failing'
-  return isGone(state) && state.newer.length === 0 ? 'fixed' : 'undecided'
+  return isGone(state) && state.newer.length === 0 && missingNearby(state) <= 0 ? 'fixed' : 'undecided'
 }
 
 export function stateOf(evidence: Evidence, leftMs = 0): State {
@@ -143,6 +162,16 @@ export function stateOf(evidence: Evidence, leftMs = 0): State {
 export function isGone(state: State): boolean {
   const hasPassed = drawnFrom(state.now, state.plan.id).some(({ result }) => result === 'passed')
   return missing(state) <= 0 && hasPassed && !state.isHidden
+}
+
+/** The nearby tries that a fix still has to pass. */
+export function missingNearby({ count, mode, refutation }: State): number {
+  return refutation === undefined ? 0 : refutation.otherPlans + variations[mode].least - count.filter(isNearby).length
+}
+
+/** The try with which a nearby plan has shown the failure in this call. Its plan is the reproducer from then on. */
+export function refutingTry<Tried extends Try>(now: readonly Tried[]): Tried | undefined {
+  return now.find((each) => each.code === 'current' && isFailed(each) && isNearby(each))
 }
 
 function missing({ needed, passes }: Standing): number {
@@ -169,8 +198,10 @@ function firstOnOldCode({ code }: Experiment, { before, call, candidates: [given
 
 /** The answer is known. Further tries give the rate that the next edit must rule out, which a partial fix has lowered. */
 function rateOfUnfixedCode(state: State): Experiment | 'answer' | undefined {
-  const { mode, now, old, plan, rate } = state
-  if (!now.some(isFailed)) return undefined
+  const { mode, old, plan, rate } = state
+  if (!state.now.some(isFailed)) return undefined
+  const refuting = refutingTry(state.now)
+  const now = refuting ? state.now.slice(state.now.indexOf(refuting)) : state.now
   const own = rateOf(drawnFrom(now, plan.id), isFailed, ({ result }) => result !== 'neither')
   // One failed run cannot tell a partial fix from none. A few more tries can, if the failure was frequent.
   const hasFewTries = mode === 'sim' && !isRare(rate) && own.tries < fewestInTable
@@ -223,7 +254,11 @@ function unrepeated({ before, candidates, count, mode, tries }: State, id: strin
   const latest = new Map(seeds(tries).map((each) => [each.seed, each]))
   const counted = new Set(seeds(count).map(({ seed }) => seed))
   const isOpen = (each: Try): boolean =>
-    isFailed(each) && latest.get(each.seed) === each && !counted.has(each.seed) && ![storedSeed, ''].includes(each.seed)
+    isFailed(each) &&
+    !isNearby(each) &&
+    latest.get(each.seed) === each &&
+    !counted.has(each.seed) &&
+    ![storedSeed, ''].includes(each.seed)
   return mode === 'sim' ? seeds(before).filter(isOpen).reverse() : []
 }
 
@@ -328,6 +363,24 @@ function remainingFailures(state: State): Runs | undefined {
   const same = drawn[looks]
   if (same === undefined || looks >= fewestInTable || telling.length >= fewestInTable) return undefined
   return { ...onOldCode(state), reason: 'other failure', isExact: true, seed: same.seed, other }
+}
+
+/** The reproducer passes. Looks for the failure beside it, first with the plans that have refuted an earlier edit. */
+function refutation(state: State): Runs | undefined {
+  const { before, count, isFromFile, leftMs, mode, plan } = state
+  if (state.refutation === undefined || !isGone(state)) return undefined
+  const runs = { reason: 'refutation', code: 'current', reproducer: plan.id, isExact: true, runsToEnd: true } as const
+  const tried = count.filter(isNearby)
+  const refuting = before.flatMap((each) => (isFailed(each) && isNearby(each) ? each.seed : []))
+  for (const seed of refuting) {
+    const times = repetitions[mode] - tried.filter((each) => each.seed === seed).length
+    if (times > 0) return { ...runs, seed, times }
+  }
+  const firstTurn = tried.filter(({ seed }) => !refuting.includes(seed)).length
+  const needed = missingNearby(state)
+  const hasTime = !isFromFile && leftMs > 2 * state.refutation.tryMs
+  const times = hasTime ? needed + variations[mode].wanted - variations[mode].least : needed
+  return times > 0 ? { ...runs, firstTurn, times } : undefined
 }
 
 /** The tries that count the other failures of the old code: those of the rate, and those that have looked for one. */

@@ -6,6 +6,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import { endingAtViolation, hurriedFor, usualOverheadMs, withSeed } from '../try-plans.ts'
+import { isNearby, nearbyPlan } from './nearby.ts'
 import type { Candidate } from './next.ts'
 import { runnablePlan } from './options.ts'
 import { idOf, type Reproducer } from './reproducer.ts'
@@ -26,6 +27,10 @@ export function lastSeedOf({ seed, world }: Plan): string {
 /** The plan for today's definition. Its own seed repeats the stored run. Throws a `UsageError` if it cannot run. */
 export function planOfTry(reproducer: Reproducer, changes: Options, seed: string): Plan {
   const { plan, mode, rate, branch, isFromFile, planFile, aimsAtRule, keepsSeed, keptFingerprint } = reproducer
+  if (isNearby({ seed })) {
+    const nearby = runnablePlan(nearbyPlan(reproducer, seed), mode, changes, planFile)
+    return hurriedFor(reproducer.finding.layer, nearby)
+  }
   const runnable = runnablePlan(plan, mode, changes, planFile)
   // The search lets a plan run to its end if another failure would hide this one.
   const isSearched = (rate ?? branch) !== undefined && !isFromFile

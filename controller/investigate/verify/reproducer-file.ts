@@ -11,6 +11,7 @@ import { isPlan, planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { stepsOf } from '../../../results/report/wording/steps.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
+import { withOnlyScenarios } from '../../planning/inputs/fewer-faults.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { withPaths } from '../../planning/inputs/relocate.ts'
 import { subjectOf } from '../../planning/inputs/subject.ts'
@@ -33,6 +34,7 @@ const schema = v.strictObject({
   operations: v.optional(count),
   keepsSeed: v.boolean(),
   plan: v.unknown(),
+  otherPlans: v.optional(v.array(v.unknown())),
 })
 
 /** The reproducer of a finding, a run or a file. */
@@ -58,9 +60,13 @@ export function readReproducer(file: string): Reproducer {
   if (!isFields(value) || !(marker in value)) throw wrong(`it has no field ${marker}`)
   const { success, output, issues } = v.safeParse(schema, value)
   if (!success) throw wrong([v.getDotPath(issues[0]) ?? [], issues[0].message].flat().join(': '))
-  const { finding, title, mode, failedBefore, mustTakeEffect, operations, keepsSeed, plan } = output
-  const problem = planProblem(plan)
-  if (problem !== undefined || !isPlan(plan)) throw wrong(problem ?? 'it has no plan')
+  const { finding, title, mode, failedBefore, mustTakeEffect, operations, keepsSeed, otherPlans } = output
+  const planIn = (plan: unknown): Plan => {
+    const problem = planProblem(plan)
+    if (problem !== undefined || !isPlan(plan)) throw wrong(problem ?? 'it has no plan')
+    return withPaths(plan, (path) => pathFrom('', resolve(dirname(file), path)))
+  }
+  const plan = planIn(output.plan)
   if (keepsSeed && mode === 'sim') throw wrong('keepsSeed, with which all simulated tries would be the same')
   return {
     // The file does not say whether the name stands for a cause or a symptom.
@@ -69,7 +75,8 @@ export function readReproducer(file: string): Reproducer {
     mode,
     keepsSeed,
     isFromFile: true,
-    plan: withPaths(plan, (path) => pathFrom('', resolve(dirname(file), path))),
+    plan,
+    ...(otherPlans && { otherPlans: otherPlans.map(planIn) }),
     rate: failedBefore,
     faults: mustTakeEffect,
     ...(operations !== undefined && { operations }),
@@ -84,7 +91,9 @@ export function isReproducerText(text: string): boolean {
 /** The content of `file`. The reproducer has a rate. */
 export function reproducerText(reproducer: Reproducer, file: string): string {
   const { finding, title, mode, rate, faults, operations, keepsSeed } = reproducer
-  const plan = withPaths(withoutDefaults(reproducer), (path) => pathFrom(dirname(file), resolve(path)))
+  const saved = (each: Plan): Plan =>
+    withPaths(withoutDefaults(each, mode), (path) => pathFrom(dirname(file), resolve(path)))
+  const plan = saved(reproducer.plan)
   const { Document, visit, isScalar, isPair } = yaml()
   const document = new Document(
     {
@@ -97,18 +106,21 @@ export function reproducerText(reproducer: Reproducer, file: string): string {
       operations,
       keepsSeed,
       plan,
+      otherPlans: (reproducer.otherPlans ?? []).map((each) => saved(withFirstScenarios(each))),
     },
     { aliasDuplicateObjects: false },
   )
   // Each step, each fault and each group of settings gets one line.
   const isBlock = (key: unknown): boolean =>
-    isScalar(key) && ['plan', 'scenarios', 'list', 'steps', 'faults'].includes(String(key.value))
+    isScalar(key) && ['plan', 'otherPlans', 'scenarios', 'list', 'steps', 'faults'].includes(String(key.value))
   visit(document, {
     Collection(_key, node, path) {
       const parent = path.at(-1)
       node.flow = isPair(parent)
         ? !isBlock(parent.key) || node.items.length === 0
-        : path.length > 1 && !node.has('steps')
+        : path.length > 1 && !node.has('steps') && !node.has('workload')
+      // The other plans are long and rarely read, so a whole scenario shares a line.
+      if (node.has('steps') && path.some((each) => isPair(each) && String(each.key) === 'otherPlans')) node.flow = true
     },
   })
   const { introduction, steps } = stepsOf(plan)
@@ -119,8 +131,15 @@ export function reproducerText(reproducer: Reproducer, file: string): string {
   return document.toString({ lineWidth: 0 })
 }
 
+/** A drawn plan lists many more scenarios than its run can reach. */
+const mostScenarios = 12
+
+function withFirstScenarios(plan: Plan): Plan {
+  return withOnlyScenarios(plan, plan.scenarios?.list.slice(0, mostScenarios) ?? [])
+}
+
 /** An option that is left out follows the definition, also when its default changes. */
-function withoutDefaults({ plan: { leftOut: _leftOut, endsAtViolation: _ends, ...plan }, mode }: Reproducer): Plan {
+function withoutDefaults({ leftOut: _leftOut, endsAtViolation: _ends, ...plan }: Plan, mode: Reproducer['mode']): Plan {
   const { name, bug, options } = plan.system
   const { preset } = subjectOf({ system: name, ...(bug !== undefined && { bug }), isSimulated: mode === 'sim' })
   const isDefault = (option: string): boolean =>

@@ -2,12 +2,13 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/examination.ts'
 import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf, causesOf, findingNamed, isAmong } from '../../../results/findings/causes.ts'
-import { crashSignature, failuresOf, focusedOn, kindsOf } from '../../../results/findings/failures.ts'
+import { crashSignature, failuresOf, focusedOn, kindsOf, withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Example, Finding, Rate, Sighting } from '../../../results/findings/finding.ts'
 import { isOwn } from '../../../results/findings/grouping.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
@@ -18,6 +19,7 @@ import { headlineOf } from '../../../results/report/headline/headline.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { Fields } from '../../../results/store/fields.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
 import { files, type RunWithoutHistory } from '../../../results/store/run.ts'
 import { readWithoutHistory, writeAtomically } from '../../../results/store/store.ts'
 import type { FieldHashes } from '../../planning/inputs/field-hashes.ts'
@@ -25,6 +27,7 @@ import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated } from '../../planning/inputs/relocate.ts'
 import { soughtIn } from '../shrink/example.ts'
 import { aimsAtRule, shownMs } from '../shrink/focus.ts'
+import { originalOf } from '../shrink/original.ts'
 import { usualOverheadMs } from '../try-plans.ts'
 
 export interface Reproducer extends Needs {
@@ -53,7 +56,7 @@ export interface Reproducer extends Needs {
   readonly definition?: FieldHashes | undefined
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
-  /** The plans of other simulated runs: the one from which it was made, and those of the other failures of its finding. */
+  /** The plans of other runs: the one from which it was made, and those of the other failures of its finding. */
   readonly otherPlans?: readonly Plan[]
   /** The processor time of a simulated pass, if its run has measured the speed. */
   readonly passMs?: number
@@ -89,7 +92,7 @@ export function reproducerGiven(root: string, given: string): Reproducer {
         ...shrunk,
         seenAt: own.seenAt,
         older: [shrunk.older ?? [], own.older ?? []].flat(),
-        otherPlans: own.mode === 'sim' ? [own.plan] : [],
+        otherPlans: distinct([shrunk.otherPlans ?? [], own.plan, own.otherPlans ?? []].flat(), shrunk.plan),
       }
     : own
 }
@@ -144,7 +147,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
   const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
   return {
     finding: { ...sought?.finding, isBySymptom: false, ...finding },
-    title,
+    title: run?.outcome && sought ? titleOf(plan, run.outcome, finding) : title,
     mode,
     plan,
     ...(run && sought ? factsOf(run, sought) : { faults: [] }),
@@ -152,17 +155,28 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
     older: olderThan(finding, run, root, seenAt),
     seenAt,
     definition: finding.definition ?? run?.environment.definition,
-    otherPlans: mode === 'sim' ? otherPlansOf(stored, root) : [],
+    otherPlans: distinct([...originalIn(run && { ...run, plan }), ...otherPlansOf(stored, root)], plan),
   }
 }
 
 /** Each costs a whole run. */
 const mostOtherPlans = 2
 
-function otherPlansOf({ otherRuns = {} }: Finding, root: string): Plan[] {
+function otherPlansOf({ example, otherRuns = {} }: Finding, root: string): Plan[] {
   const dirs = [...new Set(Object.values(otherRuns))].map((name) => join(root, name))
   const runs = dirs.filter((dir) => existsSync(join(dir, files.plan))).map((dir) => relocated(readWithoutHistory(dir)))
-  return runs.flatMap(({ environment, plan }) => (environment.mode === 'sim' ? plan : [])).slice(0, mostOtherPlans)
+  return runs
+    .flatMap(({ environment, plan }) => (environment.mode === example.mode ? plan : []))
+    .slice(0, mostOtherPlans)
+}
+
+function originalIn(run: RunWithoutHistory | undefined): Plan[] {
+  return [(run && originalOf(run)) ?? []].flat()
+}
+
+/** Each of these plans once, apart from the reproducer's own one. */
+export function distinct(plans: readonly Plan[], own: Plan): Plan[] {
+  return plans.filter((plan, at) => ![own, ...plans.slice(0, at)].some((other) => isDeepStrictEqual(plan, other)))
 }
 
 /** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
@@ -179,7 +193,7 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
     })
   }
   const finding = askedAbout(sought, named)
-  const own = { finding, title: headlineOf(outcome).title, mode: environment.mode, plan }
+  const own = { finding, title: titleOf(plan, outcome, finding), mode: environment.mode, plan }
   const tracked = findingNamed(readFindings(root), finding.signature)
   const known = tracked && reproducerOfFinding(root, tracked)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
@@ -193,7 +207,13 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
     older: olderThan({ ...finding, sightings: sought.finding.sightings }, run, root, seenAt),
     seenAt,
     definition: tracked?.definition ?? environment.definition,
+    otherPlans: originalIn(run),
   }
+}
+
+/** The headline of a run may be a symptom of the named failure, or another one. */
+function titleOf({ system }: Plan, outcome: Outcome, { signature }: Pick<Wanted, 'signature'>): string {
+  return headlineOf(withProblemNamed(system.name, outcome, signature)).title
 }
 
 /** The answer is about the failure that was named, even if a campaign has listed it under another finding. */

@@ -14,6 +14,7 @@ import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.t
 import type { OldCode } from '../../run/simulate/old-code.ts'
 import { realExample, simulatedExample, soughtIn } from '../shrink/example.ts'
 import { focusedPlans } from '../shrink/focus.ts'
+import { originalOf } from '../shrink/original.ts'
 import type { Search } from '../shrink/shrink.ts'
 import { nowOf, showing, tryPlans, withSeed } from '../try-plans.ts'
 import { runnablePlan } from './options.ts'
@@ -59,7 +60,11 @@ export async function betterThan(given: Reproducer, search: BetterSearch): Promi
   if (finished === undefined) return {}
   const left = { ...search, forMs: endMs - nowOf(trials), runsToEnd: others.length > 0 }
   const example = await (finished.run.dir === undefined
-    ? simulatedExample({ plan: finished.plan, repeat: undefined, oldCode }, sought, left)
+    ? simulatedExample(
+        { plan: finished.plan, original: originalOf(run) ?? plan, repeat: undefined, oldCode },
+        sought,
+        left,
+      )
     : realExample(readWithoutHistory(finished.run.dir), sought, left))
   if (example?.run === undefined || !hasRecurred(example)) return { ...(hit && { hit }) }
   search.onExample({ finished, failure }, example)

@@ -99,6 +99,7 @@ test('the table has each failure before and after the fix', async () => {
   expect(await verified([both], { rate: { hits: 0, tries: 0 } })).toMatch(/^still failing: /)
   expect(await verified([lostWrite], { rate: { hits: 0, tries: 0 } })).toMatchInlineSnapshot(`
     "fixed: raft-kv/invariant/election-safety
+      Excludes a failure rate above 46 % in 5 tries of the reproducer. Faults: kill in 5.
                              before     now
       election safety        4 of 4     0 of 5
       lost write             4 of 4     5 of 5     remains: raft-kv/illegal/missing-write

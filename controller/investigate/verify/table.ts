@@ -3,6 +3,7 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/report/wording/figures.ts'
 import { drawnFrom, hasKind, isFailed, isRarer, kindsIn, ratedTries, rateOf } from './comparison.ts'
+import { isOnlyAside } from './nearby.ts'
 import { fewestInTable, type State, triesBefore } from './next.ts'
 import { ignoredError } from './reproducer.ts'
 import type { Try } from './tries.ts'
@@ -31,7 +32,8 @@ export function tableOf(state: State): string[] {
       wholeIn(tries).hits >= fewestInTable ? wholeIn(tries) : rateOf(tries, has)
     const isAlone = kindsIn(now, (kind) => kind.signature === signature && !kind.isSymptom).length > 0
     const trend = wholeIn(old).hits > 0 && isRarer(wholeIn(old), wholeIn(later)) ? ', and is more frequent' : ''
-    const status = newer.includes(signature) ? 'new' : `remains${trend}`
+    const known = isOnlyAside(now, signature) ? 'in a nearby plan' : `remains${trend}`
+    const status = newer.includes(signature) ? 'new' : known
     const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''
     return [labelOf(signature), cell(rateIn(old), before.some(has)), cell(orAll(rateIn(later), has), false), remark]
   })

@@ -7,10 +7,19 @@ import { count, plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { changedFields, hidingFields } from './changes.ts'
-import { compare, drawnFrom, isFailed, isRarer, rateOf, type Standing, standingOf } from './comparison.ts'
+import { compare, drawnFrom, isFailed, isRarer, rateOf, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem, remainingGrowth } from './judged.ts'
-import { type Evidence, type Experiment, type State, searchOfOldCode, stateOf } from './next.ts'
+import { isNearby } from './nearby.ts'
+import {
+  type Evidence,
+  type Experiment,
+  missingNearby,
+  refutingTry,
+  type State,
+  searchOfOldCode,
+  stateOf,
+} from './next.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
 import { tableOf } from './table.ts'
 import type { OtherFailure, Verification } from './verify.ts'
@@ -18,16 +27,41 @@ import type { OtherFailure, Verification } from './verify.ts'
 /** A search of the old code and the proof after it usually take as long as so many runs of the failed plan. */
 const usualRuns = 25
 
+/** A longer proof is not worth its time, if a better rate would shorten it. */
+const longestProofMs = 30 * 60_000
+const wayToRate = 'run this command or shrink on the code that has the bug'
+
 /** The first line of a call: the finding, and how long its proof may take. */
 export function openingText({ finding, title }: Reproducer, evidence: Evidence, forMs: number): string {
   const state = stateOf(evidence, forMs)
-  const { passes, needed, plan } = state
-  const left = Math.max(1, needed - passes)
+  const then = state.refutation && !state.isFromFile ? ' Nearby plans then try to refute the fix.' : ''
+  return `${finding.signature}: ${title}. ${estimateOf(state)}.${then}`
+}
+
+function estimateOf(state: State): string {
+  const { count: open, needed, old, passes, plan } = state
+  if (searchOfOldCode(state))
+    return `A proof takes about ${roughly(usualRuns * plan.passMs)}, because the failure is first measured with the old code`
+  if (isOutOfReach(state))
+    return `A proof needs a failure rate. ${old ? 'It is first measured with the old code' : `To measure it, ${wayToRate}`}`
   const more = passes > 0 ? 'more ' : ''
-  const estimate = searchOfOldCode(state)
-    ? `A proof takes about ${roughly(usualRuns * plan.passMs)}, because the failure is first measured with the old code`
-    : `A proof needs ${plural(left, `${more}pass`, `${more}passes`)}, about ${roughly(left * plan.passMs)}`
-  return `${finding.signature}: ${title}. ${estimate}.`
+  const cost = (all: number): string => {
+    const left = Math.max(1, all - passes)
+    return `${plural(left, `${more}pass`, `${more}passes`)}, about ${roughly(left * plan.passMs)}`
+  }
+  // The rate may include other forms of the bug. If one of them remains, only the named failure counts.
+  const remaining = state.before.find(({ isRelated }) => isRelated)
+  const alone = remaining && { ...state, ...standingOf({ ...state, count: [...open, remaining] }, plan.id) }
+  if (!alone || alone.needed <= needed) return `A proof needs ${cost(needed)}`
+  const otherwise = isOutOfReach(alone) ? 'a better rate' : cost(alone.needed)
+  return `A proof needs ${cost(needed)}. If another failure of its runs remains, it needs ${otherwise}`
+}
+
+type Progress = Pick<State, 'needed' | 'passes' | 'plan' | 'rate'>
+
+/** Whether the rate is so poorly known that no user would run the passes that it needs. */
+function isOutOfReach({ needed, passes, plan, rate }: Progress): boolean {
+  return rate.hits < 2 && (needed - passes) * plan.passMs > longestProofMs
 }
 
 function roughly(ms: number): string {
@@ -44,15 +78,22 @@ export function experimentText(experiment: Experiment): string {
     rate: `Measuring how often ${code} fails.`,
     test: `Testing ${code}.`,
     'other failure': `Testing whether ${code} had ${'other' in experiment ? experiment.other?.signature : ''} too.`,
+    refutation:
+      'The reproducer passes. Trying to refute the fix with nearby plans, which have other lengths and targets.',
     search: `Searching for a plan with which ${code} fails more often.`,
   }
   return texts[experiment.reason]
 }
 
 /** `passed   12.3 s  3 of 5 passes`. */
-export function tryText({ code, finished, reason, result }: Made, standing: State): string {
+export function tryText(made: Made, standing: State): string {
+  const { code, finished, reason, result } = made
   const { outcome, plan, run } = finished
-  const progress = code === 'current' && standing.passes > 0 ? passesText(standing) : ''
+  const progress = isNearby(made)
+    ? 'a nearby plan'
+    : code === 'current' && standing.passes > 0
+      ? passesText(standing)
+      : ''
   const detail =
     result === 'passed'
       ? progress
@@ -60,8 +101,11 @@ export function tryText({ code, finished, reason, result }: Made, standing: Stat
   return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${detail}`.trimEnd()
 }
 
-export function passesText({ passes, needed }: Pick<Standing, 'passes' | 'needed'>): string {
-  return `${count(passes)} of ${plural(needed, 'pass', 'passes')}`
+export function passesText(progress: Progress): string {
+  const { needed, passes } = progress
+  return isOutOfReach(progress)
+    ? plural(passes, 'pass', 'passes')
+    : `${count(passes)} of ${plural(needed, 'pass', 'passes')}`
 }
 
 /** `--set a=1 --set b=2`. */
@@ -76,17 +120,14 @@ type Row = readonly [label: string, text: string]
 
 /** The first line begins with the answer. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
-  const { answer, changes, differences, failure, now, used } = verification
+  const { answer, changes, differences, failure, now } = verification
   const fields = changedFields(reproducer)
   const useless = Map.groupBy(drawnFrom(now, verification.plan.id), ({ reason }) => reason)
   const rows: readonly Row[] = [
     ['passes', failure && reproducer.isFromFile ? '' : standingText(verification)],
     ...[...useless].map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
     ['options', setFlags(changes)],
-    [
-      'reproducer',
-      used.planFile === reproducer.planFile ? '' : `${dirname(used.planFile ?? '')}, which needs fewer passes`,
-    ],
+    ['reproducer', reproducerText(reproducer, verification)],
     ['branch', branchText(verification)],
     ['changed', fields.length === 0 ? '' : `the definition, in ${fields.join(', ')}`],
     ...differences.map((text): Row => ['changed', text]),
@@ -95,6 +136,7 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
   ]
   return [
     `${answer}: ${reproducer.finding.signature}`,
+    ...(answer === 'fixed' ? [`  ${shownText(verification)}`] : []),
     ...tableOf(verification),
     '',
     ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
@@ -102,10 +144,44 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
   ].join('\n')
 }
 
+/** What a `fixed` rests on: the tries that passed, their faults, and the rate that they exclude. */
+function shownText({ count: tries, plan }: Verification): string {
+  const passed = tries.filter(({ result }) => result === 'passed')
+  const [own, nearby] = [drawnFrom(passed, plan.id), passed.filter(isNearby)]
+  const effects = Map.groupBy(
+    [...own, ...nearby].flatMap(({ effects = [] }) => effects),
+    (fault) => fault,
+  )
+  const faults = [...effects]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([fault, { length }]) => `${fault} in ${count(length)}`)
+  const ofNearby =
+    nearby.length > 0 ? `, and above ${excludedRate(nearby.length)} in ${plural(nearby.length, 'nearby plan')}` : ''
+  const ofOwn = `above ${excludedRate(own.length)} in ${plural(own.length, 'try', 'tries')} of the reproducer`
+  return `Excludes a failure rate ${ofOwn}${ofNearby}. ${faults.length > 0 ? `Faults: ${faults.join(', ')}.` : 'No fault took effect.'}`
+}
+
+/** With a higher rate, so many passes in a row have a chance below 5 %. */
+function excludedRate(passes: number): string {
+  return `${Math.ceil(100 * (1 - 0.05 ** (1 / passes)))} %`
+}
+
+function reproducerText({ isFromFile, planFile }: Reproducer, { now, used }: Verification): string {
+  if (refutingTry(now))
+    return `passes, but a nearby plan fails${isFromFile ? '' : '. The run below is the new reproducer'}`
+  return used.planFile === planFile ? '' : `${dirname(used.planFile ?? '')}, which needs fewer passes`
+}
+
 function standingText(verification: Verification): string {
   const { failure, needed, newer, now, passes, plan } = verification
-  if (failure || newer.length > 0)
-    return `a fix needs ${count(standingOf(compare({ ...verification, call: '' }), plan.id).needed)} in a row`
+  if (failure || newer.length > 0) {
+    const afterwards = { ...standingOf(compare({ ...verification, call: '' }), plan.id), plan }
+    const isUnknown = isOutOfReach(afterwards) || (afterwards.rate.hits === 0 && verification.old === 'kept code')
+    return isUnknown
+      ? 'their number depends on a failure rate, which is not known yet'
+      : `a fix needs ${count(afterwards.needed)} in a row`
+  }
+  if (isOutOfReach(verification)) return `${count(passes)} in a row, which proves nothing without a failure rate`
   const before = passes - drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
   return `${count(passes)} in a row${before > 0 ? `, ${count(before)} of them in earlier calls` : ''}; ${count(needed)} are needed`
 }
@@ -134,7 +210,12 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
   if (answer === 'undecided') return undecidedAdvice(reproducer, verification)
   return [
     ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
-    ...others.slice(0, 1).map((other) => `The old code had this failure too: ${otherText(other)}`),
+    ...others
+      .slice(0, 1)
+      .map(
+        (other) =>
+          `${other.isAside ? 'A nearby plan had another failure' : 'The old code had this failure too'}: ${otherText(other)}`,
+      ),
   ]
 }
 
@@ -200,12 +281,25 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
-  const onUnfixed = 'run shrink or verify on the code that has the bug'
-  const way = old === 'kept code' ? `allow more time to measure the old code, or ${onUnfixed}` : onUnfixed
+  if (verification.isGone)
+    return [
+      `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too. Repeat the command, or give it more time with --for.`,
+    ]
+  const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
+  const known =
+    rate.tries === 0
+      ? 'has no failure rate yet'
+      : `has failed in only ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`
   return [
-    isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
+    ...(isOutOfReach(verification) && !isFromFile
+      ? []
+      : [
+          isFromFile
+            ? 'It needs more time.'
+            : 'Repeat the command, or give it more time with --for. The passes add up.',
+        ]),
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
-    ...(rate.hits < 2 ? [`The reproducer has hardly ever failed. To need fewer passes, ${way}.`] : []),
+    ...(rate.hits < 2 ? [`The reproducer ${known}. To measure it, ${way}.`] : []),
   ]
 }
 

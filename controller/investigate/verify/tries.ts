@@ -16,6 +16,11 @@ import { idOf, type Reproducer, triesOfRate } from './reproducer.ts'
 
 export const triesFile = 'tries.jsonl'
 
+export interface TriedKind extends Kind {
+  /** A nearby plan has shown it, and it cannot be the named failure under another name. It does not affect the answer. */
+  readonly isAside?: true
+}
+
 /** What a run says about the named failure. */
 export interface Judgement {
   /** `failed`: that failure occurred. `neither`: it did not, but the try could not have shown it. */
@@ -23,7 +28,7 @@ export interface Judgement {
   /** Why the result is `neither`. */
   readonly reason?: string
   /** All kinds of failure of the run. The named one has the signature of its finding. */
-  readonly failures: readonly Kind[]
+  readonly failures: readonly TriedKind[]
   /** One of the others may be the same bug in another form. */
   readonly isRelated?: true
   /** The main phase ended early, so the run may lack later failures. */
@@ -42,6 +47,8 @@ export interface Try extends Judgement {
   readonly purpose: 'measure' | 'test'
   /** The try was no random draw from its reproducer. Its failures count, but it is no part of a rate, and no pass. */
   readonly isExact?: boolean
+  /** The kinds of faults that took effect. Absent in the tries of releases up to 0.5.0. */
+  readonly effects?: readonly string[]
   /** The call has completed a count, so the next call starts another one. */
   readonly isProof?: true
 }
@@ -141,7 +148,7 @@ export function storedTries(reproducer: Reproducer): Try[] {
 }
 
 /** One cause has several signatures, as its outcome differs between runs. */
-function withName(failures: readonly Kind[], signature: string): Kind[] {
+function withName(failures: readonly TriedKind[], signature: string): TriedKind[] {
   return failures.map((kind) => (isAmong(kind.signature, [signature]) ? { ...kind, signature } : kind))
 }
 

@@ -38,6 +38,7 @@ test('a bug is fixed after enough passes, each with a new seed', async () => {
   const { text, plans } = await verified(() => ({}))
   expect(text).toMatchInlineSnapshot(`
     "fixed: raft-kv/stuck
+      Excludes a failure rate above 46 % in 5 tries of the reproducer. Faults: kill in 5.
                              before     now
       stuck                  4 of 5     0 of 5
 

@@ -7,11 +7,13 @@ import { failureNamed } from '../../../results/findings/signatures.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
+import { writeOriginal } from '../shrink/original.ts'
 import { nowOf } from '../try-plans.ts'
 import { differences, observedBefore } from './changes.ts'
 import { hasKind, isFailed, kindsIn } from './comparison.ts'
 import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
-import { type Answer, type Evidence, type Experiment, isGone, next, type State, stateOf } from './next.ts'
+import { isOnlyAside } from './nearby.ts'
+import { type Answer, type Evidence, type Experiment, isGone, next, refutingTry, type State, stateOf } from './next.ts'
 import type { Reproducer } from './reproducer.ts'
 
 export type { Answer }
@@ -50,6 +52,8 @@ export interface OtherFailure {
   /** A try with it, if possible of the last reproducer. The files of a real one are kept. */
   readonly made: Made
   readonly isNew: boolean
+  /** Only nearby plans have shown it, so it is not known whether the old code had it. */
+  readonly isAside: boolean
 }
 
 /** Throws a `UsageError` if the reproducer cannot run with these options, and a `StoreError` if a try cannot be stored. */
@@ -87,6 +91,7 @@ async function resultOf(
   const now = made.filter(({ code }) => code === 'current')
   const isOfUsed = ({ isExact, reproducer }: Made): boolean => reproducer === state.plan.id && !isExact
   const failure = await withDirectory(now.find(isFailed)?.finished, root)
+  if (failure?.run.dir && refutingTry(now)) writeOriginal(failure.run.dir, given.otherPlans?.[0] ?? given.plan)
   // Only the first real try with a failure has kept its files. Storing a simulated one costs another run, so one try should
   // serve many failures.
   const richest = now.toSorted((a, b) => failuresIn(b.finished.run).length - failuresIn(a.finished.run).length)
@@ -96,7 +101,11 @@ async function resultOf(
       .flatMap((each) => failuresIn(each.finished.run).map((found) => ({ failure: found, made: each })))
       .filter((other) => other.failure.signature === kind.signature)
       .slice(0, 1)
-      .map((other) => ({ ...other, isNew: state.newer.includes(kind.signature) })),
+      .map((other) => ({
+        ...other,
+        isNew: state.newer.includes(kind.signature),
+        isAside: isOnlyAside(now, kind.signature),
+      })),
   )
   const timesOf = ({ failure: { signature } }: OtherFailure): number =>
     now.filter((each) => hasKind(each, signature)).length
