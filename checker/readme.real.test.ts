@@ -10,7 +10,7 @@ import * as visualize from './visualize/index.ts'
 
 /** The examples import the package by name. These are the source modules behind its names. */
 const modules: Readonly<Record<string, object>> = {
-  'fast-check': { default: fc },
+  'fast-check': fc,
   'porcupine-ts': root,
   'porcupine-ts/formats': formats,
   'porcupine-ts/models': models,
@@ -27,7 +27,7 @@ test('the examples of the README run and print what their comments say', async (
   const printed: unknown[] = []
   for (const [, example = ''] of text.matchAll(/```ts\n(.*?)```/gs)) {
     const body = stripTypeScriptTypes(example)
-      .replace(/^import (\w+) from/gm, 'import { default: $1 } from')
+      .replace(/^import \* as (\w+) from ('[^']*')/gm, 'const $1 = modules[$2]')
       .replace(/^import \{([^}]*)\} from '([^']*)'/gm, (_, names, from) => {
         return `const {${String(names).replace(/type \w+/g, '')}} = modules['${from}']`
       })
@@ -39,7 +39,7 @@ test('the examples of the README run and print what their comments say', async (
   }
   expect(printed).toEqual([
     'passed: the cache is linearizable',
-    'true',
+    'the history is not linearizable',
     'illegal',
     'stale read: c1 got the acknowledgement of a write of 3 to the register at event 3. Afterwards c3 read the register=2 at event 5. Nothing wrote 2 again.',
     'valid',

@@ -74,7 +74,9 @@ function illegalLines(input: AnyInput, illegal: PartitionResult<AnyOperation>): 
     return `  ${span}, c${process}: ${described}`
   })
   const earlier = all.length > maxListed ? [`  (${plural(all.length - maxListed, 'earlier operation')})`] : []
-  return ['the history is not linearizable', text, ...earlier, ...lines]
+  // The lines replace the list with which a text may end.
+  const [explanation = text] = text.split(' These operations cannot be put in any order')
+  return ['the history is not linearizable', explanation, ...earlier, ...lines]
 }
 
 /** A step that expects `undefined` for an absent value refuses `null`. */
