@@ -43,6 +43,7 @@ test.each<[object, string]>([
 
 test.each<[AnyModel, unknown, unknown, string]>([
   [register, read, null, 'output is null; expected an object like { value, version, revision }'],
+  [casRegister, { f: 'delete' }, true, "whether a delete found its key, use objects['conditional-kv']"],
   [register, read, 8, 'output is 8; expected an object like'],
   [register, read, Promise.resolve(), 'output is an instance of Promise; expected an object like'],
   [

@@ -2,17 +2,7 @@
  * Inspects the operations that a program passes to `check`. Each fact in them is then checked, refused or named in a
  * note. Ids and times are inspected for every model, inputs and outputs for the built-in ones.
  */
-import {
-  fieldOf,
-  functionOf,
-  isRecord,
-  item,
-  itemOrNull,
-  oneOf,
-  record,
-  type Shape,
-  type Signatures,
-} from '../models/shape.ts'
+import { fieldOf, functionOf, isClean, isRecord, oneOf, record, type Shape, type Signatures } from '../models/shape.ts'
 import { isPending, type Operation } from '../operation.ts'
 import { plural } from '../plural.ts'
 
@@ -139,6 +129,7 @@ class Walk {
   }
 
   visit(name: string | number, value: unknown, shape: Shape): void {
+    if (isClean(shape, value)) return
     if (!shape.accepts(value)) throw this.#misfit(name, value, shape)
     if (shape.ignores?.(value)) this.ignore(name)
     if (typeof value !== 'object' || value === null) return
@@ -175,11 +166,12 @@ class Walk {
     return steps.join('').slice(1)
   }
 
-  #misfit(name: string | number, value: unknown, { expected }: Shape): TypeError {
-    const isValue = expected === item.expected || expected === itemOrNull.expected
-    const advice = isValue && typeof value === 'object' && value !== null ? '. Record objects as JSON strings' : ''
+  #misfit(name: string | number, value: unknown, { expected, adviceFor }: Shape): TypeError {
+    const advice = adviceFor?.(value)
     const about = this.#operation === undefined ? '' : `${nameOf(this.#operation)}: `
-    return new TypeError(`${about}${this.#pathTo(name)} is ${shown(value)}; expected ${expected}${advice}`)
+    return new TypeError(
+      `${about}${this.#pathTo(name)} is ${shown(value)}; expected ${expected}${advice === undefined ? '' : `. ${advice}`}`,
+    )
   }
 }
 

@@ -88,6 +88,7 @@ test('a history that proves nothing fails', async () => {
   void record(write(1), hang)
   expect(assertLinearizable).toThrow(/^no call succeeded.*\n.*1 call had no response yet/)
   await record(write(2), () => 'OK')
+  await record(write(3), () => 3)
   await record(read, () => Promise.reject(refusal)).catch(() => {})
   expect(assertLinearizable).toThrow(/^no call that observes the state succeeded.*\n.*the first with Error: refused/)
   await record(read, () => 1)
@@ -98,6 +99,7 @@ test('a history that proves nothing fails', async () => {
 test.each<[unknown, RegExp]>([
   [{ evicted: true }, /^a part of the history was not checked\n.*output.evicted of write/],
   [false, /^operation 0 .* output is false/],
+  [2, /^operation 0 .* output is 2/],
   [refusal, /^operation 0 .* output is an instance of Error/],
 ])('a write that resolves to %o does not pass', async (result, message) => {
   const { record, assertLinearizable } = recorder(register)

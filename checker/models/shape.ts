@@ -13,6 +13,10 @@ export interface Shape {
   itemAt?(index: number, item: unknown): Shape
   /** Whether the model ignores this value, although it says something. */
   ignores?(value: unknown): boolean
+  /** What to do instead, for an error message about this value. */
+  adviceFor?(value: unknown): string | undefined
+  /** A fast test of an object or a list with all its contents. `true` means that nothing is refused or ignored. */
+  readonly isClean?: (value: object) => boolean
 }
 
 /** The input and output of one function of a model. Its methods only get inputs that have the shape `input`. */
@@ -84,6 +88,12 @@ export function isAcknowledgement(result: unknown): boolean {
   return !isLiteral(result) && !Array.isArray(result) && !(result instanceof Error) && fieldOf(result, 'ok') !== false
 }
 
+/** Whether a value surely has this shape, and nothing in it is ignored. Most values need no other test. */
+export function isClean(shape: Shape, value: unknown): boolean {
+  if (shape.ignores?.(value)) return false
+  return typeof value === 'object' && value !== null ? shape.isClean?.(value) === true : shape.accepts(value)
+}
+
 export function shape(expected: string, accepts: (value: unknown) => boolean): Shape {
   return { expected, accepts }
 }
@@ -103,15 +113,42 @@ export function optional(main: Shape): Shape {
 }
 
 export function record(fields: Readonly<Record<string, Shape>>): Shape {
-  const names = Object.keys(fields).join(', ')
-  return { expected: names === '' ? '{}' : `an object like { ${names} }`, accepts: isRecord, fields }
+  const names = Object.keys(fields)
+  const shapes = Object.values(fields)
+  const isRequired = shapes.map((each) => !each.accepts(undefined))
+  const required = isRequired.filter(Boolean).length
+  return {
+    expected: names.length === 0 ? '{}' : `an object like { ${names.join(', ')} }`,
+    accepts: isRecord,
+    fields,
+    isClean(value) {
+      if (value.constructor !== Object) return false
+      let found = 0
+      for (const name in value) {
+        let place = 0
+        while (place < names.length && names[place] !== name) place++
+        const field = shapes[place]
+        if (field === undefined || !isClean(field, (value as Record<string, unknown>)[name])) return false
+        if (isRequired[place]) found++
+      }
+      return found === required
+    },
+  }
 }
 
 export function listOf(item: Shape | NonNullable<Shape['itemAt']>, length?: number): Shape {
+  const itemAt = typeof item === 'function' ? item : () => item
+  const accepts = (value: unknown): value is readonly unknown[] =>
+    Array.isArray(value) && (length ?? value.length) === value.length
   return {
     expected: length === undefined ? 'a list' : `a list of length ${length}`,
-    accepts: (value) => Array.isArray(value) && (length ?? value.length) === value.length,
-    itemAt: typeof item === 'function' ? item : () => item,
+    accepts,
+    itemAt,
+    isClean(value) {
+      if (!accepts(value)) return false
+      for (let i = 0; i < value.length; i++) if (!isClean(itemAt(i, value[i]), value[i])) return false
+      return true
+    },
   }
 }
 
@@ -132,9 +169,10 @@ export const finite = shape('a number', Number.isFinite)
 /** JavaScript programs also use numbers as keys. */
 export const name = shape('a string', (value) => typeof value === 'string' || Number.isFinite(value))
 /** The models compare items with `===`, which would tell equal objects apart, and NaN from itself. */
-export const item = shape(
-  'a string, a number or a boolean',
-  (value) =>
+export const item: Shape = {
+  expected: 'a string, a number or a boolean',
+  accepts: (value) =>
     typeof value === 'string' || typeof value === 'boolean' || (typeof value === 'number' && !Number.isNaN(value)),
-)
+  adviceFor: (value) => (typeof value === 'object' && value !== null ? 'Record objects as JSON strings' : undefined),
+}
 export const itemOrNull = { ...or(item, null), expected: 'a string, a number, a boolean or null' }

@@ -25,6 +25,11 @@ import {
 
 const counts = { version: optional(whole), revision: optional(whole) }
 const changed = record(counts)
+const deleted: Shape = {
+  ...changed,
+  adviceFor: (output) =>
+    typeof output === 'boolean' ? "To check whether a delete found its key, use objects['conditional-kv']" : undefined,
+}
 const valueRead = record({ value: optional(itemOrNull), ...counts })
 const withoutFound = record({ swapped: optional(flag), ...counts })
 const refused = record({ swapped: flag, found: optional(itemOrNull), ...counts })
@@ -40,7 +45,11 @@ const all: Readonly<Record<KvInput['f'], Signature<KvInput, KvOutput>>> = {
   },
   write: change({ value: itemOrNull }),
   append: change({ value: item }),
-  delete: { ...change({}), outputOf: (result) => (result !== true && isAcknowledgement(result) ? {} : result) },
+  delete: {
+    input: inputWith(),
+    output: () => deleted,
+    outputOf: (result) => (result !== true && isAcknowledgement(result) ? {} : result),
+  },
   cas: {
     input: inputWith({ value: tuple(itemOrNull, itemOrNull) }),
     output(input, output) {
@@ -122,6 +131,7 @@ function change(fields: Readonly<Record<string, Shape>>): Signature<KvInput, KvO
   return {
     input: inputWith(fields),
     output: () => changed,
-    outputOf: (result) => (isAcknowledgement(result) ? {} : result),
+    // Some stores return the value that they wrote.
+    outputOf: (result, input) => (isAcknowledgement(result) || result === fieldOf(input, 'value') ? {} : result),
   }
 }

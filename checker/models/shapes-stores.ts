@@ -15,6 +15,7 @@ import {
   type Shape,
   type Signature,
   type Signatures,
+  shape,
   text,
   tuple,
   whole,
@@ -26,6 +27,8 @@ const call = { kind: text, f: text, node: optional(text) }
 const start = or(whole, null)
 const [position, positionOfDelete] = [or(whole, 'failed'), or(whole, null, 'failed')]
 const pairs = listOf(tuple(whole, itemOrNull))
+const batches = or(listOf(record({ key: name, from: start, removedBefore: optional(whole), pairs })), 'failed')
+const otherBatches = shape('one batch for each key, whose `from` is the position that the poll asked for', () => false)
 
 const write: Signature<Write> = {
   input: record({ ...call, key: name, value: itemOrNull }),
@@ -37,14 +40,13 @@ const write: Signature<Write> = {
 const poll: Signature<Poll> = {
   input: record({ ...call, from: listOf(tuple(name, start)), hasSeveralKeys: flag }),
   output({ from }, output) {
-    // A batch repeats the position that its poll asked for.
-    const batchAt = (_index: number, batch: unknown) => {
-      const [, asked = null] = from.find(([key]) => key === fieldOf(batch, 'key')) ?? []
-      return record({ key: name, from: oneOf(asked), removedBefore: optional(whole), pairs })
+    const given: readonly unknown[] = Array.isArray(output) ? output : []
+    const fits = (batch: unknown, place: number) => {
+      const key = fieldOf(batch, 'key')
+      const asked = from.find((each) => each[0] === key)?.[1] ?? null
+      return fieldOf(batch, 'from') === asked && given.findIndex((each) => fieldOf(each, 'key') === key) === place
     }
-    const keys = Array.isArray(output) ? output.map((batch) => fieldOf(batch, 'key')) : []
-    const batches = listOf(batchAt, new Set(keys).size)
-    return or({ ...batches, expected: 'a list with one batch for each key' }, 'failed')
+    return given.every(fits) ? batches : otherBatches
   },
   isBlind: (output) => output === undefined,
   outputOf: (result) => result ?? [],
