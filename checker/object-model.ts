@@ -23,6 +23,8 @@ export interface Codec<I, O> {
   input(op: RecordedOp): I
   /** Converts the output of an operation with an answer. An empty answer is `null`. */
   output(input: I, output: Json): O
+  /** The fields of a recorded output that `decoded` lacks. By default, all of them if `decoded` is `null`. */
+  unchecked?(input: I, decoded: O, output: Json): readonly string[]
   /** The output of operations that failed, for a model that needs them. By default they are left out. */
   readonly failed?: O
 }

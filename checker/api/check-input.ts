@@ -5,6 +5,7 @@ import { eventFor, modelsKnowing } from '../formats/events/functions.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { expandDrains } from '../formats/events/order.ts'
 import { decodedOperations, HistoryError, matched, pairs } from '../formats/events/pairs.ts'
+import { Unchecked } from '../formats/events/unchecked.ts'
 import { asInstants, lacksInvocations, noInvocations, withInvocations } from '../formats/recorded/transactions.ts'
 import { isFields, type Json } from '../json.ts'
 import type { Model } from '../model.ts'
@@ -17,6 +18,7 @@ import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult } from '../result.ts'
 import { rules } from '../transactions/spec/levels.ts'
 import { UnknownModel } from './option-error.ts'
+import { addDroppedFields, withOpenRefusals } from './unchecked-outputs.ts'
 
 export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
   readonly name: string
@@ -28,6 +30,8 @@ export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
     partition: PartitionResult<Op>,
     at: (time: number) => string,
   ): CoreExplanation<Op> | undefined
+  /** Adds the parts of the recorded outputs that the model does not check. */
+  addUnchecked?(unchecked: Unchecked): void
   /** What else is worth knowing about a valid history. */
   remark?(partitions?: readonly PartitionResult<Op>[]): string | undefined
   /** Finds an anomaly with a name among these operations of the partition, if the model has such names. */
@@ -62,6 +66,7 @@ export function kvCheckInput(
     name,
     model,
     operations,
+    addUnchecked: (unchecked: Unchecked) => addDroppedFields(events, operations, unchecked),
     explain: explained,
     anomaly(among: typeof operations, partition: PartitionResult<(typeof operations)[number]>) {
       const found = explained(among, partition)
@@ -98,13 +103,28 @@ export function objectCheckInput(
   const isUntimed = lacksInvocations(given)
   if (isUntimed) refuseRealTime(name, isolation)
   const paired = isUntimed ? (name === 'transactions' ? withInvocations : asInstants)(given) : given
-  const events = expandDrains(paired.map((each) => eventFor(strict.functions, each)))
+  const unread = new Unchecked()
+  const named = paired.map((each) => eventFor(strict.functions, each))
+  const events = expandDrains(withOpenRefusals(named, unread))
   const failed = () => failedIn(events, strict.codec)
   const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict.withRules?.(logRules) ?? strict
   refuseOtherFunctions(name, model.functions, events)
+  /** That of the operation whose output is decoded next. */
+  let invocation: RecordedOp | undefined
   const ofProcesses = decodedOperations(events, {
-    input: (op) => model.codec.input(op),
-    output: (input, output) => model.codec.output(input, readValue(output)),
+    input(op) {
+      invocation = op
+      return model.codec.input(op)
+    },
+    output(input, given) {
+      const output = readValue(given)
+      const decoded = model.codec.output(input, output)
+      const { f = '', value } = invocation ?? {}
+      if (decoded === null) unread.addResponse(output, f, value)
+      else if (model.codec.unchecked)
+        for (const field of model.codec.unchecked(input, decoded, output)) unread.add(field, f)
+      return decoded
+    },
     failed: model.codec.failed,
   })
   // In a run, which names nodes, each process has a new connection. For transactions, that is a new session.
@@ -120,6 +140,7 @@ export function objectCheckInput(
     name,
     model,
     operations,
+    addUnchecked: (unchecked) => unchecked.addAll(unread),
     explain: (core, partition, at) => explained(core, partition.operations, at),
     ...(model.contradiction && {
       anomaly(among, partition, at) {

@@ -4,6 +4,7 @@ import { type CheckOptions, unattempted } from '../check/check.ts'
 import { batchesOf, eventsOf, opsPerBatch } from '../formats/events/batches.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { type Matched, matched } from '../formats/events/pairs.ts'
+import { Unchecked } from '../formats/events/unchecked.ts'
 import { lacksInvocations } from '../formats/recorded/transactions.ts'
 import { isModelName, traitsOf } from '../models/index.ts'
 import type { IsolationLevel, LogRules } from '../object-model.ts'
@@ -131,6 +132,7 @@ function checkBatches(
   const kept: (readonly PartitionResult<AnyOperation>[])[] = []
   const undecided: PartitionResult<AnyOperation>[] = []
   const spent = { explored: 0, partitionCount: 0, checkMs: 0, notes: [] as readonly string[] }
+  const unchecked = new Unchecked()
   for (let batch = first; ; ) {
     const input = batch()
     const startMs = performance.now()
@@ -151,10 +153,12 @@ function checkBatches(
     undecided.push(
       ...partitions.filter(({ verdict }) => verdict === 'unknown').slice(0, maxUndecided - undecided.length),
     )
+    input.addUnchecked?.(unchecked)
     const next = rest.shift()
     if (next === undefined)
       return {
         ...spent,
+        notes: [...spent.notes, ...unchecked.notes()],
         verdict: undecided.length > 0 ? 'unknown' : 'valid',
         input,
         undecided,

@@ -26,6 +26,7 @@ import {
   type WatchEvent,
 } from './requests.ts'
 import { emptyStore, step, unknownStore } from './store.ts'
+import { uncheckedFields } from './unchecked.ts'
 import { faultOf } from './watches.ts'
 
 export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
@@ -66,6 +67,7 @@ export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
       if (answer === undefined) throw new UnreadableOp('its type is ok, but its output is an Error')
       return answer
     },
+    unchecked: uncheckedFields,
   },
 }
 

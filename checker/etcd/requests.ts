@@ -143,7 +143,7 @@ export function requestOf(input: Json): EtcdRequest {
       const known = ['Key', 'Revision', 'WithPrefix', 'WithProgressNotify', 'WithPrevKV', 'Reached']
       const watch = fieldsOf(fields.Watch, 'a watch', known)
       const [start, reached] = [numberAt(watch, 'Revision'), numberAt(watch, 'Reached')]
-      return { type, key: textAt(watch, 'Key'), isPrefix: watch.WithPrefix === true, start, reached }
+      return { type, key: textAt(watch, 'Key'), isPrefix: flagAt(watch, 'WithPrefix'), start, reached }
     }
     default:
       throw new UnreadableOp(
@@ -158,7 +158,7 @@ function rangeOf(value: Json | undefined, more: readonly string[]): { range: Key
     start: textAt(fields, 'Start'),
     end: textAt(fields, 'End'),
     limit: numberAt(fields, 'Limit'),
-    keysOnly: fields.KeysOnly === true,
+    keysOnly: flagAt(fields, 'KeysOnly'),
   }
   return { range, revision: numberAt(fields, 'Revision') }
 }
@@ -216,7 +216,7 @@ export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undef
   if (textAt(fields, 'Error') !== '') return undefined
   const clientError = textAt(fields, 'ClientError')
   if (clientError !== '') return { revision: undefined, refusal: refusalOf(clientError) }
-  if (fields.Persisted === true) {
+  if (flagAt(fields, 'Persisted')) {
     const revision = numberAt(fields, 'PersistedRevision')
     return revision === 0 ? undefined : { revision }
   }
@@ -224,11 +224,11 @@ export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undef
   if (recorded === 0) throw new UnreadableOp('a response has neither a Revision nor an Error')
   // -1 marks an answer that may be stale.
   const revision = recorded < 0 ? undefined : recorded
-  if (fields.PartialResponse === true) return { revision }
+  if (flagAt(fields, 'PartialResponse')) return { revision }
   if (request.type === 'range') return { revision, found: foundOf(fieldsOf(fields.Range, 'a Range', ['KVs', 'Count'])) }
   if (request.type !== 'txn') return { revision }
   const txn = fieldsOf(fields.Txn, 'the response of a txn', ['Failure', 'Results'])
-  const failed = txn.Failure === true
+  const failed = flagAt(txn, 'Failure')
   const results = listAt(txn, 'Results').map((result) => {
     const each = fieldsOf(result, 'a result', ['KVs', 'Count', 'Deleted'])
     return { ...foundOf(each), deleted: numberAt(each, 'Deleted') }
@@ -243,7 +243,7 @@ export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undef
 /** A response with an `Error` ends its watch, and has no events. */
 function batchOf(output: Json): Batch {
   const fields = fieldsOf(output, 'the response of a watch', ['Events', 'IsProgressNotify', 'Revision', 'Error'])
-  const progress = fields.IsProgressNotify === true ? numberAt(fields, 'Revision') : undefined
+  const progress = flagAt(fields, 'IsProgressNotify') ? numberAt(fields, 'Revision') : undefined
   return { events: listAt(fields, 'Events').map(eventOf), progress }
 }
 
@@ -258,7 +258,7 @@ function eventOf(value: Json): WatchEvent {
     key,
     value: type === 'put-operation' ? recordedValue(fields.Value) : undefined,
     revision: numberAt(fields, 'Revision'),
-    isCreate: typeof fields.IsCreate === 'boolean' ? fields.IsCreate : undefined,
+    isCreate: (fields.IsCreate ?? null) === null ? undefined : flagAt(fields, 'IsCreate'),
     previous: previous === noFields ? undefined : keyValueOf(key, previous),
   }
 }
@@ -334,6 +334,11 @@ function textAt(fields: Fields, name: string): string {
 function numberAt(fields: Fields, name: string): number {
   const value = fields[name] ?? 0
   return typeof value === 'number' ? value : wrong(name, 'a number', value)
+}
+
+function flagAt(fields: Fields, name: string): boolean {
+  const value = fields[name] ?? false
+  return typeof value === 'boolean' ? value : wrong(name, 'true or false', value)
 }
 
 function listAt(fields: Fields, name: string): readonly Json[] {

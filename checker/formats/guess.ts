@@ -1,5 +1,6 @@
 /** Guesses the format of a history from the beginning of its text, and reads it. */
 
+import { plural } from '../plural.ts'
 import { readEtcdOperations } from './etcd-report.ts'
 import type { History, ReadOptions } from './events/history.ts'
 import { readJsonl } from './events/jsonl.ts'
@@ -8,7 +9,7 @@ import { readPlainOperations } from './plain-operations.ts'
 import { isTable } from './recorded/csv.ts'
 import { readRecorded } from './recorded/recorded.ts'
 import { hasLoggedEvent } from './recorded/records.ts'
-import { startOf, type Text, wholeOf } from './text/text.ts'
+import { FormatError, piecesIn, startOf, type Text, wholeOf } from './text/text.ts'
 
 type Reader = (text: Text, options?: ReadOptions) => History
 
@@ -36,7 +37,9 @@ const sampleSize = 10_000
 
 /** Guesses the format from the beginning of a text. Returns `undefined` if it looks like no known format. */
 export function guessFormat(text: Text, options: ReadOptions = {}): FormatName | undefined {
-  const start = startOf(text, sampleSize).replace(/^(?:\s|,|\ufeff|;[^\n]*(?:\n|$))+/, '')
+  const start = startOf(text, sampleSize)
+    .replace(remark, '')
+    .replace(/^(?:\s|,|\ufeff|;[^\n]*(?:\n|$))+/, '')
   if (/^\{\s*"faultline-history"/.test(start)) return 'faultline'
   if (/^INFO\s+jepsen\.util\s+-\s/m.test(start)) return 'etcd-log'
   if (/^(?:\[\s*)?\{\s*"/.test(start)) return guessJson(start)
@@ -61,8 +64,33 @@ export function readHistory(text: Text, given?: FormatName, options: ReadOptions
   if (format === undefined) {
     throw new TypeError(`the format of the history is unknown; it should be one of ${Object.keys(formats).join(', ')}`)
   }
-  const history = formats[format](text, options)
+  const history = withoutRemarks(text, format, (plain) => formats[format](plain, options))
   return options.failedCasObserves === true ? observed(history) : history
+}
+
+/** A comment line, or a fence of Markdown. In EDN, `#` also begins tags and sets. */
+const remark = /^[ \t\ufeff]*(?:\/\/|```|~~~|#(?![\w./-]+\s*[{[("]|[{_]|#(?:-?Inf|NaN))).*/gm
+
+/** Reads a text. If that fails, reads it again without its comment lines, so that other texts need no extra pass. */
+function withoutRemarks(text: Text, format: FormatName, read: (text: Text) => History): History {
+  try {
+    return read(text)
+  } catch (error) {
+    // The checksums of faultline's own format forbid all edits.
+    if (!(error instanceof FormatError) || format === 'faultline') throw error
+    let count = 0
+    for (const piece of piecesIn(text)) count += piece.match(remark)?.length ?? 0
+    if (count === 0) throw error
+    const history = read({
+      *[Symbol.iterator]() {
+        for (const piece of piecesIn(text)) yield piece.replace(remark, '')
+      },
+    })
+    return {
+      ...history,
+      notes: [`${plural(count, 'line')} with a comment or a Markdown fence left out`, ...history.notes],
+    }
+  }
 }
 
 function observed(history: History): History {

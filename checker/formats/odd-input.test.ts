@@ -167,3 +167,37 @@ test('operations in any order become a consistent history, even if a client ends
     { numRuns: 500 },
   )
 })
+
+describe('comments and Markdown fences', () => {
+  const [call, end] = ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, f: 'write', value: 1 }))
+  const note = (lines: string) => [`${lines} with a comment or a Markdown fence left out`]
+
+  test.each([
+    ['JSON Lines', `# run 7\n${call}\n  // {"process":1}\r\n${end}\n`],
+    ['a fence around JSON', `\`\`\`jsonl\n${call}\n${end}\n\`\`\``],
+    ['a fence around EDN', '```edn\n#jepsen.Op{:process 0 :type :invoke :f :write :value 1}\n[0 :ok :write 1]\n```\n'],
+    ['a table', 'op,value,start,end\n# first\nwrite,1,1,2\n# last'],
+  ])('in %s are counted, and all events are read', (_, text) => {
+    expect(readHistory(text)).toMatchObject({ events: [{ type: 'invoke' }, { type: 'ok' }], notes: note('2 lines') })
+  })
+
+  test('do not move the line of an error', () => {
+    expect(() => readHistory(`# run 7\n${call}\n${end?.slice(0, -3)}`)).toThrow('line 3')
+  })
+})
+
+test('a second list beside the operations is reported', () => {
+  const text = JSON.stringify({
+    ops: [{ op: 'write', value: 1, start: 1, end: 2 }],
+    timeouts: [{ op: 'write' }],
+    seed: 1,
+  })
+  expect(readHistory(text).notes).toEqual(['beside the list of operations, "timeouts" was left out'])
+})
+
+test('an exception makes an operation indeterminate, also where other operations have an error', () => {
+  const text = [{ error: 'reset' }, { exception: 'timeout' }].map((more) =>
+    JSON.stringify({ op: 'write', value: 1, start: 1, end: 2, ...more }),
+  )
+  expect(readHistory(text.join('\n')).events.map(({ type }) => type)).toEqual(['invoke', 'invoke'])
+})

@@ -91,6 +91,12 @@ export const versionedKv: ObjectModel<VersionedState, VersionedInput, VersionedO
         ? { f, value, version }
         : throwUnexpected('{"value": text, "version": n}', f, output)
     },
+    unchecked: ({ f }, _decoded, output) =>
+      Object.entries(fieldsOf(output)).flatMap(([name, value]) =>
+        !value || value === 'OK' || (f === 'put' ? name === 'error' : name === 'value' || name === 'version')
+          ? []
+          : name,
+      ),
   },
 }
 

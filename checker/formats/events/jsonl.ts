@@ -8,6 +8,7 @@ import { isModelName, isObjectName } from '../../models/index.ts'
 import { FormatError, type Text } from '../text/text.ts'
 import { ValueReader } from '../text/value-reader.ts'
 import type { Header, History, HistoryEvent, ReadOptions } from './history.ts'
+import { Unchecked } from './unchecked.ts'
 
 /** Return one line, including the line break. */
 export const encodeHeader: (header: Header) => string = encodeLine
@@ -98,8 +99,14 @@ export function readJsonl(text: Text, { otherModels = [] }: ReadOptions = {}): H
       'if this is a run of faultline, type npx faultline check, which knows the guarantees of its workloads'
     throw new FormatError(`no model is called ${JSON.stringify(model)}; ${advice}`, 1, 1)
   }
-  return { events, model, initial: header.initial ?? null, notes, header }
+  const unchecked = new Unchecked()
+  for (const event of events) {
+    if (event.type === 'ok') for (const name in event) if (!eventFields.has(name)) unchecked.add(name, event.f)
+  }
+  return { events, model, initial: header.initial ?? null, notes: [...notes, ...unchecked.notes()], header }
 }
+
+const eventFields = new Set('index timeUs process type f key value output error client node sum'.split(' '))
 
 /**
  * A line without its checksum, and the checksum. Some programs convert all line breaks to CRLF. Without the flag `s`, the

@@ -33,7 +33,7 @@ export function assumptionsOf(
   events: readonly HistoryEvent[],
   { addsReturnSums }: ReadOptions,
 ): readonly string[] {
-  if (model === 'bank') return [anyBalances, ...aboutAccounts(events), ...aboutTransfers(events)]
+  if (model === 'bank') return [anyBalances, ...aboutAccounts(events)]
   const hasNil = () => events.some(({ type, output }) => type === 'ok' && isFields(output) && output.value === null)
   if (model === 'set' || model === 'list')
     return hasNil() ? [`a read of nil counts as a read of the empty ${model}`] : []
@@ -48,11 +48,6 @@ export function assumptionsOf(
 const anyBalances =
   'any initial balances are accepted; --model bank checks that reads are linearizable, --model bank-total only that ' +
   'all have the same total'
-
-function aboutTransfers(events: readonly HistoryEvent[]): readonly string[] {
-  const hasBalances = events.some(({ f, output }) => f === 'transfer' && isFields(output) && !transferIn(output))
-  return hasBalances ? ['only the balances of reads are checked, not those in the responses of transfers'] : []
-}
 
 function aboutAccounts(events: readonly HistoryEvent[]): readonly string[] {
   const reads = events.flatMap(({ f, output }) => (f === 'read' && isFields(output) ? [output.value ?? null] : []))

@@ -54,11 +54,15 @@ export function readTable(given: Text, options: ReadOptions): Records {
   const records = all.filter((record) => !isNemesis(record))
   const title = start.slice(0, header.at).replace(/^sep=.\n/, '')
   const notes = [
-    ...(/[\p{L}\d]/u.test(title) ? ['the lines above the header were left out'] : []),
+    ...(/[\p{L}\d]/u.test(title)
+      ? [`the lines above the header were left out (${title.trimEnd().split('\n').length})`]
+      : []),
     ...(records.length < all.length ? [`${plural(all.length - records.length, 'event')} of the nemesis left out`] : []),
   ]
   const written = new Map([...names].map(([name, { written }]) => [name, written]))
-  return { records, names: written, ids: idsIn(header, rows, options), notes, fail }
+  const hasValue = (column: number) => rows.some(({ cells }) => !isNoValue(cells[column]?.trim() ?? ''))
+  const skipped = new Set(header.cells.filter((name, column) => isSkipped(nameOf(name), options) && hasValue(column)))
+  return { records, names: written, ids: idsIn(header, rows, options), skipped, notes, fail }
 }
 
 function idsIn(header: Header, rows: readonly Row[], options: ReadOptions): Records['ids'] {

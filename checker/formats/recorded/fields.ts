@@ -1,8 +1,9 @@
 /** Reads the fields of records by their roles: functions, processes, times and the facts about a response. */
 import type { Json } from '../../json.ts'
 import { remembered, storeFunction } from '../events/functions.ts'
+import { Unchecked } from '../events/unchecked.ts'
 import { Unreadable } from '../text/value-reader.ts'
-import type { Answer } from './answers.ts'
+import { type Answer, isError } from './answers.ts'
 import type { RawRecord, Records } from './records.ts'
 import {
   type AnswerRole,
@@ -21,16 +22,20 @@ export class Fields {
   readonly fail: Records['fail']
   readonly process: (record: RawRecord) => number
   readonly notes: string[] = []
+  readonly unchecked: Unchecked
+  readonly #errors: readonly string[]
   readonly #roles: Roles
   readonly #units: Units
   readonly #storeFunction = remembered(storeFunction)
   readonly #answerRoles: readonly AnswerRole[]
 
-  constructor({ records, fail }: Records, { roles, units }: FoundRoles) {
+  constructor({ records, names, fail }: Records, { roles, units, errors }: FoundRoles) {
     this.records = records
     this.fail = fail
     this.#roles = roles
     this.#units = units
+    this.unchecked = new Unchecked(new Map(Array.from(roles, ([role, name]) => [role, names.get(name) ?? name])))
+    this.#errors = errors
     this.#answerRoles = answerRoles.filter((role) => roles.has(role))
     this.process = this.#processes()
   }
@@ -41,7 +46,8 @@ export class Fields {
 
   /** Returns `undefined` if the record does not have the field. Fails if the value cannot be represented. */
   value(record: RawRecord, role: Role): Json | undefined {
-    const name = this.#roles.get(role)
+    const other = role === 'error' ? this.#errors.find((each) => isError(String(record.fields[each] ?? ''))) : undefined
+    const name = other ?? this.#roles.get(role)
     const value = name === undefined ? undefined : record.fields[name]
     if (!(value instanceof Unreadable)) return value
     // Transactions only compare their values, so 64-bit ids can be strings. They may be inside `[key value]`.

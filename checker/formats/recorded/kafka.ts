@@ -48,7 +48,11 @@ export function kafkaRecords(read: Records): Records {
   const rebalanced = records.find(({ fields }) => Array.isArray(fields[rebalances]) && fields[rebalances].length > 0)
   if (rebalanced !== undefined) read.fail(noGroups, rebalanced.at)
   const names = new Map([...read.names].filter(([name]) => ![...harmless, seeks, rebalances].includes(name)))
-  return { ...read, records, names }
+  const { length } = read.records.filter(
+    ({ fields: { f, type } }) => /^:?debug/.test(String(f)) && /invoke/.test(String(type)),
+  )
+  const notes = length === 0 ? read.notes : [...read.notes, `${plural(length, 'debugging operation')} left out`]
+  return { ...read, records, names, notes }
 }
 
 /** The places in the text of the assignments that rewind their consumer. */

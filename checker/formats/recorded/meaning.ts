@@ -18,11 +18,13 @@ import {
 } from '../events/functions.ts'
 import type { History, ReadOptions } from '../events/history.ts'
 import type { Draft } from '../events/order.ts'
+import type { Unchecked } from '../events/unchecked.ts'
 import { endingOf, endOf, isOpaque, isRepeated, type Op } from './answers.ts'
 import { isOfLog, isPoll, positionIn } from './logs.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
 import { lacksInvocations, noInvocations, refuseJoinedLists, withAnyValues, withWrites } from './transactions.ts'
+import { addUnchecked } from './unchecked-fields.ts'
 
 type Fail = (message: string, at: number) => never
 
@@ -30,7 +32,7 @@ type Fail = (message: string, at: number) => never
 export function meaningOf(
   given: readonly Op[],
   options: ReadOptions,
-  context: Omit<RepeatsContext, 'addsReturnSums'>,
+  context: Omit<RepeatsContext, 'addsReturnSums'> & { readonly unchecked: Unchecked },
 ): Pick<History, 'model' | 'initial'> & { readonly events: readonly Draft[] } {
   const { notes, fail } = context
   const ops = withWrites(
@@ -95,7 +97,10 @@ export function meaningOf(
     const isArgument = !arguments_.has(process) || isRepeated(value, arguments_.get(process))
     if (isStore && f !== 'read' && value !== null && isArgument) event.value = value
     if (isCompletionsOnly && f !== 'read' && value !== null) event.value = value
-    if (type === 'ok') complete(event, op)
+    if (type !== 'ok') return event
+    complete(event, op)
+    const completion = { op, event, argument: arguments_.get(process), isTakenApart: isStore && isStoreFunction(f) }
+    addUnchecked(completion, context.unchecked, options)
     return event
   })
   return { model, events, initial: isStore ? initialOf(events) : null }

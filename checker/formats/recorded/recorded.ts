@@ -11,6 +11,7 @@ import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainName
 import type { History, ReadOptions } from '../events/history.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrder, ofLog, type Timed } from '../events/order.ts'
+import { saysNothing } from '../events/unchecked.ts'
 import { FormatError, type Text } from '../text/text.ts'
 import type { Op } from './answers.ts'
 import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
@@ -25,6 +26,7 @@ import { type Notation, type RawRecord, type Records, readRecords, twoTests } fr
 import { eventTypeIn, isId, isSkipped, outcomeIn, rolesOf } from './roles.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './split-transactions.ts'
 import { hasParts } from './transactions.ts'
+import { addAllAnswers, mayBeResponse } from './unchecked-fields.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
 import { isFinalMark, workloadHistory, workloadRecords } from './workloads.ts'
 
@@ -43,18 +45,20 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 
 /** `whole` reads the same records with all their fields, if the events need these. */
 function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOptions, whole?: () => Records): History {
-  const { ops, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(text, notation, options)
-  const ofWorkload = workloadHistory(ops, options, { finals, isLog, notes, fail })
-  if (ofWorkload !== undefined) return ofWorkload
+  const { ops, unchecked, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(text, notation, options)
+  const ofWorkload = workloadHistory(ops, options, { unchecked, finals, isLog, notes, fail })
+  if (ofWorkload !== undefined) return { ...ofWorkload, notes: [...notes, ...unchecked.notes()] }
   if (kafka !== undefined) {
     if (!isLog)
       fail('a history of Kafka should consist of events with a :type, as Jepsen records them', ops[0]?.at ?? 0)
     const { events, times } = kafkaEvents(ops, { ...kafka, notes, fail })
+    addAllAnswers(ops, unchecked)
+    notes.push(...unchecked.notes())
     return { model: 'log', initial: null, events: ofLog(events, times, notes), notes }
   }
   const times = ops.map(({ time }) => time)
-  const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
-  if (whole !== undefined) notes.push(...addRecordedFields(drafts, ops, whole, options))
+  const { events: drafts, ...facts } = meaningOf(ops, options, { unchecked, isLog, notes, fail })
+  notes.push(...(whole === undefined ? unchecked.notes() : addRecordedFields(drafts, ops, whole, options)))
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
   if (ops[0]?.client !== undefined) {
     for (const [place, event] of drafts.entries()) event.client = ops[place]?.client ?? event.process
@@ -93,7 +97,8 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
     ...fields.notes,
     ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog }),
   ]
-  return { ops, isLog, isFirstExample, kafka, finals: all.finals, notes, fail: read.fail }
+  for (const name of read.skipped) if (mayBeResponse(name, options)) fields.unchecked.add(name.trim())
+  return { ops, unchecked: fields.unchecked, isLog, isFirstExample, kafka, finals: all.finals, notes, fail: read.fail }
 }
 
 /**
@@ -145,6 +150,7 @@ function eventsIn(fields: Fields, ids: Records['ids']): readonly Op[] {
     const answer = fields.answer(record)
     const given = type === 'invoke' ? argumentOf(fields, record, f) : (fields.value(record, 'answer') ?? value)
     if (type === 'invoke') arguments_.set(process, given)
+    if (type === 'ok') addRivals(fields, record, f, [given, arguments_.get(process)])
     const op: Op = {
       at: record.at,
       index,
@@ -164,6 +170,19 @@ function eventsIn(fields: Fields, ids: Records['ids']): readonly Op[] {
     return { ...op, ...(client !== undefined && { client }), ...(isValueApart && { isValueApart }) }
   })
 }
+
+/** Reports the further values of a completion that are neither its response nor its argument, nor a part of these. */
+function addRivals(fields: Fields, record: RawRecord, f: string, used: readonly (Json | undefined)[]): void {
+  for (const role of rivalRoles) {
+    const value = fields.value(record, role)
+    // Programs in Go also write the fields that they do not use, as 0.
+    if (value === used[0] || value === 0 || saysNothing(value)) continue
+    const parts = [...used, ...used.flatMap((each) => (isFields(each) ? Object.values(each) : (each ?? [])))]
+    if (!parts.some((each) => saysNothing(value, each))) fields.unchecked.addRole(role, f)
+  }
+}
+
+const rivalRoles = ['value', 'from', 'to'] as const
 
 function typeOfFailed({ fields }: RawRecord, f: string, value: Json | undefined): Op['type'] {
   // A drain that failed after some items has removed them.
@@ -228,6 +247,7 @@ function operationsIn(fields: Fields): readonly Op[] {
       const texts = [argument, seen].map((each) => JSON.stringify(each))
       fail(`a read has the value ${texts[0]} and the response ${texts[1]}; remove the one that it did not return`, at)
     }
+    if (type === 'ok' && (hasNoArgument || f === 'get')) addRivals(fields, record, f, [seen])
     const value = (type === 'ok' ? orPosition(seen, { fields, record, f, argument }) : seen) ?? null
     return [invocation, { ...invocation, type, time: end, value, answer, error: fields.error(record) }]
   })
@@ -274,10 +294,18 @@ function argumentOf(fields: Fields, record: RawRecord, f: string): Json | undefi
 /** The answer in the labs of MIT 6.5840; `undefined` if the operation may or may not have taken effect. */
 function versionedAnswer(fields: Fields, record: RawRecord, f: string): Json | undefined {
   const given = fields.value(record, 'answer')
-  if (!isFields(given)) return undefined
-  const { value = '', version = 0, err = 'OK' } = withPlainNames(given)
-  if (f === 'get') return err === 'OK' || err === 'ErrNoKey' ? { value, version } : undefined
-  return ['OK', 'ErrVersion', 'ErrNoKey', 'ErrMaybe'].includes(String(err)) ? { error: err } : undefined
+  if (!isFields(given)) return void (isNothing(given) || fields.unchecked.add(undefined, f))
+  const { value = '', version = 0, err = 'OK', ...others } = withPlainNames(given)
+  fields.unchecked.addResponse(others, f, undefined)
+  const errors = f === 'get' ? ['OK', 'ErrNoKey'] : ['OK', 'ErrVersion', 'ErrNoKey', 'ErrMaybe']
+  if (!errors.includes(String(err))) return void fields.unchecked.add('err', f)
+  if (f === 'get') {
+    if (err === 'ErrNoKey' && version !== 0) fields.unchecked.add('err', f)
+    return { value, version }
+  }
+  if (value !== '') fields.unchecked.add('value', f)
+  if (version !== 0) fields.unchecked.add('version', f)
+  return { error: err }
 }
 
 /** Joins the events of each operation again, which follow each other. */

@@ -28,6 +28,8 @@ export interface Records {
   readonly names: ReadonlyMap<string, string>
   /** The text of each field for which `isId` holds, by its name as written and the offset of its record. */
   readonly ids: ReadonlyMap<string, ReadonlyMap<number, string>>
+  /** The names, as written, of the skipped fields that have a value. */
+  readonly skipped: ReadonlySet<string>
   readonly notes: readonly string[]
   readonly fail: (message: string, at: number) => never
 }
@@ -50,7 +52,8 @@ export function readRecords(text: Text, notation: Notation, skipping: Skipping):
   const left = all.place - all.records.length
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
   // `fail` is needed for longer than the records, so it must not refer to them.
-  return { records: all.records, names: all.names, ids: all.ids, notes: all.notes, fail: reader.fail.bind(reader) }
+  const { records, names, ids, skipped, notes } = all
+  return { records, names, ids, skipped, notes, fail: reader.fail.bind(reader) }
 }
 
 export const twoTests = 'this log holds two tests or more, and the second begins here; check each test in its own file'
@@ -91,6 +94,7 @@ class RecordReader {
   readonly records: RawRecord[] = []
   readonly names = new Map<string, string>()
   readonly ids = new Map<string, Map<number, string>>()
+  readonly skipped = new Set<string>()
   readonly notes: string[] = []
   /** The position of the next record, counting those of the nemesis. */
   place = 0
@@ -140,9 +144,17 @@ class RecordReader {
         if (before > 0 || !this.#readWrapped(name)) this.#readField(fields, name)
       }
       // The object was only the wrapper of a list of records.
-      if (this.place > before) return
+      if (this.place > before) return this.#noteOthers(fields)
     } else reader.fail(noRecord, at)
     this.#add({ at, place: this.place, fields })
+  }
+
+  /** A further list beside the operations may have more of them, and an initial value changes their meaning. */
+  #noteOthers(fields: MutableFields): void {
+    const hasRecords = (value: unknown) => Array.isArray(value) && value.some((each) => typeof each === 'object')
+    const names = Object.keys(fields).filter((name) => hasRecords(fields[name]) || name.startsWith('init'))
+    const written = names.map((name) => JSON.stringify(this.names.get(name)))
+    if (names.length > 0) this.notes.push(`beside the list of operations, ${written.join(', ')} was left out`)
   }
 
   #add(record: RawRecord): void {
@@ -180,7 +192,9 @@ class RecordReader {
     const known = this.#plainName(name)
     if (known === null) {
       const text = reader.ignore()
-      if (!/^(?:nil|null|"")$/.test(text)) this.ids.get(name)?.set(this.#at, text)
+      if (/^(?:nil|null|"")$/.test(text)) return
+      this.skipped.add(name)
+      this.ids.get(name)?.set(this.#at, text)
       return
     }
     if (reader.peek() === '{' && requests.test(known) && !this.#skipping.keepsRequests)
@@ -243,7 +257,10 @@ class RecordReader {
       this.#add({ at, place: this.place, fields })
     }
     if (others > 0 && this.place === 0) reader.fail('no line is an event', 0)
-    if (others > 0) this.notes.push(`${others} lines that are not events were left out`)
+    if (others > 0)
+      this.notes.push(
+        others === 1 ? '1 line that is not an event was left out' : `${others} lines that are not events were left out`,
+      )
   }
 }
 

@@ -202,6 +202,8 @@ export interface FoundRoles {
   readonly units: Units
   /** The plain names of the fields that have no role and are not ignored. */
   readonly unknown: readonly string[]
+  /** The plain names of further fields with errors, such as an exception beside an error. */
+  readonly errors: readonly string[]
 }
 
 /** Finds the field for each role. */
@@ -210,6 +212,7 @@ export function rolesOf(read: Records, options: ReadOptions): FoundRoles {
   const free = new Set(names.keys())
   const found = new Map<Role, string>()
   const places = new Map<Role, number>()
+  const errors: string[] = []
   const take = (role: Role, name: string, unit = unitIn(role, names.get(name))) => {
     found.set(role, name)
     free.delete(name)
@@ -225,9 +228,10 @@ export function rolesOf(read: Records, options: ReadOptions): FoundRoles {
     const known = table[role].flatMap((each) => [...free].filter((name) => isKnownAs(role, each, name)))
     const fitting = known.filter((name) => fits(role, name, read, found))
     if (!found.has(role) && !isEnded && fitting[0] !== undefined) take(role, fitting[0])
+    if (role === 'error') errors.push(...fitting.filter((name) => free.has(name) && !isIgnored(name, options)))
     if (repeatable.includes(role)) for (const name of fitting) free.delete(name)
   }
-  return { roles: found, units: places, unknown: [...free].filter((name) => !isIgnored(name, options)) }
+  return { roles: found, units: places, errors, unknown: [...free].filter((name) => !isIgnored(name, options)) }
 }
 
 type NamedRole = readonly [role: Role, name: string, places?: number | undefined]

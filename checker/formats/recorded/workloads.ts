@@ -7,6 +7,7 @@ import { plural } from '../../plural.ts'
 import { plainName, withPlainNames } from '../events/functions.ts'
 import type { History, ReadOptions } from '../events/history.ts'
 import { type Draft, ofLog } from '../events/order.ts'
+import type { Unchecked } from '../events/unchecked.ts'
 import { Unreadable } from '../text/value-reader.ts'
 import type { Op } from './answers.ts'
 import type { Records } from './records.ts'
@@ -60,6 +61,7 @@ export function workloadRecords(all: Records, options: ReadOptions): WorkloadRec
 
 interface Context extends Pick<WorkloadRecords, 'finals' | 'fail'> {
   readonly isLog: boolean
+  readonly unchecked: Unchecked
   readonly notes: string[]
 }
 
@@ -81,6 +83,12 @@ export function workloadHistory(ops: readonly Op[], { workload }: ReadOptions, c
     notes.push(
       `reads are marked as final, so only convergence is checked; --model ${linearizable} checks linearizability`,
     )
+  const added = new Map<number, Json>()
+  for (const { type, f, process, value } of kept) {
+    if (type === 'invoke') added.set(process, value)
+    else if (type === 'ok' && (f === 'add' || f === 'broadcast'))
+      context.unchecked.addResponse(value, f, added.get(process))
+  }
   const times = kept.map(({ time }) => time)
   return { model, initial: null, events: ofLog(kept.map(eventOf), times, notes), notes }
 }

@@ -1,0 +1,120 @@
+/**
+ * Each fact of a response is checked, refused or reported. The histories of `law.fixture.ts` allow only one response in
+ * each place, so a changed one must not pass unless a note names it. No reader or model takes part in that argument.
+ */
+import { expect, test } from 'vitest'
+import { checkHistory, withSuccessRequired } from '../cli/check-history.ts'
+import { type Fields, isFields, type Json } from '../json.ts'
+import { HistoryError } from './events/pairs.ts'
+import { readHistory } from './guess.ts'
+import * as law from './law.fixture.ts'
+import { FormatError } from './text/text.ts'
+
+type Case = readonly [model: string, format: string, history: readonly law.Step[], write: law.Writer]
+
+const cases: readonly Case[] = [
+  ...Object.entries(law.histories).flatMap(([model, history]) =>
+    Object.entries(law.formatWriters).map(([format, write]): Case => [model, format, history, write]),
+  ),
+  ['versioned-kv', 'the labs', law.versioned, law.writeVersioned],
+  ['etcd', 'a report', law.etcd, law.writeEtcd],
+]
+
+const isQuick = ([model, format]: Case) => format === 'flat operations' && /cas-register|^queue/.test(model)
+const title = 'no change of a response of %s in %s passes in silence'
+test.each(cases.filter(isQuick))(title, holdsFor)
+test.for(cases.filter((each) => !isQuick(each)))(title, { tags: ['slow'] }, (each) => holdsFor(...each))
+
+test("Jepsen's bookkeeping needs no note", () => {
+  const op = (type: string) =>
+    `{:type ${type} :f :enqueue :value 1 :process 0 :time 5 :node "n1" :debug {:tries 2} :id 3}`
+  expect(resultOf(op(':invoke') + op(':ok'), 'queue')).toMatchObject({ verdict: 'valid', notes: [] })
+})
+
+test('a full queue is not blamed for an item that it refused', () => {
+  const text = '[0 :invoke :offer 1] [0 :ok :offer false] [0 :invoke :poll nil] [0 :ok :poll nil]'
+  expect(resultOf(text, 'queue')).toMatchObject({ verdict: 'valid', notes: ['not checked: the response of enqueue'] })
+  expect(resultOf(text.replace('false', 'true'), 'queue').verdict).toBe('illegal')
+})
+
+function holdsFor(...[model, format, history, write]: Case): void {
+  const original = resultOf(write(history, model), model)
+  expect(original.verdict).toBe('valid')
+  expect(original.notes.join()).not.toContain('not checked')
+  const changes = [...changedResponses(history, model), ...addedFields(history, format)]
+  const silent = changes.flatMap(({ changed, names, what }) => {
+    const { verdict, notes } = resultOf(write(changed, model), model)
+    const added = notes.filter((note) => !original.notes.includes(note)).join()
+    return verdict === 'valid' && !names.some((name) => added.toLowerCase().includes(name.toLowerCase())) ? [what] : []
+  })
+  expect(silent).toEqual([])
+}
+
+function resultOf(text: string, model: string): { readonly verdict: string; readonly notes: readonly string[] } {
+  try {
+    const history = readHistory(text)
+    return withSuccessRequired(checkHistory(history, { model, isBrief: true }), history, {})
+  } catch (error) {
+    // Any other error would not say where the history is wrong.
+    if (error instanceof FormatError || error instanceof HistoryError) return { verdict: String(error), notes: [] }
+    throw error
+  }
+}
+
+interface Change {
+  readonly what: string
+  readonly changed: readonly law.Step[]
+  /** A note must have one of these words. */
+  readonly names: readonly string[]
+}
+
+/** Changes one value or its type in one response. */
+function changedResponses(history: readonly law.Step[], model: string): readonly Change[] {
+  return history.flatMap((step, place) =>
+    variantsOf(step.output, model === 'etcd').flatMap(([path, output]) => {
+      // Tokens only have to increase.
+      const isFree = model === 'fenced-lock' && typeof output === 'number' && output > 12 && place > 0
+      if (isFree && typeof step.output === 'number') return []
+      const names = path.length > 0 ? path : [`of ${step.f}`, ...(isFields(output) ? Object.keys(output) : [])]
+      const what = `${step.f} at ${place} returns ${JSON.stringify(output)}`
+      return [{ what, names, changed: history.with(place, { ...step, output }) }]
+    }),
+  )
+}
+
+/** Each variant comes with the names of the fields that lead to its change. */
+function variantsOf(value: Json, isGo: boolean): readonly (readonly [path: readonly string[], variant: Json])[] {
+  const others = [97, 'other', [97], { other: 97 }, ...(typeof value === 'number' ? [value + 1] : [])]
+  // In the JSON of Go, false means the same as 0 and as a missing field.
+  const flipped = typeof value === 'boolean' ? [!value] : isGo ? [] : [false]
+  const own = [...others, ...flipped].map((each) => [[], each] as const)
+  if (typeof value !== 'object' || value === null) return own
+  const inner = isFields(value)
+    ? Object.entries(value).flatMap(([name, each]) =>
+        variantsOf(each, isGo).map(([path, variant]) => [[name, ...path], { ...value, [name]: variant }] as const),
+      )
+    : value.flatMap((each, at) =>
+        variantsOf(each, isGo).map(([path, variant]) => [path, value.with(at, variant)] as const),
+      )
+  return [...own, ...inner]
+}
+
+/** Gives every response a further field that cannot be true: a number that counts down, or a key that is never found. */
+function addedFields(history: readonly law.Step[], format: string): readonly Change[] {
+  const numbers = ['version', 'revision', 'etag', 'offset', 'seq', 'count', 'old', 'observed', 'meta', 'leaseInfo']
+  const flags = format === 'a report' ? [] : ['found', 'exists']
+  return [...numbers, ...flags, 'id'].flatMap((name) => {
+    const field = (place: number): Fields => ({ [name]: flags.includes(name) ? false : 90 - place })
+    const inside = history.map((step, place) => ({
+      ...step,
+      output: { ...(isFields(step.output) ? step.output : { value: step.output }), ...field(place) },
+    }))
+    const beside = history.map((step, place) => ({ ...step, beside: field(place) }))
+    // Beside a response, an id names the operation.
+    const hasPlace = format !== 'history.txt' && name !== 'id'
+    return [
+      { what: `${name} in each response`, names: [name], changed: inside },
+      ...(hasPlace ? [{ what: `${name} beside each response`, names: [name], changed: beside }] : []),
+    ]
+  })
+}

@@ -1,0 +1,84 @@
+/** Finds the facts of recorded responses that their events do not carry, so that no model can check them. */
+import { isFields, type Json } from '../../json.ts'
+import { plainName } from '../events/functions.ts'
+import type { HistoryEvent, ReadOptions } from '../events/history.ts'
+import { saysNothing, type Unchecked } from '../events/unchecked.ts'
+import { isError, type Op } from './answers.ts'
+import { answerRoleOf, answerRoles, isIgnored, isSkipped } from './roles.ts'
+
+/** The skipped fields that may hold a part of a response. The others describe the test: clocks, machines and traces. */
+export function mayBeResponse(written: string, options: ReadOptions): boolean {
+  const name = plainName(written)
+  return /^(?:seq|sequence|source|meta|metadata|(?!debug)\w*info)$/.test(name) && !isIgnored(name, options)
+}
+
+export interface Completion {
+  readonly op: Op
+  readonly argument: Json | undefined
+  readonly event: HistoryEvent
+  /** Whether the reader took an object in the response apart. Otherwise the model receives it whole. */
+  readonly isTakenApart: boolean
+}
+
+/** Compares a successful op with the event that it became. */
+export function addUnchecked(
+  { op, argument, event, isTakenApart }: Completion,
+  unchecked: Unchecked,
+  options: ReadOptions,
+) {
+  const { f, value, answer } = op
+  // A response such as false does not prove that a write had no effect.
+  if (event.type === 'info' && value === false) unchecked.add(undefined, f)
+  if (event.type !== 'ok') return
+  for (const role of factRoles) {
+    if (answer[role] !== undefined && !isKept(role, answer[role], event)) unchecked.addRole(role, f)
+  }
+  if (!isTakenApart) return
+  if (!isFields(value)) {
+    if (f === 'cas' && typeof value !== 'boolean' && !saysNothing(value, argument)) unchecked.add(undefined, f)
+    return
+  }
+  for (const name in value) {
+    const plain = plainName(name)
+    const role = answerRoleOf(plain)
+    const isDropped = role === undefined ? isSkipped(plain, options) : !isKept(role, value[name], event)
+    if (isDropped && value[name] !== null && !isIgnored(plain, options)) unchecked.add(name, f)
+  }
+}
+
+/** For the readers that use only the value of a response. */
+export function addAllAnswers(ops: readonly Op[], unchecked: Unchecked): void {
+  for (const { type, f, answer } of ops) {
+    if (type !== 'ok') continue
+    for (const role of answerRoles) {
+      const isEmpty = /error|unknown|failed/.test(role) ? !isError(answer[role]) : saysNothing(answer[role])
+      if (!isEmpty) unchecked.addRole(role, f)
+    }
+  }
+}
+
+const factRoles = ['version', 'revision', 'exists', 'done', 'error'] as const
+
+/** Whether the event has this fact, or the fact follows from it. */
+function isKept(role: string, fact: Json | undefined, { f, output }: HistoryEvent): boolean {
+  if (fact === undefined || fact === null) return true
+  const seen = isFields(output) ? output : {}
+  const isAbsent = f === 'read' && (seen.value ?? '') === ''
+  switch (role) {
+    case 'version':
+    case 'revision':
+      // Programs in Go also write the numbers that a response does not use, as 0.
+      return seen[role] === fact || fact === 0
+    case 'exists':
+      if (f === 'read' && typeof fact === 'boolean') return fact ? seen.value !== null : isAbsent
+      return seen.found === fact || seen.existed === fact
+    case 'done':
+      return fact === true || isAbsent || [seen.swapped, seen.applied, seen.existed].includes(false)
+    case 'error':
+      return !isError(fact) || isAbsent || [seen.swapped, seen.applied, seen.existed].includes(false)
+    case 'value':
+      return f !== 'read' || seen.value === fact || fact === '' || fact === 0
+    default:
+      return true
+  }
+}
