@@ -153,6 +153,7 @@ test('the report and the page show each kind of anomaly with its operations, and
   }
   expect(textsOf([...sends, ...ending(`${c} ${a}`)])).toMatchInlineSnapshot(`
     "h: illegal as log (jepsen; 4 operations, 1 ms)
+      note: 1 debugging operation left out
       note: the start of polls was taken from 2 operations (assign, crash)
       lost write: c0 got the acknowledgement of the value 2 at position 1 of key 7 at 1.500 s. c9's poll from position 0 returned positions 0 and 4 without it at 6.500 s. No final read returned it. Of 3 entries, 1 is lost and 1 is reordered.
         event 2, c0: send 7 2 -> position 1
@@ -162,6 +163,7 @@ test('the report and the page show each kind of anomaly with its operations, and
   `)
   expect(textsOf([...sends, ...ending()])).toMatchInlineSnapshot(`
     "h: valid as log (jepsen; 4 operations, 1 ms)
+      note: 1 debugging operation left out
       note: the start of polls was taken from 2 operations (assign, crash)
       note: the polls returned 3 of 3 entries in 1 key, and the final polls 3"
   `)
