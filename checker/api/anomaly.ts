@@ -5,7 +5,7 @@ import type { CoreExplanation } from '../object-model.ts'
 import { byCall, type Operation } from '../operation.ts'
 import type { PartitionResult } from '../result.ts'
 import type { CheckInput } from './check-input.ts'
-import { type Diagnosis, diagnose } from './diagnose.ts'
+import { type Diagnosis, diagnosisOf, type Explaining } from './diagnose.ts'
 
 export type AnyOperation = Operation<unknown, unknown>
 export type AnyInput = CheckInput<unknown, unknown, unknown, AnyOperation>
@@ -27,8 +27,8 @@ export interface Anomaly extends Omit<Diagnosis<AnyOperation>, 'key' | 'others'>
 }
 
 /** Explains an illegal partition. Only a log has further anomalies, one of each kind. */
-export function anomaliesOf(illegal: Illegal): readonly [Anomaly, ...Anomaly[]] {
-  const { others = [], ...first } = diagnose(illegal.input, illegal.partition)
+export function anomaliesOf(illegal: Illegal, explaining: Explaining): readonly [Anomaly, ...Anomaly[]] {
+  const { others = [], ...first } = diagnosisOf(illegal.input, illegal.partition, explaining)
   return [anomalyOf(illegal, first), ...others.map((each) => anomalyOf(illegal, unconfirmed(each)))]
 }
 

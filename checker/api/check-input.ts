@@ -46,9 +46,6 @@ export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
   weaker?(operations: readonly Op[]): WeakerConsistency | undefined
 }
 
-/** With more operations, the search for weaker kinds of consistency would take longer than the check. */
-const maxOperationsForWeaker = 200_000
-
 /** A history of a key-value store. Throws a `HistoryError` if events contradict each other or do not fit the model. */
 export function kvCheckInput(
   name: string,
@@ -74,8 +71,7 @@ export function kvCheckInput(
     },
     anomalyAt: (operation: (typeof operations)[number], history: typeof operations) =>
       explainResponse(operation, { history, failed, initial, isInitialAssumed }),
-    weaker: (illegal: typeof operations) =>
-      illegal.length > maxOperationsForWeaker ? undefined : weakerConsistency(model, illegal),
+    weaker: (illegal: typeof operations) => weakerConsistency(model, illegal),
   }
 }
 

@@ -1,26 +1,21 @@
 /**
  * Explains why a partition is illegal. If the history shows an anomaly with a name, the core is searched among the operations
- * of its sentence. Otherwise a smallest illegal part is searched.
+ * of its sentence. Otherwise a smallest illegal part is searched. In a long partition, the core is searched in an excerpt.
  */
 
+import type { CheckOptions } from '../check/check.ts'
 import type { WeakerConsistency } from '../explain/consistency.ts'
+import { type Deadline, deadlineOf } from '../explain/deadline.ts'
 import { timeFormatOf } from '../explain/evidence.ts'
-import { longestPrefix } from '../explain/longest-prefix.ts'
-import {
-  coreAround,
-  coreOfWindow,
-  longHistory,
-  type Minimized,
-  minimize,
-  reduced,
-  smallestCore,
-} from '../explain/minimize.ts'
-import { deadEndText, type NameOf, operationText } from '../explain/stuck.ts'
-import { isIllegalByBruteForce } from '../explain/trial.ts'
-import type { Model } from '../model.ts'
+import { excerptOf } from '../explain/excerpt.ts'
+import { longestPrefixBy } from '../explain/longest-prefix.ts'
+import { coreAround, coreOfWindow, longHistory, type Minimized, reduced, smallestCore } from '../explain/minimize.ts'
+import { type DeadEnd, deadEndText, type NameOf, operationText } from '../explain/stuck.ts'
+import { type Budget, defaultBudget, isIllegalByBruteForce } from '../explain/trial.ts'
+import type { Model, Start } from '../model.ts'
 import { wrapModelErrors } from '../model-error.ts'
 import type { Arrow, CoreExplanation, Proof } from '../object-model.ts'
-import { byCall, type Operation } from '../operation.ts'
+import { byCall, isPending, type Operation } from '../operation.ts'
 import type { PartitionResult } from '../result.ts'
 import type { CheckInput } from './check-input.ts'
 
@@ -44,29 +39,68 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly extent?: CoreExplanation<Op>['extent']
   /** For a log: one anomaly of each further kind. */
   readonly others?: readonly CoreExplanation<Op>[]
+  /** Present if the time limit ended the search. The anomaly may then lack its name, and the core may be large or empty. */
+  readonly isCutShort?: true
 }
 
-export interface DiagnoseOptions {
+/** `timeLimitMs` limits the whole diagnosis. Without it, the result is the same on every machine. */
+export interface DiagnoseOptions extends Pick<CheckOptions, 'timeLimitMs' | 'now'> {
   /** Names an operation in a text that the model does not provide. Default: `event` and its id. */
   readonly nameOf?: NameOf | undefined
+}
+
+/** What all diagnoses of one history share. */
+export interface Explaining {
+  readonly deadline: Deadline
+  readonly nameOf?: NameOf | undefined
+}
+
+/** The part of a partition in which its core is searched. */
+interface Scope<Op> extends Pick<PartitionResult<Op>, 'operations' | 'stuck' | 'core'> {
+  readonly start: Start
 }
 
 const maxListed = 8
 /** The latest operations before the history became illegal. One of them shows the anomaly. */
 const windowSize = 200
 /** For each of some 20 checks that find where the history became illegal. */
-const prefixLimits = { maxConfigurations: 1_000_000, timeLimitMs: 2000 }
+const prefixLimits = { maxConfigurations: 1_000_000 }
+/** A search for a core takes hundreds of checks, so it gets at most this many operations. */
+const maxSearched = 5000
+/**
+ * A longer partition only gets its first anomaly. Further anomalies and the weaker kinds of consistency would take several
+ * times as long as reading and checking it.
+ */
+export const longPartition = 20_000
 
 export function diagnose<S, I, O, Op extends Operation<I, O>>(
   input: CheckInput<S, I, O, Op>,
   illegal: PartitionResult<Op>,
-  { nameOf = ({ id }) => `event ${id}` }: DiagnoseOptions = {},
+  options: DiagnoseOptions = {},
+): Diagnosis<Op> {
+  return diagnosisOf(input, illegal, { deadline: deadlineOf(options), nameOf: options.nameOf })
+}
+
+export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
+  input: CheckInput<S, I, O, Op>,
+  illegal: PartitionResult<Op>,
+  { deadline, nameOf = ({ id }) => `event ${id}` }: Explaining,
 ): Diagnosis<Op> {
   const timeText = timeFormatOf(input.operations)
   const at = (time: number) => `at ${timeText(time)}`
-  const named = namedAnomaly(input, illegal, at)
-  const smallest = named?.found ?? reducedCore(input, illegal)
-  const explained = named?.explained ?? input.explain?.(smallest.core, illegal, at)
+  const budget = { ...defaultBudget, deadline }
+  const watched = <T>(run: (model: Model<S, I, O>) => T) => wrapModelErrors(input.model, illegal.operations, run)
+  const scope = watched((model) => scopeOf({ ...input, model }, illegal, budget))
+  const named = deadline.isOver() ? undefined : namedAnomaly(input, illegal, { scope, at, budget })
+  const core =
+    named?.found ??
+    (illegal.unconfirmedCore ? unconfirmed(illegal.unconfirmedCore) : watched((model) => coreIn(model, scope, budget)))
+  // Without a core, a model of an object searches all operations. That takes too long for a key-value store.
+  const shownBy = core?.core ?? (input.anomaly || deadline.isOver() ? undefined : (scope.core ?? scope.operations))
+  const explained = named?.explained ?? (shownBy && input.explain?.(shownBy, illegal, at))
+  const deadEnd = explained ? undefined : watched((model) => deadEndOf(model, illegal, scope, deadline))
+  const smallest = core ?? unconfirmed(explained?.operations ?? listOf(deadEnd?.stuck ?? scope.stuck))
+  const hasWeaker = illegal.operations.length <= longPartition && !deadline.isOver()
   const { operations, proof, key, example, extent, others } = explained ?? {}
   const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {
@@ -78,10 +112,13 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
     ...found,
     kind: explained?.kind,
     arrows: explained?.arrows,
-    text: explained?.text ?? unnamedText(input.model, illegal, found.core, nameOf),
+    text:
+      explained?.text ??
+      watched((model) => unnamedText(model, illegal.operations, { deadEnd, core: core?.core ?? [], nameOf })),
     shown,
     mentioned: shown.filter(isIn(operations ?? found.core)),
-    weaker: input.weaker?.(illegal.operations),
+    weaker: hasWeaker ? input.weaker?.(illegal.operations) : undefined,
+    ...(deadline.isOver() && { isCutShort: true }),
     ...(key !== undefined && { key }),
     ...(example !== undefined && { example }),
     ...(extent && { extent }),
@@ -101,24 +138,56 @@ interface NamedAnomaly<Op> {
   readonly explained: CoreExplanation<Op>
 }
 
+/** A short partition is its own scope. So is a long one if its engine found a core, or if the model cannot cut it down. */
+function scopeOf<S, I, O, Op extends Operation<I, O>>(
+  { model, anomaly }: CheckInput<S, I, O, Op>,
+  { operations, stuck, core, unconfirmedCore }: PartitionResult<Op>,
+  budget: Budget,
+): Scope<Op> {
+  const whole = { operations, stuck, core, start: 'given' } as const
+  if (operations.length <= maxSearched || unconfirmedCore !== undefined || budget.deadline.isOver()) return whole
+  if (core !== undefined)
+    return {
+      ...whole,
+      stuck:
+        stuck ??
+        latestOf(
+          core.filter((each) => !isPending(each)),
+          1,
+        )[0],
+    }
+  if (model.removable === undefined && anomaly === undefined) return whole
+  const excerpt = model.removable && excerptOf(model, operations, stuck, budget)
+  return (
+    excerpt ?? { ...whole, stuck: stuck ?? longestPrefixBy(budget.deadline, model, operations, prefixLimits).stuck }
+  )
+}
+
 /** Looks for an anomaly with a name, first where the history became illegal, then everywhere. */
 function namedAnomaly<S, I, O, Op extends Operation<I, O>>(
-  { model, anomaly }: CheckInput<S, I, O, Op>,
+  { model, anomaly, anomalyAt }: CheckInput<S, I, O, Op>,
   illegal: PartitionResult<Op>,
-  at: (time: number) => string,
+  { scope, at, budget }: { readonly scope: Scope<Op>; readonly at: (time: number) => string; readonly budget: Budget },
 ): NamedAnomaly<Op> | undefined {
   if (anomaly === undefined) return undefined
-  const { operations, stuck } = illegal
-  const last = stuck ?? longestPrefix(model, operations, prefixLimits).stuck
-  const latest = operations.filter((each) => last !== undefined && each.return <= last.return)
-  const near = latest.toSorted((a, b) => b.return - a.return).slice(0, windowSize)
-  for (const part of operations.length <= 10 * windowSize ? [near, operations] : [near]) {
+  const { operations } = illegal
+  const stuck = scope.stuck ?? longestPrefixBy(budget.deadline, model, operations, prefixLimits).stuck
+  const earlier = () => operations.filter((each) => stuck !== undefined && each.return <= stuck.return)
+  // A key-value store compares each of these operations with the whole partition.
+  const isSlow = anomalyAt !== undefined && operations.length > maxSearched
+  const near = isSlow ? (scope.core ?? listOf(stuck)) : latestOf(earlier(), windowSize)
+  for (const part of operations.length <= longHistory ? [near, operations] : [near]) {
     const explained = part.length === 0 ? undefined : anomaly(part, illegal, at)
     if (explained?.operations === undefined) continue
-    const found = explained.proof ? undefined : confirmedCore(model, operations, explained.operations, last)
+    const found = explained.proof ? undefined : confirmedCore(model, { ...scope, stuck }, explained.operations, budget)
     return { explained, found: found ?? unconfirmed(explained.operations) }
   }
   return undefined
+}
+
+/** The operations that returned last, the latest first. */
+function latestOf<Op extends Operation<unknown, unknown>>(operations: readonly Op[], count: number): readonly Op[] {
+  return operations.toSorted((a, b) => b.return - a.return).slice(0, count)
 }
 
 /**
@@ -127,29 +196,52 @@ function namedAnomaly<S, I, O, Op extends Operation<I, O>>(
  */
 function confirmedCore<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
-  operations: readonly Op[],
+  { operations, stuck, start }: Scope<Op>,
   named: readonly Op[],
-  stuck: Op | undefined,
+  budget: Budget,
 ): Minimized<Op> | undefined {
-  const around = coreAround(model, operations, named)
+  if (budget.deadline.isOver()) return undefined
+  const around = start === 'given' ? coreAround(model, operations, named) : undefined
   if (around !== undefined) return reduced(around.model, around.core)
   const found =
-    operations.length > longHistory
-      ? coreOfWindow(model, operations.toSorted(byCall), stuck)
-      : smallestCore(model, operations, stuck)
+    operations.length > longHistory || start === 'any'
+      ? coreOfWindow(model, operations.toSorted(byCall), stuck, budget)
+      : smallestCore(model, { operations, stuck }, budget)
   return found?.confirmed === true ? found : undefined
+}
+
+function listOf<Op>(operation: Op | undefined): readonly Op[] {
+  return operation === undefined ? [] : [operation]
 }
 
 function unconfirmed<Op>(core: readonly Op[]): Minimized<Op> {
   return { core, confirmed: false, isMinimal: false, start: 'given', explored: 0 }
 }
 
-function reducedCore<S, I, O, Op extends Operation<I, O>>(
-  { model }: CheckInput<S, I, O, Op>,
-  { operations, stuck, core, unconfirmedCore }: PartitionResult<Op>,
-): Minimized<Op> {
-  if (unconfirmedCore !== undefined) return unconfirmed(unconfirmedCore)
-  return wrapModelErrors(model, operations, (watched) => minimize(watched, operations, stuck, { core }))
+/** Returns `undefined` if the scope is too long, or if the budget runs out before any part is found illegal. */
+function coreIn<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  scope: Scope<Op>,
+  budget: Budget,
+): Minimized<Op> | undefined {
+  const { operations, stuck, core = operations, start } = scope
+  if (budget.deadline.isOver()) return undefined
+  if (start === 'given' && core.length <= maxSearched) return smallestCore(model, scope, budget)
+  return model.shrinking && coreOfWindow(model, operations.toSorted(byCall), stuck, budget)
+}
+
+/** The order of an excerpt is left out, because its states lack the effects of the other operations. */
+function deadEndOf<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  illegal: PartitionResult<Op>,
+  scope: Scope<Op>,
+  deadline: Deadline,
+): DeadEnd<Op> | undefined {
+  if (illegal.stuck === undefined && scope.stuck !== undefined) return { stuck: scope.stuck }
+  const { stuck, linearization } = illegal.stuck
+    ? illegal
+    : longestPrefixBy(deadline, model, illegal.operations, prefixLimits)
+  return stuck && { stuck, linearization }
 }
 
 export interface DescribedOperation {
@@ -170,20 +262,21 @@ export function describeCore<S, I, O, Op extends Operation<I, O>>(
 
 /** The text for a model that does not explain its anomalies. A long core says little, so it is not listed. */
 function unnamedText<S, I, O, Op extends Operation<I, O>>(
-  given: Model<S, I, O>,
-  illegal: PartitionResult<Op>,
-  core: readonly Op[],
-  nameOf: NameOf,
+  model: Model<S, I, O>,
+  operations: readonly Op[],
+  {
+    deadEnd,
+    core,
+    nameOf,
+  }: { readonly deadEnd: DeadEnd<Op> | undefined; readonly core: readonly Op[]; readonly nameOf: NameOf },
 ): string {
-  return wrapModelErrors(given, illegal.operations, (model) => {
-    const { stuck, linearization } = illegal.stuck ? illegal : longestPrefix(model, illegal.operations, prefixLimits)
-    const list = core
-      .slice(-maxListed)
-      .map((each) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`)
-    const more = core.length > maxListed ? `; and ${core.length - maxListed} earlier ones` : ''
-    const ofCore = `These operations cannot be put in any order that fits their times and responses: ${list.join('; ')}${more}.`
-    if (stuck === undefined) return ofCore
-    const deadEnd = deadEndText(model, illegal.operations, { stuck, linearization }, nameOf)
-    return core.length > 1 && core.length <= maxListed ? `${deadEnd} ${ofCore}` : deadEnd
-  })
+  const list = core
+    .slice(-maxListed)
+    .map((each) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`)
+  const more = core.length > maxListed ? `; and ${core.length - maxListed} earlier ones` : ''
+  const ofCore = `These operations cannot be put in any order that fits their times and responses: ${list.join('; ')}${more}.`
+  if (deadEnd === undefined)
+    return core.length > 0 ? ofCore : 'The search for the cause reached its limit before it found one.'
+  const culprit = deadEndText(model, operations, deadEnd, nameOf)
+  return core.length > 1 && core.length <= maxListed ? `${culprit} ${ofCore}` : culprit
 }

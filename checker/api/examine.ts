@@ -1,6 +1,8 @@
 /** The route from a recorded history to its verdict and its ranked anomalies, for programs and for the command line. */
 
 import { type CheckOptions, unattempted } from '../check/check.ts'
+import { deadlineOf } from '../explain/deadline.ts'
+import type { NameOf } from '../explain/stuck.ts'
 import { batchesOf, eventsOf, opsPerBatch } from '../formats/events/batches.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { type Matched, matched } from '../formats/events/pairs.ts'
@@ -25,7 +27,7 @@ export interface ExamineOptions {
   readonly isInitialAssumed?: boolean
   readonly isolation?: IsolationLevel | undefined
   readonly logRules?: LogRules | undefined
-  /** The limits of each batch. Default: 20 million configurations, and no time limit. */
+  /** The limits of each batch. The explanation as a whole has the same time limit. Default: 20 million configurations, and no time limit. */
   readonly limits?: CheckOptions
   /** How many operations are checked at once, if the model's keys are independent. Default: 100,000. */
   readonly batchSize?: number
@@ -35,6 +37,10 @@ export interface ExamineOptions {
   readonly keepsPartitions?: boolean
   /** The result of `matched` for the events, if the caller has it already. */
   readonly recorded?: readonly Matched[]
+  /** Names an operation in a text that the model does not provide. Default: `event` and its id. */
+  readonly nameOf?: NameOf | undefined
+  /** Called as soon as the history is known to be illegal, before its anomalies are searched. Not called with `isBrief`. */
+  readonly onIllegal?: (examined: Examination) => void
 }
 
 export interface Examination {
@@ -48,6 +54,8 @@ export interface Examination {
   readonly notes: readonly string[]
   /** Where the search for further anomalies reached its limit. */
   readonly unexamined: Unexamined
+  /** Present if the time limit ended the search for the anomalies. */
+  readonly isCutShort?: true
   /** The first few undecided partitions. Empty unless the verdict is `unknown`. */
   readonly undecided: readonly PartitionResult<AnyOperation>[]
   /** Empty without `keepsPartitions`. */
@@ -75,21 +83,22 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
   const limits = { maxConfigurations, ...options.limits }
   const inputOf = (events: readonly HistoryEvent[]) => inputFor({ ...history, events }, options)
   const batches = inputsOf(history, options, inputOf)
-  const { illegal, ...checked } = checkBatches(batches, limits, options)
+  const { illegal, validKeys, ...checked } = checkBatches(batches, limits, options)
+  const brief = { ...checked, ...withoutSurvey([]), explainMs: 0 }
+  if (illegal === undefined || options.isBrief) return brief
+  options.onIllegal?.(brief)
   const startMs = performance.now()
-  const found = illegal === undefined || options.isBrief ? withoutSurvey([]) : explained(illegal)
-  return { ...checked, ...found, explainMs: performance.now() - startMs }
-
-  function explained(first: Illegal): Survey {
-    const { anomalyAt, model, name } = first.input
-    const ranked = isModelName(name)
-      ? rankedAnomalies(first, { recorded: options.recorded ?? matched(history.events), inputOf, limits })
-      : anomaliesOf(first)
-    const hasMore = model.partition === undefined && (anomalyAt !== undefined || checked.partitionCount > 1)
-    return hasMore
-      ? survey(ranked, batches.length === 1 ? [() => first.input] : batches, limits)
-      : withoutSurvey(ranked)
-  }
+  const explaining = { limits, deadline: deadlineOf(limits), nameOf: options.nameOf, validKeys }
+  const { anomalyAt, model, name } = illegal.input
+  const ranked = isModelName(name)
+    ? rankedAnomalies(illegal, { ...explaining, recorded: options.recorded ?? matched(history.events), inputOf })
+    : anomaliesOf(illegal, explaining)
+  const hasMore = model.partition === undefined && (anomalyAt !== undefined || checked.partitionCount > 1)
+  const found = hasMore
+    ? survey(ranked, batches.length === 1 ? [() => illegal.input] : batches, explaining)
+    : withoutSurvey(ranked)
+  const cut = explaining.deadline.isOver() && ({ isCutShort: true } as const)
+  return { ...checked, ...found, ...cut, explainMs: performance.now() - startMs }
 }
 
 function withoutSurvey(anomalies: readonly Anomaly[]): Survey {
@@ -128,10 +137,19 @@ function checkBatches(
   [first, ...rest]: readonly [Batch, ...Batch[]],
   limits: CheckOptions,
   { keepsPartitions = false }: ExamineOptions,
-): Omit<Examination, keyof Survey | 'explainMs'> & { readonly illegal?: Illegal } {
+): Omit<Examination, keyof Survey | 'explainMs'> & {
+  readonly illegal?: Illegal
+  readonly validKeys: ReadonlySet<string | undefined>
+} {
   const kept: (readonly PartitionResult<AnyOperation>[])[] = []
   const undecided: PartitionResult<AnyOperation>[] = []
-  const spent = { explored: 0, partitionCount: 0, checkMs: 0, notes: [] as readonly string[] }
+  const spent = {
+    explored: 0,
+    partitionCount: 0,
+    checkMs: 0,
+    validKeys: new Set<string | undefined>(),
+    notes: [] as readonly string[],
+  }
   const unchecked = new Unchecked()
   for (let batch = first; ; ) {
     const input = batch()
@@ -142,6 +160,7 @@ function checkBatches(
     if (spent.notes.length === 0) spent.notes = notes
     spent.explored += explored
     spent.partitionCount += partitions.length
+    for (const { key, verdict } of partitions) if (verdict === 'valid') spent.validKeys.add(key)
     if (keepsPartitions) kept.push(partitions)
     const partition = partitions.find(({ verdict }) => verdict === 'illegal')
     if (partition !== undefined) {

@@ -16,9 +16,10 @@ import type { Matched } from '../formats/events/pairs.ts'
 import { groupBy } from '../group-by.ts'
 import { type Anomaly, type AnyInput, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
+import type { Explaining } from './diagnose.ts'
 import { appendDamage, differingReplicas, lostAppends } from './final-reads.ts'
 
-export interface WholeHistory {
+export interface WholeHistory extends Explaining {
   readonly recorded: readonly Matched[]
   inputOf(events: readonly HistoryEvent[]): AnyInput
   readonly limits: CheckOptions
@@ -32,7 +33,7 @@ const losses: readonly (string | undefined)[] = ['lost acknowledged write', 'los
 export function rankedAnomalies(first: Illegal, history: WholeHistory): readonly Anomaly[] {
   const lost = lostAppends(history.recorded)
   const withLoss = () => lost.example && illegalAfter(history, lost.example.key, lost.example.lastAppend)
-  const [best, ...others] = differing(history) ?? mostTelling(withLoss() ?? first, first.input, history.limits)
+  const [best, ...others] = differing(history) ?? mostTelling(withLoss() ?? first, first.input, history)
   const ranked = [{ ...best, damage: appendDamage(lost, best.kind) }, ...others]
   return [...groupBy(ranked, ({ kind }) => kind).values()].flatMap((ofKind) => ofKind.slice(0, 1))
 }
@@ -41,7 +42,7 @@ function differing(history: WholeHistory): readonly [Anomaly] | undefined {
   for (const { key, lastChange, text } of differingReplicas(history.recorded)) {
     const illegal = illegalAfter(history, key, lastChange)
     if (illegal === undefined) continue
-    const anomaly = anomalyOf(illegal)
+    const anomaly = anomalyOf(illegal, history)
     const name = `${anomaly.kind}: `
     const example = anomaly.text.startsWith(name) ? anomaly.text.slice(name.length) : anomaly.text
     return [{ ...anomaly, kind: 'replicas that differ', text: `${text} ${example}` }]
@@ -53,18 +54,19 @@ function differing(history: WholeHistory): readonly [Anomaly] | undefined {
  * An anomaly is vague if it has no name. So is a stale read if the responses have no versions, because a lost change can
  * then look like one. Searches a few more keys of `input` for one that says more.
  */
-function mostTelling(first: Illegal, input: AnyInput, limits: CheckOptions): readonly [Anomaly, ...Anomaly[]] {
+function mostTelling(first: Illegal, input: AnyInput, history: WholeHistory): readonly [Anomaly, ...Anomaly[]] {
+  const { limits, deadline } = history
   const hasVersions = input.operations.some(({ output }) => output instanceof Object && 'version' in output)
   const isVague = ({ kind }: Anomaly) => kind === 'no order' || (kind === 'stale read' && !hasVersions)
   const maxConfigurations = Math.min(furtherConfigurations, limits.maxConfigurations ?? furtherConfigurations)
-  let best = anomalyOf(first)
+  let best = anomalyOf(first, history)
   const found = [best]
-  while (found.length < maxKeys && isVague(best)) {
+  while (found.length < maxKeys && isVague(best) && !deadline.isOver()) {
     const keys = new Set(found.map(({ key }) => key))
     const others = input.operations.filter((each) => !keys.has(input.model.key?.(each.input)))
-    const illegal = illegalIn(input, others, { ...limits, maxConfigurations })
+    const illegal = illegalIn(input, others, deadline.limit({ ...limits, maxConfigurations }))
     if (illegal === undefined) break
-    const anomaly = anomalyOf(illegal)
+    const anomaly = anomalyOf(illegal, history)
     found.push(anomaly)
     if (best.kind === 'no order' || losses.includes(anomaly.kind)) best = anomaly
   }
@@ -76,12 +78,13 @@ function mostTelling(first: Illegal, input: AnyInput, limits: CheckOptions): rea
  * history that is illegal without some of them is also illegal with them.
  */
 function illegalAfter(history: WholeHistory, key: string, lastChange: number): Illegal | undefined {
+  if (history.deadline.isOver()) return undefined
   const ofKey = history.recorded.filter(({ invocation }) => (invocation.key ?? '') === key)
   const early = ofKey.filter(({ invocation: { f, index } }) => f === 'read' && index <= lastChange)
   const ids = new Set(early.map(({ invocation }) => invocation.index))
   const input = history.inputOf(eventsOf(ofKey))
   const those = input.operations.filter(({ id }) => !ids.has(id))
-  return illegalIn(input, those, history.limits)
+  return illegalIn(input, those, history.deadline.limit(history.limits))
 }
 
 function illegalIn(input: AnyInput, operations: AnyInput['operations'], limits: CheckOptions): Illegal | undefined {
@@ -90,9 +93,9 @@ function illegalIn(input: AnyInput, operations: AnyInput['operations'], limits: 
 }
 
 /** The partition may lack the early reads of its key, and one of those may have shown a write before it was lost. */
-function anomalyOf(illegal: Illegal): Anomaly {
+function anomalyOf(illegal: Illegal, explaining: Explaining): Anomaly {
   const { input, partition } = illegal
-  const [anomaly] = anomaliesOf(illegal)
+  const [anomaly] = anomaliesOf(illegal, explaining)
   const operations = input.operations.filter((each) => input.model.key?.(each.input) === partition.key)
   if (operations.length === partition.operations.length) return anomaly
   const ofWhole = input.explain?.(anomaly.mentioned, { ...partition, operations }, String)

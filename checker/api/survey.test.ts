@@ -81,7 +81,7 @@ test.each([
 test('if the budget is too small for all stale reads, a later wrong change is still found, and a note says so', () => {
   const rows = [...Array.from({ length: 100 }, (_, at) => staleRead('a', 2 * at)).flat(), ...lostUpdate('a')]
   const input = checkInputOf(historyOf([...rows, ...staleRead('b', 1)]))
-  const { anomalies, unexamined } = survey([], [() => input], {}, { first: 1, further: 10_000 })
+  const { anomalies, unexamined } = survey([], [() => input], { budget: { first: 1, further: 10_000 } })
   expect(secondsOf(anomalies)['lost update']).toEqual([402])
   expect(secondsOf(anomalies)['stale read']?.length).toBeLessThan(100)
   expect(unexaminedNote(unexamined)).toContain('did not decide 1 key and examined only a part of 1 illegal key')

@@ -8,12 +8,14 @@
  * earlier ones. Its name is derived from the original operations, including the discarded responses.
  */
 import { type CheckOptions, check } from '../check/check.ts'
-import { longestPrefix } from '../explain/longest-prefix.ts'
+import { noDeadline } from '../explain/deadline.ts'
+import { longestPrefixBy } from '../explain/longest-prefix.ts'
 import { groupBy } from '../group-by.ts'
 import type { CoreExplanation } from '../object-model.ts'
 import { byCall } from '../operation.ts'
 import type { PartitionResult } from '../result.ts'
-import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, timeOf } from './anomaly.ts'
+import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal, timeOf } from './anomaly.ts'
+import { type Explaining, longPartition } from './diagnose.ts'
 
 export interface Survey {
   /** The given anomalies with all their occurrences, then the first occurrence of each further kind. */
@@ -43,6 +45,14 @@ const configurationsPerCheck = 100_000
 /** If the model cannot name the anomaly of one response, each key needs a whole diagnosis, which costs about this much. */
 const stepsPerDiagnosis = 150_000
 
+export interface SurveyOptions extends Partial<Explaining> {
+  /** Of each check. */
+  readonly limits?: CheckOptions
+  readonly budget?: SurveyBudget
+  /** The keys that are known to be legal. */
+  readonly validKeys?: ReadonlySet<string | undefined>
+}
+
 interface Occurrence {
   readonly key: string | undefined
   readonly kind: string | undefined
@@ -55,16 +65,23 @@ interface Occurrence {
 export function survey(
   ranked: readonly Anomaly[],
   batches: readonly (() => AnyInput)[],
-  limits: CheckOptions,
-  budget = defaultBudget,
+  { limits = {}, budget = defaultBudget, validKeys, deadline = noDeadline, nameOf }: SurveyOptions = {},
 ): Survey {
   const illegal: KeySurvey[] = []
   let steps = 0
   let keys = 0
+  /** Illegal keys that are not searched again. */
+  let skipped = 0
   for (const batch of batches) {
     const input = batch()
-    for (const operations of groupBy(input.operations, (each) => input.model.key?.(each.input)).values()) {
-      const key = new KeySurvey(input, operations, limits)
+    for (const [name, operations] of groupBy(input.operations, (each) => input.model.key?.(each.input))) {
+      if (validKeys?.has(name)) continue
+      const isKnown = ranked.some(({ partition }) => partition.key === name)
+      if (isKnown && (operations.length > longPartition || deadline.isOver())) {
+        skipped++
+        continue
+      }
+      const key = new KeySurvey(input, operations, limits, { deadline, nameOf })
       if (steps < budget.first) key.findNext()
       steps += key.steps
       if (key.found.length > 0) illegal.push(key)
@@ -74,7 +91,7 @@ export function survey(
   let left = budget.further
   for (const [place, key] of illegal.entries()) left -= key.findFurther(left / (illegal.length - place))
   const found = illegal.flatMap((key) => key.found)
-  const partlyExaminedKeys = illegal.filter((key) => !key.isComplete).length
+  const partlyExaminedKeys = skipped + illegal.filter((key) => !key.isComplete).length
   return { anomalies: byKind(ranked, found), unexamined: { keys, partlyExaminedKeys } }
 }
 
@@ -118,14 +135,16 @@ class KeySurvey {
   readonly #input: AnyInput
   readonly #recorded: readonly AnyOperation[]
   readonly #limits: CheckOptions
+  readonly #explaining: Explaining
   /** The operations without the discarded responses. */
   #left: readonly AnyOperation[]
   /** The changes that are known to be lost. */
   readonly #lost = new Set<number | undefined>()
 
-  constructor(input: AnyInput, operations: readonly AnyOperation[], limits: CheckOptions) {
+  constructor(input: AnyInput, operations: readonly AnyOperation[], limits: CheckOptions, explaining: Explaining) {
     const maxConfigurations = Math.min(configurationsPerCheck, limits.maxConfigurations ?? configurationsPerCheck)
     this.#input = input
+    this.#explaining = explaining
     this.#recorded = operations
     this.#left = operations
     this.#limits = { ...limits, maxConfigurations }
@@ -137,7 +156,7 @@ class KeySurvey {
    */
   findFurther(budget: number): number {
     const start = this.steps
-    if (this.#input.anomalyAt === undefined) return 0
+    if (this.#input.anomalyAt === undefined || this.#recorded.length > longPartition) return 0
     while (this.verdict === 'illegal' && this.steps - start < budget / 2) this.findNext()
     this.isComplete = this.verdict === 'valid'
     if (this.isComplete || budget <= 0) return this.steps - start
@@ -150,13 +169,16 @@ class KeySurvey {
   }
 
   findNext(): void {
-    const { partitions, explored, verdict } = check(this.#input.model, this.#left, this.#limits)
+    const { deadline } = this.#explaining
+    this.verdict = 'unknown'
+    if (deadline.isOver()) return
+    const { partitions, explored, verdict } = check(this.#input.model, this.#left, deadline.limit(this.#limits))
     const [partition] = partitions
     this.steps += this.#left.length + explored
     this.verdict = verdict
     if (verdict !== 'illegal' || partition === undefined) return
-    if (this.#input.anomalyAt === undefined) {
-      const [anomaly] = anomaliesOf({ input: this.#input, partition })
+    if (this.#input.anomalyAt === undefined || this.#recorded.length > longPartition) {
+      const [anomaly] = anomaliesOf({ input: this.#input, partition }, this.#explaining)
       this.found.push({ key: anomaly.key, kind: anomaly.kind, time: anomaly.time, diagnose: () => anomaly })
       this.steps += stepsPerDiagnosis
       return
@@ -172,7 +194,7 @@ class KeySurvey {
   }
 
   #bisected(): AnyOperation | undefined {
-    const { explored, stuck } = longestPrefix(this.#input.model, this.#left, this.#limits)
+    const { explored, stuck } = longestPrefixBy(this.#explaining.deadline, this.#input.model, this.#left, this.#limits)
     this.steps += explored + (this.#left.length * Math.log2(this.#left.length + 1)) / 2
     return stuck
   }
@@ -189,7 +211,7 @@ class KeySurvey {
       if (this.#lost.has(change)) return
       this.#lost.add(change)
     }
-    const diagnose = () => diagnosed(this.#input, partition, named)
+    const diagnose = () => diagnosed({ input: this.#input, partition }, named, this.#explaining)
     const { kind = 'no order', operations = [stuck] } = named ?? {}
     this.found.push({ key: partition.key, kind, time: timeOf(operations), diagnose })
   }
@@ -201,19 +223,23 @@ class KeySurvey {
 
 /** The example of a kind, with a core. The weaker guarantees are a matter of the whole key, so they are left out. */
 function diagnosed(
-  input: AnyInput,
-  partition: PartitionResult<AnyOperation>,
+  { input, partition }: Illegal,
   named: CoreExplanation<AnyOperation> | undefined,
+  explaining: Explaining,
 ): Anomaly {
   const { anomaly: _anomaly, weaker: _weaker, ...plain } = input
   if (named === undefined) {
     // The whole key may show another anomaly, which has its own example.
     const { explain: _explain, ...unnamed } = plain
-    return { ...anomaliesOf({ input: unnamed, partition })[0], kind: 'no order' }
+    return { ...anomaliesOf({ input: unnamed, partition }, explaining)[0], kind: 'no order' }
   }
   // The sentence may mention a response that was discarded.
   const mentioned = new Map(named.operations?.map((each) => [each.id, each]))
   const operations = [...partition.operations.filter(({ id }) => !mentioned.has(id)), ...mentioned.values()]
   const whole = { ...partition, operations: operations.sort(byCall) }
-  return anomaliesOf({ input: { ...plain, anomaly: () => named }, partition: whole })[0]
+  // The name is known already, so the deadline must not take it away. The key is short.
+  return anomaliesOf(
+    { input: { ...plain, anomaly: () => named }, partition: whole },
+    { ...explaining, deadline: noDeadline },
+  )[0]
 }

@@ -211,10 +211,10 @@ Checks
   --unseen-after S    an entry of a log is unseen if the final polls waited S seconds for it (default: 5)
   --key KEY           check only the operations of this key
   --budget N          stop after N search steps with the verdict unknown (default: 20 million per batch of keys)
-  --time-limit S      stop after S seconds with the verdict unknown (default: no limit)
+  --time-limit S      stop after S seconds with the verdict unknown; an explanation gets as long (default: no limit)
 
 Output
-  --brief             print only the verdict, and do not search for its cause, which often takes longer
+  --brief             print only the verdict, and do not search for its cause
   --html FILE         write a page that shows the history and the cause of the verdict
   --json              print JSON; it has a version number
   --convert NAME      print the history in another format, instead of checking it: ${Object.keys(writers).join(', ')}

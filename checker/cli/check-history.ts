@@ -41,6 +41,13 @@ export interface CheckHistoryOptions {
   readonly timeLimitMs?: number | undefined
   /** Whether to leave out the cause. Finding it often takes longer than the check. */
   readonly isBrief?: boolean
+  /** Called as soon as the history is known to be illegal, before its cause is searched. Not called with `isBrief`. */
+  readonly onIllegal?: (checked: Headline) => void
+}
+
+/** The facts in the first line of a report. */
+export type Headline = Pick<CheckedHistory, 'verdict' | 'model' | 'operations' | 'explored' | 'checkMs'> & {
+  readonly partitions: { readonly length: number }
 }
 
 export interface CheckedHistory {
@@ -169,7 +176,11 @@ function decided(
     ...(timeLimitMs === undefined ? {} : { timeLimitMs }),
   }
   const asWhole = Object.keys(limits).length > 0 && { batchSize: Number.POSITIVE_INFINITY }
-  const examined = examine(history, { ...options, ...asWhole, limits, keepsPartitions: true })
+  const onIllegal = ({ input, partitions, ...facts }: Examination) => {
+    const operations = partitions.reduce((sum, { size }) => sum + size, 0)
+    options.onIllegal?.({ ...facts, model: input.name, operations, partitions })
+  }
+  const examined = examine(history, { ...options, ...asWhole, limits, keepsPartitions: true, onIllegal })
   const { verdict, anomalies, input, explored, checkMs, explainMs } = examined
   const [found] = anomalies
   const partitions = partitionsOf(examined)
@@ -189,6 +200,7 @@ function decided(
     verdict === 'valid' ? examined.notes : [],
     isAnswered ? [] : nothing,
     remark ?? [],
+    examined.isCutShort ? 'the time limit cut the explanation short; for a full one, raise or omit --time-limit' : [],
     unexaminedNote(examined.unexamined) ?? [],
   ].flat()
   return {

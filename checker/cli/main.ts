@@ -14,9 +14,15 @@ import { type WriterName, writers } from '../formats/write.ts'
 import { ModelError } from '../model-error.ts'
 import { isModelName } from '../models/index.ts'
 import { type Arguments, helpFor, readArguments, UsageError } from './arguments.ts'
-import { type CheckedHistory, type CheckHistoryOptions, checkHistory, withSuccessRequired } from './check-history.ts'
+import {
+  type CheckedHistory,
+  type CheckHistoryOptions,
+  checkHistory,
+  type Headline,
+  withSuccessRequired,
+} from './check-history.ts'
 import { historyAt } from './history-files.ts'
-import { asJson, type Damage, exitCodeOf, type Report, reportLines } from './report.ts'
+import { asJson, type Damage, damageLine, exitCodeOf, headline, type Report, reportLines } from './report.ts'
 
 export interface Output {
   out(text: string): void
@@ -81,10 +87,11 @@ export async function main(given: readonly string[], output: Output, harness: Ha
     const customModel = model !== undefined && isFile(model) ? await loadCustomModel(model) : undefined
     const args = { ...read, checking: { ...read.checking, customModel } }
     const reports: Report[] = []
-    for (const file of read.files) reports.push(await reportOn(file, args, harness))
+    for (const file of read.files) {
+      reports.push(await (read.isJson ? reportOn(file, args, harness) : printedReportOn(file, args, harness, output)))
+    }
     const exitCode = exitCodeOf(reports)
     if (read.isJson) output.out(asJson(reports, exitCode))
-    else for (const report of reports) print(report, output)
     return exitCode
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
@@ -93,13 +100,25 @@ export async function main(given: readonly string[], output: Output, harness: Ha
   }
 }
 
-function print(report: Report, output: Output): void {
-  const text = `${reportLines(report, output.hasColour).join('\n')}\n`
-  if ('damage' in report) output.err(text)
-  else output.out(text)
+/** Prints an illegal verdict as soon as it is known, because its explanation can take longer. */
+async function printedReportOn(file: string, args: Arguments, harness: Harness, output: Output): Promise<Report> {
+  let hasVerdict = false
+  const report = await reportOn(file, args, harness, (checked) => {
+    output.out(`${headline(file, checked, output.hasColour)}\n`)
+    hasVerdict = true
+  })
+  const lines = reportLines(report, output.hasColour).map((line) => `${line}\n`)
+  if ('damage' in report) output.err(`${damageLine(report, hasVerdict ? 'not explained' : 'not checked')}\n`)
+  else output.out(lines.slice(hasVerdict ? 1 : 0).join(''))
+  return report
 }
 
-async function reportOn(file: string, args: Arguments, harness: Harness): Promise<Report> {
+async function reportOn(
+  file: string,
+  args: Arguments,
+  harness: Harness,
+  onIllegal?: (checked: Headline & { readonly format: string }) => void,
+): Promise<Report> {
   try {
     const { model } = args.checking
     const workload = model === undefined ? 'detect' : isWorkloadName(model) ? model : undefined
@@ -109,7 +128,8 @@ async function reportOn(file: string, args: Arguments, harness: Harness): Promis
       keepsAllFields: args.checking.customModel !== undefined,
       otherModels: harness.models,
     })
-    const { page, ...facts } = withSuccessRequired(harness.check(file, history, args.checking), history, args.checking)
+    const options = { ...args.checking, onIllegal: (checked: Headline) => onIllegal?.({ ...checked, format }) }
+    const { page, ...facts } = withSuccessRequired(harness.check(file, history, options), history, args.checking)
     const shown = args.page === undefined ? {} : written(args.page, () => page(file))
     return { file, checked: { ...facts, format }, ...shown }
   } catch (error) {

@@ -3,7 +3,7 @@ import { customModelName } from '../api/check-input.ts'
 import { plural } from '../plural.ts'
 import type { Verdict } from '../result.ts'
 import { visible } from '../visible.ts'
-import type { Cause, CheckedHistory, CheckedKind } from './check-history.ts'
+import type { Cause, CheckedHistory, CheckedKind, Headline } from './check-history.ts'
 
 /** The version of the JSON output. It increases with every change that is not just an addition. */
 export const schemaVersion = 1
@@ -29,15 +29,9 @@ const colours: Readonly<Record<Verdict, string>> = { valid: '32', illegal: '31',
 
 /** Returns the lines for a terminal. */
 export function reportLines(report: Report, hasColour: boolean): readonly string[] {
-  if ('damage' in report) return [`${visible(report.file)}: not checked: ${visible(report.damage.message)}`]
+  if ('damage' in report) return [damageLine(report, 'not checked')]
   const { file, checked, page, pageError } = report
-  const { verdict, model, format, operations, partitions, explored, cause, advice, notes } = checked
-  const shown = hasColour ? `\u001b[${colours[verdict]}m${verdict}\u001b[39m` : verdict
-  // Many checks take the history as a whole, and most engines need no search.
-  const keys = partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''
-  const searched = explored > 0 && verdict === 'unknown' ? `${plural(explored, 'search step')}, ` : ''
-  const facts = `${plural(operations, 'operation')}${keys}, ${searched}${Math.round(checked.checkMs)} ms`
-  const checkedAs = model === customModelName ? 'under your own model' : `as ${model}`
+  const { cause, advice, notes } = checked
   const more = [
     ...notes.map((note) => `  note: ${note}`),
     ...(cause === undefined ? [] : causeLines(cause)),
@@ -47,7 +41,23 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
     ...(page === undefined ? [] : [`  page: ${page}`]),
     ...(pageError === undefined ? [] : [`  the page could not be written: ${pageError}`]),
   ]
-  return [`${visible(file)}: ${shown} ${checkedAs} (${format}; ${facts})`, ...more.map(visible)]
+  return [headline(file, checked, hasColour), ...more.map(visible)]
+}
+
+export function damageLine({ file, damage }: { file: string; damage: Damage }, outcome: 'not checked' | 'not explained'): string {
+ return `${visible(file)}: ${outcome}: ${visible(damage.message)}`
+}
+
+/** The first line of a report, with the verdict. */
+export function headline(file: string, checked: Headline & { readonly format: string }, hasColour: boolean): string {
+  const { verdict, model, format, operations, partitions, explored } = checked
+  const shown = hasColour ? `\u001b[${colours[verdict]}m${verdict}\u001b[39m` : verdict
+  // Many checks take the history as a whole, and most engines need no search.
+  const keys = partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''
+  const searched = explored > 0 && verdict === 'unknown' ? `${plural(explored, 'search step')}, ` : ''
+  const facts = `${plural(operations, 'operation')}${keys}, ${searched}${Math.round(checked.checkMs)} ms`
+  const checkedAs = model === customModelName ? 'under your own model' : `as ${model}`
+  return `${visible(file)}: ${shown} ${checkedAs} (${format}; ${facts})`
 }
 
 /** The operations of a log prove their anomaly by themselves, so they are listed. */

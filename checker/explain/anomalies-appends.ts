@@ -74,7 +74,10 @@ export const staleAppendRead: Anomaly = (evidence) =>
 
 /** The last append that must be in the value of a read but is missing there. */
 function missingFrom(read: RecordedOperation, evidence: Evidence): RecordedOperation | undefined {
-  return evidence.history.findLast((append) => lacks(read, append, evidence))
+  // `lacks` takes a pass over the history, so the appends that a write may have replaced are left out first.
+  const resets = evidence.history.filter((each) => isReset(each) && each.call <= read.return)
+  const resetAt = resets.reduce((latest, each) => Math.max(latest, each.return), Number.NEGATIVE_INFINITY)
+  return evidence.history.findLast((append) => append.call > resetAt && lacks(read, append, evidence))
 }
 
 function lacks(read: RecordedOperation, append: RecordedOperation, { history }: Evidence): boolean {

@@ -76,11 +76,24 @@ interface Outdated {
  * searches the last operations of the history, because the final reads are often not in the core.
  */
 export const lostWrite: Anomaly = (evidence) =>
-  firstOf([...evidence.core, ...evidence.history.slice(-maxExamined)], (later) => {
+  firstOf([...evidence.core, ...suspectsAtEnd(evidence)], (later) => {
     const found = outdated(later, evidence, 'change')
     if (found === undefined || !isLost(found.before, evidence)) return undefined
     return sentence(evidence, found, 'lost acknowledged write')
   })
+
+/** The number of operations, and of changes, that stand for the end of a long history. */
+const lengthOfEnd = 1000
+
+/** The last operations. Each takes several passes over the history, so a long one gets two that its end shows as outdated. */
+function suspectsAtEnd(evidence: Evidence): readonly RecordedOperation[] {
+  const { history } = evidence
+  const last = history.slice(-maxExamined)
+  if (history.length <= 5 * lengthOfEnd) return last
+  const changes = history.slice(0, -lengthOfEnd).filter(isAckedChange)
+  const end = { ...evidence, history: [...changes.slice(-lengthOfEnd), ...history.slice(-lengthOfEnd)] }
+  return last.filter((later) => outdated(later, end, 'change') !== undefined).slice(-2)
+}
 
 /**
  * A read had returned a value, and the history of the key ends with at least two reads of the value before it. So no later

@@ -147,7 +147,8 @@ function named(found: Explanation): Explanation {
 
 function evidenceOf(minimizedCore: readonly RecordedOperation[], context: ExplainContext): Evidence {
   const history = (context.history ?? minimizedCore).toSorted(byCall)
-  const recorded = new Map(history.map((operation) => [operation.id, operation]))
+  const ids = new Set(minimizedCore.map(({ id }) => id))
+  const recorded = new Map(history.filter(({ id }) => ids.has(id)).map((operation) => [operation.id, operation]))
   // `minimize` may have removed versions from outputs or made operations pending, so the recorded ones are shown.
   const core = minimizedCore.map((operation) => recorded.get(operation.id) ?? operation).sort(byCall)
   const key = core[0]?.input.key

@@ -7,6 +7,7 @@ import { type CheckOptions, check } from '../check/check.ts'
 import { blockedAt } from '../check/partition.ts'
 import type { Model } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
+import { type Deadline, noDeadline } from './deadline.ts'
 
 export interface LongestPrefix<Op> {
   /** The operation whose return ends the shortest illegal prefix; `undefined` if the check did not return illegal. */
@@ -28,6 +29,17 @@ export function longestPrefix<S, I, O, Op extends Operation<I, O>>(
   operations: readonly Op[],
   options: CheckOptions = {},
 ): LongestPrefix<Op> {
+  return longestPrefixBy(noDeadline, model, operations, options)
+}
+
+/** Like `longestPrefix`, but gives up at the deadline, without `stuck`. */
+export function longestPrefixBy<S, I, O, Op extends Operation<I, O>>(
+  deadline: Deadline,
+  model: Model<S, I, O>,
+  operations: readonly Op[],
+  options: CheckOptions,
+): LongestPrefix<Op> {
+  if (deadline.isOver()) return { isExact: false, linearization: [], blocked: [], explored: 0 }
   const returned = operations.filter((each) => !isPending(each)).sort((a, b) => a.return - b.return)
   let explored = 0
   const byId = new Map(operations.map((each) => [each.id, each]))
@@ -35,7 +47,7 @@ export function longestPrefix<S, I, O, Op extends Operation<I, O>>(
     const last = returned[returns - 1]
     const passed = new Set(returned.slice(0, returns))
     const prefix = last === undefined ? [] : endingWith(operations, last, (each) => passed.has(each))
-    const { verdict, partitions, ...found } = check(model, prefix, options)
+    const { verdict, partitions, ...found } = check(model, prefix, deadline.limit(options))
     explored += found.explored
     const order = partitions.length === 1 ? (partitions[0]?.linearization ?? []) : []
     return { verdict, linearization: order.flatMap(({ id }) => byId.get(id) ?? []) }
@@ -51,6 +63,7 @@ export function longestPrefix<S, I, O, Op extends Operation<I, O>>(
   while (illegal - legal > 1) {
     const middle = (legal + illegal) >>> 1
     const found = decide(middle)
+    if (deadline.isOver()) return { isExact: false, linearization, blocked: [], explored }
     if (found.verdict === 'illegal') {
       illegal = middle
       continue

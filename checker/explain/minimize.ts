@@ -4,8 +4,9 @@
  */
 import type { Model, Start } from '../model.ts'
 import { byCall, isPending, type Operation } from '../operation.ts'
-import { endingWith, longestPrefix } from './longest-prefix.ts'
-import { isIllegalByBruteForce, maxSizeToConfirm, removableOf, Trial } from './trial.ts'
+import type { PartitionResult } from '../result.ts'
+import { endingWith, longestPrefixBy } from './longest-prefix.ts'
+import { type Budget, defaultBudget, isIllegalByBruteForce, maxSizeToConfirm, removableOf, Trial } from './trial.ts'
 import { coreFromAnyState, shrunk } from './windows.ts'
 
 export interface MinimizeOptions<Op> {
@@ -33,7 +34,6 @@ export interface Minimized<Op> {
   readonly explored: number
 }
 
-const defaultConfigurations = 1_000_000
 /** For a core of at most this size, no smaller one is searched. */
 const smallCore = 4
 /** In a history with more operations, cores near the operation where the search got stuck are searched first. */
@@ -47,9 +47,9 @@ export function minimize<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   operations: readonly Op[],
   stuck: Op | undefined,
-  options: MinimizeOptions<Op> = {},
+  { core, maxConfigurations = defaultBudget.maxConfigurations }: MinimizeOptions<Op> = {},
 ): Minimized<Op> {
-  const found = smallestCore(model, operations, stuck, options)
+  const found = smallestCore(model, { operations, stuck, core }, { ...defaultBudget, maxConfigurations })
   if (found !== undefined) return found
   throw new Error('minimize got operations that are not illegal, or that it could not decide within its budget')
 }
@@ -57,15 +57,16 @@ export function minimize<S, I, O, Op extends Operation<I, O>>(
 /** Like `minimize`, but returns `undefined` instead of throwing. */
 export function smallestCore<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
-  operations: readonly Op[],
-  stuck: Op | undefined,
-  { core, maxConfigurations: budget = defaultConfigurations }: MinimizeOptions<Op> = {},
+  { operations, stuck, core }: Pick<PartitionResult<Op>, 'operations' | 'stuck' | 'core'>,
+  budget: Budget,
 ): Minimized<Op> | undefined {
   const known = core && coreAround(model, operations, core)
   const given = known && reduced(known.model, known.core, budget)
   if (given !== undefined && (given.core.length <= smallCore || model.shrinking === undefined)) return given
   const ordered = operations.toSorted(byCall)
-  const last = stuck ?? longestPrefix(model, ordered, { maxConfigurations: budget }).stuck
+  const last =
+    stuck ?? longestPrefixBy(budget.deadline, model, ordered, { maxConfigurations: budget.maxConfigurations }).stuck
+  if (budget.deadline.isOver()) return given
   const near = given ?? relaxedCore(model, ordered, last, budget)
   const fromAnyState = () => coreOfWindow(model, ordered, last, budget)
   // In a long history, a search around the stuck return is much faster than reducing the whole history.
@@ -84,7 +85,7 @@ function relaxedCore<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   ordered: readonly Op[],
   stuck: Op | undefined,
-  budget: number,
+  budget: Budget,
 ): Minimized<Op> | undefined {
   const answered = ordered.filter((each) => !isPending(each) && (stuck === undefined || each.return <= stuck.return))
   const relaxed = model.relax?.(answered)
@@ -96,7 +97,7 @@ export function exactCore<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   ordered: readonly Op[],
   stuck: Op | undefined,
-  budget = defaultConfigurations,
+  budget = defaultBudget,
 ): Minimized<Op> | undefined {
   const early = stuck === undefined ? ordered : endingWith(ordered, stuck)
   return firstReduced(model, [early.map((each) => weakened(model, each)), early, ordered], budget)
@@ -107,7 +108,7 @@ export function coreOfWindow<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   ordered: readonly Op[],
   stuck: Op | undefined,
-  budget = defaultConfigurations,
+  budget = defaultBudget,
 ): Minimized<Op> | undefined {
   const weak = ordered.map((each) => weakened(model, each))
   const shrinking = model.shrinking?.(weak)
@@ -120,7 +121,7 @@ export function coreOfWindow<S, I, O, Op extends Operation<I, O>>(
 function withMoves<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   found: Minimized<Op>,
-  budget: number,
+  budget: Budget,
 ): Minimized<Op> {
   const weak = found.core.map((each) => weakened(model, each))
   // A core of the relaxed model proves nothing without its versions, as operations before it were removed.
@@ -135,7 +136,7 @@ function withMoves<S, I, O, Op extends Operation<I, O>>(
 export function reduced<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   illegal: readonly Op[],
-  budget = defaultConfigurations,
+  budget = defaultBudget,
 ): Minimized<Op> {
   const trial = new Trial<S, I, O, Op>(() => [model], budget)
   return minimized(trial, trial.withoutGroups(model, illegal), 'given')
@@ -145,7 +146,7 @@ export function reduced<S, I, O, Op extends Operation<I, O>>(
 function firstReduced<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   candidates: readonly (readonly Op[])[],
-  budget: number,
+  budget: Budget,
 ): Minimized<Op> | undefined {
   const trial = new Trial<S, I, O, Op>(() => [model], budget)
   const illegal = candidates.find((each) => trial.isIllegal(each))

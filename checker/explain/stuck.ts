@@ -7,7 +7,8 @@ import { plural } from '../plural.ts'
 /** The end of the longest order that the model accepts. */
 export interface DeadEnd<Op> {
   readonly stuck: Op
-  readonly linearization: readonly Op[]
+  /** Absent if the order is not known. */
+  readonly linearization?: readonly Op[]
 }
 
 /** Names an operation for users, such as `line 22`. */
@@ -26,6 +27,7 @@ export function deadEndText<S, I, O, Op extends Operation<I, O>>(
 ): string {
   const textOf = (each: Op) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`
   const culprit = `The operation that cannot be placed is ${textOf(stuck)}.`
+  if (linearization === undefined) return culprit
   const states = linearization.reduce<readonly S[]>((before, each) => nextStates(model, before, each), [model.init()])
   const texts = [...new Set(states.map((state) => cut(model.describeState?.(state) ?? valueText(state))))]
   const listed = texts.slice(0, maxStatesListed).join(' or ') + (texts.length > maxStatesListed ? ' or others' : '')

@@ -2,6 +2,15 @@
 import { check } from '../check/check.ts'
 import type { Model } from '../model.ts'
 import type { Operation } from '../operation.ts'
+import { type Deadline, noDeadline } from './deadline.ts'
+
+export interface Budget {
+  /** For each trial. */
+  readonly maxConfigurations: number
+  readonly deadline: Deadline
+}
+
+export const defaultBudget: Budget = { maxConfigurations: 1_000_000, deadline: noDeadline }
 
 /** Fast engines expand hardly any configurations, so the total number of checked operations is limited too. */
 const maxOperationsChecked = 20_000_000
@@ -15,17 +24,18 @@ type ModelsFor<S, I, O> = (operations: readonly Operation<I, O>[]) => readonly M
 
 export class Trial<S, I, O, Op extends Operation<I, O>> {
   readonly #models: ModelsFor<S, I, O>
-  readonly #budget: number
+  readonly #budget: Budget
   #operationsChecked = 0
   explored = 0
 
-  constructor(models: ModelsFor<S, I, O>, budget: number) {
+  constructor(models: ModelsFor<S, I, O>, budget: Budget) {
     this.#models = models
     this.#budget = budget
   }
 
   get isBudgetUsedUp(): boolean {
-    return this.explored >= this.#budget || this.#operationsChecked >= maxOperationsChecked
+    const { maxConfigurations, deadline } = this.#budget
+    return this.explored >= maxConfigurations || this.#operationsChecked >= maxOperationsChecked || deadline.isOver()
   }
 
   isIllegal(candidate: readonly Op[]): boolean {
@@ -34,7 +44,9 @@ export class Trial<S, I, O, Op extends Operation<I, O>> {
 
   #isIllegalBy(model: Model<S, I, O>, candidate: readonly Op[]): boolean {
     if (this.isBudgetUsedUp) return false
-    const result = check<S, I, O, Op>(model, candidate, { maxConfigurations: this.#budget - this.explored })
+    const { maxConfigurations, deadline } = this.#budget
+    const limits = deadline.limit({ maxConfigurations: maxConfigurations - this.explored })
+    const result = check<S, I, O, Op>(model, candidate, limits)
     this.explored += Math.max(1, result.explored)
     this.#operationsChecked += candidate.length
     return result.verdict === 'illegal'
@@ -62,7 +74,7 @@ export class Trial<S, I, O, Op extends Operation<I, O>> {
     let core = operations
     let groups = removableOf(model, core).map((group) => group.flatMap((index) => operations[index] ?? []))
     for (let size = groups.length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-      for (let end = groups.length; end > 0; ) {
+      for (let end = groups.length; end > 0 && !this.isBudgetUsedUp; ) {
         const start = Math.max(0, end - size)
         const gone = new Set(groups.slice(start, end).flat())
         const rest = core.filter((operation) => !gone.has(operation))

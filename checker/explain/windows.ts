@@ -7,7 +7,7 @@
 import type { Model, Shrinking, Start } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
 import { placeOf } from '../place-of.ts'
-import { Trial } from './trial.ts'
+import { type Budget, Trial } from './trial.ts'
 
 /** The number of returns for which an illegal window is searched. */
 const windowsTried = 60
@@ -30,7 +30,7 @@ export function coreFromAnyState<S, I, O, Op extends Operation<I, O>>(
   shrinking: Shrinking<S, I, O>,
   ordered: readonly Op[],
   stuck: Op,
-  budget: number,
+  budget: Budget,
 ): CoreFromAnyState<S, I, O, Op> | undefined {
   const anywhere = new Trial<S, I, O, Op>((operations) => shrinking.anyStart(operations), budget)
   for (const pair of shrinking.pairs?.(ordered, stuck) ?? []) {

@@ -78,12 +78,15 @@ function rounded(sum: number): number {
   return Number(Math.abs(sum) < 1e9 ? sum.toFixed(decimals) : sum.toPrecision(15)) + 0
 }
 
+const [longCore, maxExamined] = [5000, 200]
+
 /** Explains an answer that no choice among the adds of that time can make. */
 function explainSum(
   core: readonly Operation<CounterInput, CounterOutput>[],
   at: (time: number) => string,
 ): string | undefined {
-  for (const answered of core) {
+  // Each response takes a pass over the core. A long core ends where the history became illegal.
+  for (const answered of core.length > longCore ? core.slice(-maxExamined) : core) {
     const { input, output, process } = answered
     if (typeof output !== 'number') continue
     let [least, most] = [0, 0]
