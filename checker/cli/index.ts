@@ -10,4 +10,5 @@ export {
   checkHistory,
 } from './check-history.ts'
 export { type Harness, main, type Output } from './main.ts'
+export { runWatched } from './memory.ts'
 export { asJson, type Damage, exitCodeOf, type Report, reportLines as told, schemaVersion } from './report.ts'

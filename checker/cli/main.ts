@@ -22,6 +22,7 @@ import {
   withSuccessRequired,
 } from './check-history.ts'
 import { historyAt } from './history-files.ts'
+import { isOutOfMemory, outOfMemory } from './memory.ts'
 import { asJson, type Damage, damageLine, exitCodeOf, headline, type Report, reportLines } from './report.ts'
 
 export interface Output {
@@ -148,6 +149,7 @@ function written(path: string, page: () => string): { readonly page: string } | 
 }
 
 function damageOf(error: unknown): Damage {
+  if (isOutOfMemory(error instanceof ModelError ? error.cause : error)) return { message: outOfMemory }
   if (error instanceof FormatError) return { message: error.message, line: error.line, column: error.column }
   if (error instanceof UnknownModel) throw new UsageError(error.message, { cause: error })
   const isKnown = error instanceof HistoryError || error instanceof OptionError || error instanceof ModelError

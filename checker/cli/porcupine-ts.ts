@@ -2,6 +2,7 @@
 /** The executable `porcupine-ts`. */
 import { escapeWorkflowCommands } from '../workflow-commands.ts'
 import { main } from './main.ts'
+import { runWatched } from './memory.ts'
 
 const [illegal, damaged, crashed] = [1, 254, 255]
 
@@ -13,7 +14,9 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 })
 
 try {
-  process.exitCode = await main(process.argv.slice(2), {
+  const words = process.argv.slice(2)
+  process.exitCode = await runWatched(words, 'porcupine-ts')
+  process.exitCode ??= await main(words, {
     out: (text) => process.stdout.write(escapeWorkflowCommands(text)),
     err: (text) => process.stderr.write(escapeWorkflowCommands(text)),
     hasColour: process.env.NO_COLOR === undefined && process.stdout.isTTY,

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { Command } from 'commander'
 import pc from 'picocolors'
-import { main, type Output } from 'porcupine-ts/cli'
+import { main, type Output, runWatched } from 'porcupine-ts/cli'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { defaultRoot, latest } from '../../../results/store/run.ts'
@@ -28,7 +28,9 @@ export function checkCommand(): Command {
     .argument('[files...]')
     .allowUnknownOption()
     .action(async () => {
-      process.exitCode = await check(process.argv.slice(3), {
+      const words = process.argv.slice(3)
+      process.exitCode = await runWatched(words, 'faultline check')
+      process.exitCode ??= await check(words, {
         out: (text) => process.stdout.write(text),
         err: (text) => process.stderr.write(text),
         hasColour: pc.isColorSupported,

@@ -1,0 +1,99 @@
+/**
+ * Reports that memory ran out. Node.js cannot catch that: V8 prints a native stack trace and aborts, or the kernel kills
+ * the process. So if memory may run out, the command starts itself again as a child process, and watches how that ends.
+ */
+import { fstatSync, readFileSync, statSync } from 'node:fs'
+
+/** The exit code of a file that was not checked. */
+const notChecked = 254
+const childMark = 'PORCUPINE_TS_WATCHED'
+/** The densest formats need about this many bytes of memory for each byte of a file. */
+const bytesPerByte = 30
+/** The default heap of Node.js on a machine with 8 GB. A search may fill half of it. */
+const smallHeapBytes = 2 ** 31
+
+export const outOfMemory =
+  'memory ran out, so raise the limit (of Node.js with NODE_OPTIONS=--max-old-space-size=16000, or else of ulimit or the container) or split the history by key'
+
+/** How V8 and the C++ runtime begin their report of a fatal error. */
+const nativeReport = /\n*(?:<--- Last few GCs|FATAL ERROR|#\n# Fatal|terminate called)/
+const aboutMemory = /out of memory|\bOOM\b|bad_alloc|allocation failed|failed to reserve/i
+
+/** Whether JavaScript threw because it got no memory outside of its heap. */
+export function isOutOfMemory(error: unknown): boolean {
+  return error instanceof Error && /^Array buffer allocation failed|^Failed to allocate memory|^ENOMEM/.test(error.message)
+}
+
+/**
+ * Runs the command of this process in a child process, and returns its exit code. Returns `undefined` if the caller
+ * should do the work itself, because it is that child, or because these arguments leave enough memory.
+ */
+export async function runWatched(words: readonly string[], command: string): Promise<number | undefined> {
+  if (process.env[childMark] !== undefined || !mayRunOut(words)) return undefined
+  // Most commands do not need this module, and start sooner without it.
+  const { spawn } = await import('node:child_process')
+  const stdio: ('inherit' | 'pipe' | 'ignore')[] = ['inherit', 'inherit', 'pipe']
+  // A shell passes `<(command)` as an open file.
+  for (const word of words) {
+    const file = Number(/(?:^|=)\/(?:dev|proc\/self)\/fd\/(\d{1,4})$/.exec(word)?.[1])
+    if (file > 2 && bytesIn(`/dev/fd/${file}`) > 0) stdio[file] = 'inherit'
+  }
+  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+    stdio: Array.from(stdio, (each, file) => (file > 2 && each === 'inherit' ? file : (each ?? 'ignore'))),
+    env: { ...process.env, [childMark]: '1' },
+  })
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+  const forward = (signal: NodeJS.Signals) => child.kill(signal)
+  for (const signal of signals) process.on(signal, forward)
+  let report = ''
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    // The report begins with a line break, which may come alone.
+    const start = report !== '' || text === '\n' ? 0 : (nativeReport.exec(text)?.index ?? text.length)
+    process.stderr.write(text.slice(0, start))
+    report += text.slice(start)
+  })
+  return new Promise((resolve) => {
+    child.on('error', () => resolve(undefined))
+    child.on('close', (code, signal) => {
+      for (const each of signals) process.off(each, forward)
+      if (signal === 'SIGKILL' || (signal !== null && aboutMemory.test(report))) {
+        const killed = signal === 'SIGKILL' ? 'the check was killed, most likely because ' : ''
+        process.stderr.write(`${command}: ${killed}${outOfMemory}\n`)
+        return resolve(notChecked)
+      }
+      process.stderr.write(report)
+      if (signal !== null) process.kill(process.pid, signal)
+      resolve(code ?? 255)
+    })
+  })
+}
+
+function mayRunOut(words: readonly string[]): boolean {
+  const bytes = words.reduce((sum, word) => sum + bytesIn(word), 0)
+  const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(' ')
+  if (bytes === 0) return false
+  if (bytes * bytesPerByte > smallHeapBytes || /--max[-_](?:old[-_]space|heap)[-_]size/.test(flags)) return true
+  return availableBytes() < smallHeapBytes / 2 + bytes * bytesPerByte
+}
+
+/** The size of the history that an argument names: 0 if there is no such file, and infinite if its size says nothing. */
+function bytesIn(word: string): number {
+  try {
+    const stats = word === '-' ? fstatSync(0) : statSync(word)
+    return stats.isFile() && !word.endsWith('.gz') ? stats.size : Number.POSITIVE_INFINITY
+  } catch {
+    return 0
+  }
+}
+
+/** Node.js reserves much more address space than it uses, so any limit of that counts as too low. */
+function availableBytes(): number {
+  const free = process.availableMemory?.() ?? Number.POSITIVE_INFINITY
+  try {
+    const limits = readFileSync('/proc/self/limits', 'utf8')
+    if (/^Max address space +\d/m.test(limits)) return 0
+    return Math.min(free, Number(/^Max data size +(\d+)/m.exec(limits)?.[1] ?? free))
+  } catch {
+    return free // Only Linux has this file.
+  }
+}
