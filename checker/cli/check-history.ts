@@ -7,6 +7,7 @@ import { type Examination, type ExamineOptions, examine } from '../api/examine.t
 import { refuseInitial, refuseIsolation, refuseLogRules, refuseOtherKeys } from '../api/option-error.ts'
 import { unexaminedNote } from '../api/survey.ts'
 import { hasTimes, timeFormatOf } from '../explain/evidence.ts'
+import type { NameOf } from '../explain/stuck.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
@@ -180,7 +181,7 @@ function decided(
     const operations = partitions.reduce((sum, { size }) => sum + size, 0)
     options.onIllegal?.({ ...facts, model: input.name, operations, partitions })
   }
-  const examined = examine(history, { ...options, ...asWhole, limits, keepsPartitions: true, onIllegal })
+  const examined = examine(history, { ...options, ...asWhole, limits, keepsPartitions: true, onIllegal, nameOf: namesByLine(history) })
   const { verdict, anomalies, input, explored, checkMs, explainMs } = examined
   const [found] = anomalies
   const partitions = partitionsOf(examined)
@@ -242,6 +243,20 @@ function decided(
         ),
       )
     },
+  }
+}
+
+/** Names operations by their lines in the file. Returns `undefined` if these are unknown, or if there is only one. */
+function namesByLine({ events, header }: History): NameOf | undefined {
+  // In faultline's format, each event has a line after that of the header.
+  const lineOf = (event: HistoryEvent | undefined) => (event && header ? event.index + 2 : event?.line)
+  if (events.every((each) => lineOf(each) === undefined) || (events.length > 2 && events.every(({ line }) => line === 1))) return undefined
+  return ({ id }) => {
+    const place = events.findIndex(({ index }) => index === id)
+    const next = events.find((each, at) => at > place && each.process === events[place]?.process)
+    const [first, last = first] = [lineOf(events[place]), next?.type === 'invoke' ? undefined : lineOf(next)]
+    if (first === undefined) return `event ${id}`
+    return first === last ? `line ${first}` : `lines ${first} and ${last}`
   }
 }
 

@@ -242,6 +242,33 @@ describe('options of the check', () => {
     }
   })
 
+  test.each([
+    ['line 3', 'h.csv', 'client,op,result,start,end\n1,bump,,0,1\n1,peek,0,2,3\n1,bump,,4,5\n'],
+    [
+      'line 3',
+      'h.jsonl',
+      '{"client":1,"op":"bump","start":0,"end":1}\r\n\r\n{"client":1,"op":"peek","result":0,"start":2,"end":3}',
+    ],
+    [
+      'line 2',
+      'plain.jsonl',
+      '{"process":1,"input":{"f":"write","key":"x","value":1},"output":{},"call":0,"return":1}\n' +
+        '{"process":1,"input":{"f":"read","key":"x"},"output":{"value":0},"call":2,"return":3}\n',
+    ],
+    [
+      'lines 2 and 4',
+      'h.edn',
+      ['0 :type :invoke :f :bump', '1 :type :invoke :f :peek', '0 :type :ok :f :bump', '1 :type :ok :f :peek :value 7']
+        .map((event) => `{:process ${event}}\n`)
+        .join(''),
+    ],
+  ])('a custom model names the operation that cannot be placed as %s in %s', async (lines, name, text) => {
+    const step = '(n, { f }, out) => /bump|write/.test(f) ? [n + 1] : out === undefined ? [n] : []'
+    const model = file('bumps.mjs', `export const model = { init: () => 0, step: ${step} }`)
+    const { out } = await run('--model', model, file(name, text))
+    expect(out).toContain(`\n  The operation that cannot be placed is at ${lines}, process 1`)
+  })
+
   test('a JavaScript file can define a custom model', async () => {
     const model = file(
       'model.mjs',

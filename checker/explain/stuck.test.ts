@@ -29,7 +29,7 @@ const bumps = (count: number) => Array.from({ length: count }, (): Call => ['bum
 
 test('the explanation of an own model begins with the operation that cannot be placed, and the state that it met', () => {
   expect(textOf(counter, [...bumps(11), ['peek', 10], ...bumps(3)])).toBe(
-    'The operation that cannot be placed is event 11, process 1: "peek" -> 10. ' +
+    'The operation that cannot be placed is at event 11, process 1: "peek" -> 10. ' +
       'It met the state 11, after event 10, process 0: "bump" -> 0.',
   )
   expect(textOf(counter, [...bumps(11), ['peek', 11]])).toBe('not illegal')

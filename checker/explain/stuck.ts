@@ -26,7 +26,7 @@ export function deadEndText<S, I, O, Op extends Operation<I, O>>(
   nameOf: NameOf,
 ): string {
   const textOf = (each: Op) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`
-  const culprit = `The operation that cannot be placed is ${textOf(stuck)}.`
+  const culprit = `The operation that cannot be placed is at ${textOf(stuck)}.`
   if (linearization === undefined) return culprit
   const states = linearization.reduce<readonly S[]>((before, each) => nextStates(model, before, each), [model.init()])
   const texts = [...new Set(states.map((state) => cut(model.describeState?.(state) ?? valueText(state))))]

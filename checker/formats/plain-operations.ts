@@ -14,7 +14,7 @@ import type { History, ReadOptions } from './events/history.ts'
 import { normalized } from './events/normalize.ts'
 import { type Draft, inOrderOfTime } from './events/order.ts'
 import { withSharedTimes } from './recorded/split-transactions.ts'
-import { piecesIn, startOf, type Text } from './text/text.ts'
+import { lineBreaksIn, piecesIn, startOf, type Text } from './text/text.ts'
 
 /** Returns `undefined` if the history has another form, or if an option changes how its fields are read. */
 export function readPlainOperations(text: Text, options: ReadOptions): History | undefined {
@@ -23,7 +23,7 @@ export function readPlainOperations(text: Text, options: ReadOptions): History |
   if (hasFields || independent === true || nilReadsMatchAnything) return undefined
   const layout = layoutOf(startOf(text, sampleSize))
   if (layout === undefined) return undefined
-  const reader = new PlainReader(layout)
+  const reader = new PlainReader(layout, options.keepsAllFields === true)
   const history = reader.read(text) ? reader.history() : undefined
   // The general reader refuses such a history with the line of the operation.
   return history && !options.separateOperations && withSharedTimes(history.events) ? undefined : history
@@ -110,6 +110,7 @@ const [written, swapped, refused] = [{}, { swapped: true }, { swapped: false }]
 
 class PlainReader {
   readonly #layout: Layout
+  readonly #keepsLines: boolean
   /** Each completion follows its invocation. Times count from `#origin`. */
   readonly #events: Draft[] = []
   readonly #functions = new Set<string>()
@@ -121,7 +122,8 @@ class PlainReader {
   #earliest = Number.POSITIVE_INFINITY
   #latest = Number.NEGATIVE_INFINITY
 
-  constructor(layout: Layout) {
+  constructor(layout: Layout, keepsLines: boolean) {
+    this.#keepsLines = keepsLines
     this.#layout = layout
   }
 
@@ -130,14 +132,21 @@ class PlainReader {
     const { record } = this.#layout
     /** The text outside of the records. */
     let around: string | undefined
+    let line = 1
     for (const piece of piecesIn(text)) {
       let at = around === undefined && piece.startsWith('[') ? 1 : 0
       around ??= piece.slice(0, at)
       record.lastIndex = at
       for (let match = record.exec(piece); match !== null; match = record.exec(piece)) {
+        const first = this.#events.length
         if (around === '[]' || !this.#add(match)) return false
+        if (this.#keepsLines) {
+          line += lineBreaksIn(match[0])
+          for (const event of this.#events.slice(first)) event.line = line
+        }
         at = record.lastIndex
       }
+      line += lineBreaksIn(piece.slice(at))
       const rest = /^[ \r\n,]*(\]?)[ \r\n]*$/.exec(piece.slice(at))
       around += rest?.[1] ?? 'other'
       if (around !== '' && around !== '[' && around !== '[]') return false

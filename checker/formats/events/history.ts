@@ -51,6 +51,8 @@ export interface HistoryEvent {
   readonly isPipelined?: boolean
   /** The further recorded fields of an invocation, if it was read with `keepsAllFields`. */
   readonly fields?: Fields
+  /** The line of its record, from 1, if it was read with `keepsAllFields`. */
+  readonly line?: number
 }
 
 export interface ReadOptions {

@@ -8,6 +8,7 @@ import type { ReadOptions } from '../events/history.ts'
 import {
   extended,
   FormatError,
+  lineFinder,
   piecesIn,
   positionIn,
   startOf,
@@ -62,7 +63,7 @@ export function readTable(given: Text, options: ReadOptions): Records {
   const written = new Map([...names].map(([name, { written }]) => [name, written]))
   const hasValue = (column: number) => rows.some(({ cells }) => !isNoValue(cells[column]?.trim() ?? ''))
   const skipped = new Set(header.cells.filter((name, column) => isSkipped(nameOf(name), options) && hasValue(column)))
-  return { records, names: written, ids: idsIn(header, rows, options), skipped, notes, fail }
+  return { records, names: written, ids: idsIn(header, rows, options), skipped, notes, fail, lineOf: lineFinder(text) }
 }
 
 function idsIn(header: Header, rows: readonly Row[], options: ReadOptions): Records['ids'] {

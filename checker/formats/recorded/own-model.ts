@@ -36,12 +36,13 @@ export function addRecordedFields(
   }
 }
 
-function addFields(events: readonly Draft[], ops: readonly Op[], { fields, partsOf }: Layout): void {
+function addFields(events: readonly Draft[], ops: readonly Op[], { fields, partsOf, lineOf }: Layout): void {
   const records = new Map(fields.records.map((record) => [record.at, record]))
   const invocations = new Map<number, Draft>()
   events.forEach((event, place) => {
     const record = records.get(ops[place]?.at ?? -1)
     if (record === undefined) return
+    event.line = lineOf(record.at)
     const { request, response, others } = partsOf(record)
     if (event.type === 'invoke') {
       const added = Object.entries({ ...others, ...request }).filter(([name]) => !isBasic(name))
@@ -84,7 +85,7 @@ interface Parts {
   readonly others: Data
 }
 
-interface Layout {
+interface Layout extends Pick<Records, 'lineOf'> {
   readonly fields: Fields
   partsOf(record: RawRecord): Parts
   /** Fails if a field without a role seems to hold a time, the type of an event, or a timeout. */
@@ -140,6 +141,7 @@ function layoutOf(whole: Records, options: ReadOptions): Layout {
         others: Object.fromEntries(others.map(([name, each]) => [whole.names.get(name) ?? name, each])),
       }
     },
+    lineOf: whole.lineOf,
     refuseUnclearFields() {
       const isUnclear = (name: string) => {
         const role = likelyRole(name, options)
@@ -160,7 +162,7 @@ function asWritten(data: Data, options: ReadOptions): Data {
   return Object.fromEntries(entries.map(([name, value]) => [name.replace(/^:/, ''), value]))
 }
 
-function operationsOf({ fields, partsOf }: Layout): readonly Timed[] {
+function operationsOf({ fields, partsOf, lineOf }: Layout): readonly Timed[] {
   const [first] = fields.records
   if (first !== undefined && !fields.has('end') && !fields.has('duration')) fields.missing(first, 'end')
   const toTime = fields.clock(['begin', 'end', 'duration'])
@@ -169,7 +171,7 @@ function operationsOf({ fields, partsOf }: Layout): readonly Timed[] {
     const length = toTime(record, 'duration')
     const end = fields.has('end') || length === undefined ? toTime(record, 'end') : call + length
     const parts = partsOf(record)
-    const invocation = invocationOf(fields, record, parts)
+    const invocation = { ...invocationOf(fields, record, parts), line: lineOf(record.at) }
     const type = end === undefined && isNothing(parts.response) ? 'info' : outcomeOf(fields, record, parts)
     const timed = { client: fields.process(record), call, invocation }
     if (type === 'info') return { ...timed, return: undefined, completion: undefined }
@@ -180,7 +182,7 @@ function operationsOf({ fields, partsOf }: Layout): readonly Timed[] {
   })
 }
 
-function eventsOf({ fields, partsOf }: Layout, ids: Records['ids'], notes: string[]): readonly HistoryEvent[] {
+function eventsOf({ fields, partsOf, lineOf }: Layout, ids: Records['ids'], notes: string[]): readonly HistoryEvent[] {
   const toTime = fields.clock(['time'])
   const { records } = fields
   const steps = records.map((record) => {
@@ -195,13 +197,13 @@ function eventsOf({ fields, partsOf }: Layout, ids: Records['ids'], notes: strin
   const events = paired.map(({ type, process, record }): Draft => {
     const parts = partsOf(record)
     if (type === 'invoke') {
-      const invocation = { ...invocationOf(fields, record, parts), process }
+      const invocation = { ...invocationOf(fields, record, parts), process, line: lineOf(record.at) }
       open.set(process, invocation)
       return invocation
     }
     const begun = open.get(process)
     const outcome = type === 'ok' ? outcomeOf(fields, record, parts) : type
-    const event: Draft = { ...eventOf(fields, record, begun?.f), process, type: outcome }
+    const event: Draft = { ...eventOf(fields, record, begun?.f), process, type: outcome, line: lineOf(record.at) }
     if (outcome !== 'ok') return event
     const isNew = ([name, value]: readonly [string, Json]) =>
       value !== null && value !== parts.response && JSON.stringify(value) !== JSON.stringify(begun?.fields?.[name])

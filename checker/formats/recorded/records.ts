@@ -6,7 +6,7 @@ import type { Json } from '../../json.ts'
 import { plural } from '../../plural.ts'
 import { partIn } from '../../transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from '../events/functions.ts'
-import { invalidByteIn, notUtf8, piecesIn, type Text, withLineFeeds } from '../text/text.ts'
+import { invalidByteIn, lineFinder, notUtf8, piecesIn, type Text, withLineFeeds } from '../text/text.ts'
 import { Unreadable, ValueReader } from '../text/value-reader.ts'
 
 export interface RawRecord {
@@ -32,6 +32,7 @@ export interface Records {
   readonly skipped: ReadonlySet<string>
   readonly notes: readonly string[]
   readonly fail: (message: string, at: number) => never
+  readonly lineOf: (at: number) => number
 }
 
 export type Notation = 'edn' | 'json' | 'lines'
@@ -53,7 +54,7 @@ export function readRecords(text: Text, notation: Notation, skipping: Skipping):
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
   // `fail` is needed for longer than the records, so it must not refer to them.
   const { records, names, ids, skipped, notes } = all
-  return { records, names, ids, skipped, notes, fail: reader.fail.bind(reader) }
+  return { records, names, ids, skipped, notes, fail: reader.fail.bind(reader), lineOf: lineFinder(withLineFeeds(text)) }
 }
 
 export const twoTests = 'this log holds two tests or more, and the second begins here; check each test in its own file'

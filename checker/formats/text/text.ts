@@ -2,6 +2,7 @@
  * The text of a history, whole or in pieces, and how it is decoded from bytes. Invalid UTF-8 is an error, because a
  * decoder would replace it by other characters.
  */
+import { placeOf } from '../../place-of.ts'
 
 /**
  * A string, or the pieces of a text that may be too long for one (512 MB). Each piece but the last ends with a line
@@ -110,7 +111,23 @@ export function positionIn(text: Text, offset: number): readonly [line: number, 
   return [line, 1]
 }
 
-function lineBreaksIn(text: string): number {
+/** Returns a function that finds the line of a character, from 1. It reads the whole text at its first call. */
+export function lineFinder(text: Text): (offset: number) => number {
+  const starts: number[] = []
+  return (offset) => {
+    if (starts.length === 0) {
+      let base = 0
+      starts.push(0)
+      for (const piece of piecesIn(text)) {
+        for (let at = piece.indexOf('\n'); at !== -1; at = piece.indexOf('\n', at + 1)) starts.push(base + at + 1)
+        base += piece.length
+      }
+    }
+    return placeOf(starts, (start) => start <= offset)
+  }
+}
+
+export function lineBreaksIn(text: string): number {
   let count = 0
   for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) count++
   return count
