@@ -28,6 +28,7 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
   const areStrings = appendsStrings(table)
   if (!areStrings) refuseTwoSpellings(table)
   const valueIn = (cell: string, role: Role | undefined, at: number): Json | Unreadable => {
+    if (count.test(cell) && (isTimeRole(role) || role === 'client' || (valueRoles.includes(role) && !areStrings))) return Number(cell)
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, at)
     if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, at)
@@ -57,6 +58,8 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
 const noValue = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-|<(?:nil|null|NA)>|\((?:nil|null)\))$/
 const valueRoles: readonly (Role | undefined)[] = ['value', 'answer', 'from', 'to']
 const flagRoles: readonly (Role | undefined)[] = ['done', 'failed', 'unknown', 'exists']
+/** Most cells are such numbers, which need no further test. */
+const count = /^(?:0|[1-9]\d{0,14})$/
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]\d+)?$/
 
 export function isNoValue(text: string): boolean {
@@ -111,7 +114,7 @@ function timeReader(table: Table): (text: string, at: number) => string {
   const { rows, columns, fail } = table
   const times = columns
     .filter(({ role }) => isTimeRole(role))
-    .flatMap(({ column }) => rows.map(({ cells }) => cells[column]?.trim() ?? ''))
+    .flatMap(({ column }) => rows.filter(({ cells }) => /[.,]/.test(cells[column] ?? '')).map(({ cells }) => cells[column]?.trim() ?? ''))
     .filter((text) => /^-?\d+(?:[.,]\d+)+$/.test(text) && !mayBeGrouped(text, table))
   // The last mark of a number is decimal, unless the same mark comes before it.
   const decimalMarks = new Set(

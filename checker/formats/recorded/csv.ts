@@ -11,6 +11,7 @@ import {
   lineFinder,
   piecesIn,
   positionIn,
+  sharedStrings,
   startOf,
   type Text,
   wholeOf,
@@ -39,8 +40,11 @@ export function readTable(given: Text, options: ReadOptions): Records {
   const start = startOf(text, maxCharactersAbove)
   const header = headerOf(start, options) ?? fail(noHeader, 0)
   const rows: Row[] = []
+  const shared = sharedStrings()
   for (const row of rowsIn(text, header.separator, header.end, fail)) {
-    if (!row.cells.every(isBlank) && row.cells.join() !== header.cells.join()) rows.push(row)
+    const isHeader = row.cells[0] === header.cells[0] && row.cells.join() === header.cells.join()
+    // Unlike a list that has grown, the result of `map` has no spare room.
+    if (!row.cells.every(isBlank) && !isHeader) rows.push({ at: row.at, cells: row.cells.map(shared) })
   }
   const short = rows.find(({ cells }) => cells.length <= header.cells.findLastIndex((name) => !isBlank(name)))
   if (short !== undefined) {
@@ -139,6 +143,14 @@ export function* rowsIn(text: Text, separator: string, start: number, fail: Reco
   }
   for (let at = start; ; ) {
     while (at >= base + lines.length) if (!readMore(at)) return
+    // Fast path: most lines have no quotes.
+    const end = lines.indexOf('\n', at - base)
+    const line = lines.slice(at - base, end)
+    if (end !== -1 && line.length < maxCells && !line.includes('"')) {
+      yield { at, cells: line.split(separator) }
+      at = base + end + 1
+      continue
+    }
     const row = { at, cells: [] as string[] }
     do {
       cell.lastIndex = at - base

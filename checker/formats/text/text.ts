@@ -133,6 +133,21 @@ export function lineBreaksIn(text: string): number {
   return count
 }
 
+/** More strings are hardly names that repeat, and the table would only grow. */
+const maxShared = 1 << 14
+const maxSharedLength = 64
+
+/** Returns a function that gives equal strings one copy. Most strings of a history are a few functions, keys and outcomes. */
+export function sharedStrings(): (text: string) => string {
+  const known = new Map<string, string>()
+  return (text) => {
+    if (text.length > maxSharedLength) return text
+    const found = known.get(text)
+    if (found === undefined && known.size < maxShared) known.set(text, text)
+    return found ?? text
+  }
+}
+
 export const notUtf8 = 'this is not valid UTF-8'
 export const tooLong = 'this is too long to be read as one string; write each record on its own line'
 const newline = 0x0a

@@ -8,7 +8,7 @@
  */
 import type { Json } from '../../json.ts'
 import type { KvValue } from '../../register/kv-operations.ts'
-import { extended, FormatError, piecesIn, positionIn, type Text } from './text.ts'
+import { extended, FormatError, piecesIn, positionIn, sharedStrings, type Text } from './text.ts'
 
 const maximumDepth = 200
 const [newline, blank, hash, comma, zero, nine, semicolon] = [0x0a, 0x20, 0x23, 0x2c, 0x30, 0x39, 0x3b]
@@ -78,6 +78,7 @@ export class ValueReader {
   #name = ''
   /** The name that followed each name, and its text up to the value. */
   readonly #following = new Map<string, { readonly name: string; readonly written: string }>()
+  readonly #shared = sharedStrings()
   /** Offset of the next character. */
   at = 0
 
@@ -272,7 +273,7 @@ export class ValueReader {
       case '#':
         return this.#notation.isEdn ? this.#marked(char) : this.#word()
       case ':':
-        return this.#notation.isEdn ? this.#token() : this.#word()
+        return this.#notation.isEdn ? this.#shared(this.#token()) : this.#word()
       default:
         return this.#word()
     }
@@ -326,7 +327,7 @@ export class ValueReader {
     const plain = this.#notation.escaped.test(literal) ? this.#unescaped(literal, start) : literal.slice(1, -1)
     // In EDN, a string that begins with a colon keeps its quotes: without them it would equal a keyword. A string that
     // begins with a quote also keeps them: without them it could equal such a string.
-    return this.#notation.isEdn && /^[:"]/.test(plain) ? JSON.stringify(plain) : plain
+    return this.#notation.isEdn && /^[:"]/.test(plain) ? JSON.stringify(plain) : this.#shared(plain)
   }
 
   #unescaped(literal: string, start: number): string {
