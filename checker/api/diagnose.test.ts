@@ -42,9 +42,9 @@ test.for<readonly [string, (place: number) => Row, string]>([
   const procedures = (input.model.procedures ?? []).toSpliced(0, 0, {
     name: 'count',
     decide: (_, operations) => {
- checked += operations.length
- return undefined
- },
+      checked += operations.length
+      return undefined
+    },
   })
   const found = illegal && diagnose({ ...input, model: { ...input.model, procedures } }, illegal)
   expect(found).toMatchObject({ text: expect.stringContaining(text), confirmed: true })

@@ -181,7 +181,14 @@ function decided(
     const operations = partitions.reduce((sum, { size }) => sum + size, 0)
     options.onIllegal?.({ ...facts, model: input.name, operations, partitions })
   }
-  const examined = examine(history, { ...options, ...asWhole, limits, keepsPartitions: true, onIllegal, nameOf: namesByLine(history) })
+  const examined = examine(history, {
+    ...options,
+    ...asWhole,
+    limits,
+    keepsPartitions: true,
+    onIllegal,
+    nameOf: namesByLine(history),
+  })
   const { verdict, anomalies, input, explored, checkMs, explainMs } = examined
   const [found] = anomalies
   const partitions = partitionsOf(examined)
@@ -250,7 +257,11 @@ function decided(
 function namesByLine({ events, header }: History): NameOf | undefined {
   // In faultline's format, each event has a line after that of the header.
   const lineOf = (event: HistoryEvent | undefined) => (event && header ? event.index + 2 : event?.line)
-  if (events.every((each) => lineOf(each) === undefined) || (events.length > 2 && events.every(({ line }) => line === 1))) return undefined
+  if (
+    events.every((each) => lineOf(each) === undefined) ||
+    (events.length > 2 && events.every(({ line }) => line === 1))
+  )
+    return undefined
   return ({ id }) => {
     const place = events.findIndex(({ index }) => index === id)
     const next = events.find((each, at) => at > place && each.process === events[place]?.process)

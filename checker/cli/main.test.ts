@@ -237,7 +237,9 @@ describe('options of the check', () => {
     for (const [i, [text, message]] of failing.entries()) {
       const { code, out, err } = await run('--model', model(`fails-${i}.mjs`, text), history)
       // Only the explanation calls these functions, and the verdict comes before it.
-      const verdict = /weaken|describeOperation/.test(text) ? expect.stringContaining('illegal under your own model') : ''
+      const verdict = /weaken|describeOperation/.test(text)
+        ? expect.stringContaining('illegal under your own model')
+        : ''
       expect({ i, code, out, err }).toEqual({ i, code: 254, out: verdict, err: expect.stringContaining(message) })
     }
   })

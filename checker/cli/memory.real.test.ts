@@ -20,10 +20,14 @@ function checkWith(step: string) {
 test.for([
   ['the heap is full', 'for (const all = []; ; ) all.push(new Array(10_000).fill(0))'],
   ['the process is killed', "process.kill(process.pid, 'SIGKILL')"],
-] as const)('if %s, one sentence says that memory ran out, and the exit code is no verdict', { tags: ['slow'] }, ([, step]) => {
-  const sentence = expect.stringMatching(/^porcupine-ts: .*memory ran out, .*--max-old-space-size.*\n$/)
-  expect(checkWith(step)).toEqual({ status: 254, stdout: '', stderr: sentence })
-})
+] as const)(
+  'if %s, one sentence says that memory ran out, and the exit code is no verdict',
+  { tags: ['slow'] },
+  ([, step]) => {
+    const sentence = expect.stringMatching(/^porcupine-ts: .*memory ran out, .*--max-old-space-size.*\n$/)
+    expect(checkWith(step)).toEqual({ status: 254, stdout: '', stderr: sentence })
+  },
+)
 
 test('a watched check keeps its input, its output and its exit code', { tags: ['slow'] }, () => {
   const { status, stdout, stderr } = checkWith("console.error('from the model'); return []")

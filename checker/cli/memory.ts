@@ -21,7 +21,9 @@ const aboutMemory = /out of memory|\bOOM\b|bad_alloc|allocation failed|failed to
 
 /** Whether JavaScript threw because it got no memory outside of its heap. */
 export function isOutOfMemory(error: unknown): boolean {
-  return error instanceof Error && /^Array buffer allocation failed|^Failed to allocate memory|^ENOMEM/.test(error.message)
+  return (
+    error instanceof Error && /^Array buffer allocation failed|^Failed to allocate memory|^ENOMEM/.test(error.message)
+  )
 }
 
 /**

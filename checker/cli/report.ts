@@ -44,8 +44,11 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
   return [headline(file, checked, hasColour), ...more.map(visible)]
 }
 
-export function damageLine({ file, damage }: { file: string; damage: Damage }, outcome: 'not checked' | 'not explained'): string {
- return `${visible(file)}: ${outcome}: ${visible(damage.message)}`
+export function damageLine(
+  { file, damage }: { file: string; damage: Damage },
+  outcome: 'not checked' | 'not explained',
+): string {
+  return `${visible(file)}: ${outcome}: ${visible(damage.message)}`
 }
 
 /** The first line of a report, with the verdict. */

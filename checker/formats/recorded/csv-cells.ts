@@ -28,7 +28,8 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
   const areStrings = appendsStrings(table)
   if (!areStrings) refuseTwoSpellings(table)
   const valueIn = (cell: string, role: Role | undefined, at: number): Json | Unreadable => {
-    if (count.test(cell) && (isTimeRole(role) || role === 'client' || (valueRoles.includes(role) && !areStrings))) return Number(cell)
+    if (count.test(cell) && (isTimeRole(role) || role === 'client' || (valueRoles.includes(role) && !areStrings)))
+      return Number(cell)
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, at)
     if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, at)
@@ -114,7 +115,9 @@ function timeReader(table: Table): (text: string, at: number) => string {
   const { rows, columns, fail } = table
   const times = columns
     .filter(({ role }) => isTimeRole(role))
-    .flatMap(({ column }) => rows.filter(({ cells }) => /[.,]/.test(cells[column] ?? '')).map(({ cells }) => cells[column]?.trim() ?? ''))
+    .flatMap(({ column }) =>
+      rows.filter(({ cells }) => /[.,]/.test(cells[column] ?? '')).map(({ cells }) => cells[column]?.trim() ?? ''),
+    )
     .filter((text) => /^-?\d+(?:[.,]\d+)+$/.test(text) && !mayBeGrouped(text, table))
   // The last mark of a number is decimal, unless the same mark comes before it.
   const decimalMarks = new Set(
