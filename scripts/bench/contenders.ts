@@ -28,6 +28,7 @@ export function packageIn(folder: string, { name, scratch }: { name: string; scr
   writeFileSync(ownModels, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, 'own-models.ts'), 'utf8')))
   const programs = {
     command: [resolve(folder, bin['porcupine-ts']), '--brief'],
+    explained: [resolve(folder, bin['porcupine-ts'])],
     'own-models': [ownModels, exported('.')],
     random: [join(import.meta.dirname, 'random.ts'), exported('.'), exported('./models')],
     'log-speed': [join(import.meta.dirname, 'log-speed.ts'), exported('.'), exported('./formats')],

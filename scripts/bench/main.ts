@@ -50,6 +50,9 @@ requireFile('--release', options.release, 'package.json')
 requireFile('--porcupine', options.porcupine, 'test_data')
 if (!(await hasGnuTime())) program.error('The benchmark needs GNU time. On Debian, run: apt-get install time')
 
+/** From file to explanation may take this many times as long as `--brief`. */
+const maxRatio = 2
+
 const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
 try {
   const { release, porcupine } = options
@@ -86,18 +89,30 @@ function printRow(cells: readonly string[]): void {
 
 /** The checkers take turns, so that other load on the machine affects them alike. A failure is not repeated. */
 async function cellsOf(job: Job, contenders: readonly Contender[]): Promise<readonly string[]> {
-  const measured = contenders.map((each) => ({ command: each.commandOf(job), runs: [] as Measurement[] }))
+  const measured = contenders.map((each) => ({
+    command: each.commandOf(job),
+    brief: job.program === 'explained' ? each.commandOf({ ...job, program: 'command' }) : undefined,
+    runs: [] as Measurement[],
+    briefRuns: [] as Measurement[],
+  }))
   const failureIn = (runs: readonly Measurement[]) => runs.map((run) => failureOf(run, job)).find(Boolean)
   for (let round = 0; round < options.repeat; round++) {
-    for (const { command, runs } of measured) {
-      if (command !== undefined && !failureIn(runs)) runs.push(await measure(command, options, scratch))
+    for (const { command, brief, runs, briefRuns } of measured) {
+      if (command === undefined || failureIn(runs)) continue
+      runs.push(await measure(command, options, scratch))
+      if (brief !== undefined) briefRuns.push(await measure(brief, options, scratch))
     }
   }
   if (failureIn(measured[0]?.runs ?? [])) process.exitCode = 1
-  return measured.map(({ runs }) => {
-    const median = runs.toSorted((a, b) => a.seconds - b.seconds)[runs.length >> 1]
+  return measured.map(({ runs, briefRuns }, place) => {
+    const [median, brief] = [medianOf(runs), medianOf(briefRuns)]
     if (median === undefined) return ''
     const figures = `${median.seconds.toFixed(median.seconds < 10 ? 2 : 0)} s, ${median.peakMegabytes.toFixed(0)} MB`
+    if (brief !== undefined) {
+      const ratio = median.seconds / brief.seconds
+      if (place === 0 && ratio > maxRatio) process.exitCode = 1
+      return failureIn(runs) ?? `${ratio.toFixed(1)} × \`--brief\`, ${figures}`
+    }
     const remark =
       job.program === 'random'
         ? median.stdout.trim()
@@ -106,19 +121,26 @@ async function cellsOf(job: Job, contenders: readonly Contender[]): Promise<read
   })
 }
 
+function medianOf(runs: readonly Measurement[]): Measurement | undefined {
+  return runs.toSorted((a, b) => a.seconds - b.seconds)[runs.length >> 1]
+}
+
 /** Says why a process did not give the expected verdicts; `undefined` if it did. */
 function failureOf({ stdout, stderr, seconds, exitCode }: Measurement, { program, expected }: Job): string | undefined {
   const verdicts = Array.from(stdout.matchAll(/^\S.*?: (valid|illegal|unknown)\b/gm), ([, verdict]) => verdict)
   const count = (verdict: string) => verdicts.filter((each) => each === verdict).length
   const { valid = 0, illegal = 0 } = expected
   if (program === 'log-speed' && stdout.includes('too slow')) return `**${stdout.trim()}**`
+  if (program === 'explained' && exitCode === 1 && !stdout.includes('stale read: ')) return '**anomaly not named**'
+  if (program === 'explained' && exitCode === exitCodes.killed) return `no explanation after ${seconds.toFixed(0)} s`
   if (program === 'random' ? exitCode === 0 : count('valid') === valid && count('illegal') === illegal) return undefined
   if (count('valid') > valid || count('illegal') > illegal) return '**wrong verdict**'
   const after = `after ${seconds.toFixed(0)} s`
   if (count('unknown') > 0) return `unknown ${after}`
   if (exitCode === exitCodes.killed) return `no verdict ${after}`
+  if (/out of memory|memory ran out|cannot allocate|bad_alloc|allocation failed/i.test(stderr))
+    return `out of memory ${after}`
   if (exitCode === exitCodes.refused) return 'refused'
-  if (/out of memory|cannot allocate|bad_alloc|allocation failed/i.test(stderr)) return `out of memory ${after}`
   console.error(stderr.slice(0, 2000))
   return `failed with exit code ${exitCode}`
 }

@@ -5,6 +5,7 @@ import { writeMixedReport, writePlainReport } from './etcd-reports.ts'
 import { generate, type Shape, writeEvents, writeOperations } from './histories.ts'
 import { writeKafkaLog, writeLog } from './log-histories.ts'
 import { randomHistory } from './random-history.ts'
+import { writeRecords } from './user-records.ts'
 import { appendTransactions, registerTransactions } from './transactions.ts'
 
 export interface Row {
@@ -21,8 +22,8 @@ export interface Sources {
 }
 
 export interface Job {
-  /** The command `porcupine-ts`, or a program of this folder that uses the library. */
-  readonly program: 'command' | 'own-models' | 'random' | 'log-speed'
+  /** The command `porcupine-ts` with or without `--brief`, or a program of this folder that uses the library. */
+  readonly program: 'command' | 'explained' | 'own-models' | 'random' | 'log-speed'
   readonly arguments: readonly string[]
   /** The arguments of a peer: a model and its files. Absent if the row is not compared with one. */
   readonly peer?: readonly string[]
@@ -75,6 +76,12 @@ export const rows: readonly Row[] = [
       return { ...command(path), peer: ['register', path] }
     },
   },
+  written('large-jsonl', "1,000,000 operations on 100 keys, as JSON Lines with a user's fields", (path) =>
+    writeRecords(path, 'jsonl', { operations: 1_000_000, keys: 100 }),
+  ),
+  written('large-csv', 'the same as CSV', (path) => writeRecords(path, 'csv', { operations: 1_000_000, keys: 100 })),
+  explained('explain-short', 100_000),
+  explained('explain-long', 1_000_000),
   registersAt('strict-serializable', 'strict'),
   registersAt('strong-session-serializable', 'strict'),
   registersAt('serializable', 'strict'),
@@ -130,6 +137,17 @@ function written(name: string, title: string, write: (path: string) => void): Ro
     prepare(path) {
       write(path)
       return command(path)
+    },
+  }
+}
+
+function explained(name: string, operations: number): Row {
+  return {
+    name,
+    title: `one key with a stale read, ${operations.toLocaleString('en-US')} operations as CSV, explained`,
+    prepare(path) {
+      writeRecords(path, 'csv', { operations, keys: 1, hasStaleRead: true })
+      return { program: 'explained', arguments: [path], expected: { illegal: 1 } }
     },
   }
 }

@@ -54,7 +54,15 @@ export function readRecords(text: Text, notation: Notation, skipping: Skipping):
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
   // `fail` is needed for longer than the records, so it must not refer to them.
   const { records, names, ids, skipped, notes } = all
-  return { records, names, ids, skipped, notes, fail: reader.fail.bind(reader), lineOf: lineFinder(withLineFeeds(text)) }
+  return {
+    records,
+    names,
+    ids,
+    skipped,
+    notes,
+    fail: reader.fail.bind(reader),
+    lineOf: lineFinder(withLineFeeds(text)),
+  }
 }
 
 export const twoTests = 'this log holds two tests or more, and the second begins here; check each test in its own file'
