@@ -2,7 +2,7 @@
 import type { CheckOptions, CheckResult } from '../check/check.ts'
 import { type CallOrReturn, isSequence, pairCalls, type SequencedOperation } from '../check/events.ts'
 import type { Model } from '../model.ts'
-import type { InputOf, OutputOf, Typed, Untyped } from '../models/objects.ts'
+import type { BuiltInModel, InputOf, NotBuiltIn, OutputOf } from '../models/objects.ts'
 import { type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
 import type { Operation } from '../operation.ts'
 import { check as checkWithCore } from './check.ts'
@@ -18,7 +18,7 @@ type AnyOperation = Operation<unknown, unknown>
  * Throws a `TypeError` that names an operation of the wrong shape, and a `ModelError` if a function of the model throws.
  */
 export function check<S, I, O, Op extends Operation<I, O>>(
-  model: Model<S, I, O> & Untyped,
+  model: Model<S, I, O> & NotBuiltIn,
   history: readonly Op[],
   options?: CheckOptions,
 ): CheckResult<Op>
@@ -27,9 +27,9 @@ export function check<S, I, O>(
   history: readonly CallOrReturn<I, O>[],
   options?: CheckOptions,
 ): CheckResult<SequencedOperation<I, O>>
-export function check<M extends Typed<unknown, unknown>, const Op extends AnyOperation>(
+export function check<M extends BuiltInModel, const Op extends AnyOperation>(
   model: M,
-  history: readonly Op[] & NoInfer<Fitting<Op, M>>,
+  history: readonly Op[] & Fitting<Op, M>,
   options?: CheckOptions,
 ): CheckResult<Op>
 export function check(
@@ -69,7 +69,23 @@ type Fitting<Op extends AnyOperation, M> = unknown extends Op['input']
     ? unknown
     : readonly Operation<InputOf<M>, OutputOf<M>>[]
 
-type Misfit<Given, Wanted> = Given extends unknown ? ([Given & Wanted] extends [never] ? Given : never) : never
+/** The members of the union `Given` that have no value in common with `Wanted`. */
+type Misfit<Given, Wanted> = object extends Given
+  ? never
+  : Given extends unknown
+    ? [Given & Candidates<Given, Wanted>] extends [never]
+      ? Given
+      : never
+    : never
+
+/** An object can only be one of the objects of `Wanted`, and one whose required fields it has. */
+type Candidates<Given, Wanted> = Given extends object
+  ? Wanted extends object
+    ? Pick<Wanted, keyof Given & keyof Wanted> extends Wanted
+      ? Wanted
+      : never
+    : never
+  : Exclude<Wanted, object>
 
 /** Reads each missing output as that of a call that resolved to `undefined`. Returns `undefined` if there is none. */
 function asCompleted<Op extends AnyOperation>(

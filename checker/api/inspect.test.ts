@@ -145,10 +145,15 @@ test('the compiler knows the inputs and outputs of the built-in models, and acce
   expect(() => check(objects.queue, [{ ...times, input: { f: 'push', value: 1 }, output: null }])).toThrow()
   // @ts-expect-error A sum is a number.
   expect(() => check(objects.counter, [{ ...times, input: { f: 'read' }, output: '0' }])).toThrow()
+  // @ts-expect-error A counter returns its sum without a wrapper.
+  expect(() => check(objects.counter, [{ ...times, input: { f: 'read' }, output: { value: 0 } }])).toThrow()
   // @ts-expect-error An enqueue needs a value.
+  expect(() => check(objects.queue, [{ ...times, input: { f: 'enqueue' }, output: null }])).toThrow()
+  // @ts-expect-error The same holds for the recorder.
   void recorder(objects.queue).record({ f: 'enqueue' }, () => {})
   const widened = [{ ...times, input: { f: 'dequeue' }, output: null }]
   const opaque: readonly Operation<unknown, unknown>[] = widened
+  const other: typeof objects.stack = objects.queue
   const byName = <Name extends ObjectName>(name: Name) => check(objects[name], opaque)
   const results = [
     check(objects.queue, [{ ...times, input: { f: 'dequeue' }, output: null }]),
@@ -157,6 +162,7 @@ test('the compiler knows the inputs and outputs of the built-in models, and acce
     check(objects['queue' as ObjectName], widened),
     check({ ...objects.queue, step: own.step }, [{ ...times, input: { f: 'peek' } as const, output: 1 }]),
     byName('queue'),
+    check(other, opaque),
   ]
   expect(results.map(({ verdict }) => verdict)).toEqual(results.map(() => 'valid'))
   expectTypeOf(() => minimize(objects.queue, opaque, undefined)).toBeFunction()

@@ -1,7 +1,7 @@
 /** Records the calls of a test as a history, and asserts that it is linearizable. It depends on no test runner. */
 import type { CheckOptions, CheckResult } from '../check/check.ts'
 import type { Model } from '../model.ts'
-import type { InputOf, OutputOf, Typed } from '../models/objects.ts'
+import type { BuiltInModel, InputOf, OutputOf } from '../models/objects.ts'
 import { isLiteral, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
 import type { Operation } from '../operation.ts'
 import type { KvModel } from '../register/kv-operations.ts'
@@ -46,7 +46,7 @@ export interface Recorder<I, O, R = unknown> {
  * For your own model, the result is the output. `undefined` is recorded as `null`, because `step` takes `undefined` for
  * an unknown output. So the type of the outputs must include `null` if a call resolves to nothing.
  */
-export function recorder<M extends Typed<unknown, unknown>>(
+export function recorder<M extends BuiltInModel>(
   model: M,
   options?: RecorderOptions<InputOf<M>>,
 ): Recorder<InputOf<M>, OutputOf<M>>

@@ -4,10 +4,28 @@ import type { KvModel } from '../register/kv-operations.ts'
 import { appendKv, casRegister, register } from './kv.ts'
 import { isObjectName, objects } from './objects.ts'
 
+export type { EtcdAnswer, EtcdRequest } from '../etcd/requests.ts'
+export type { LogInput, LogOutput } from '../logs/operations.ts'
 export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp } from '../object-model.ts'
 export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+export type { TxnInput, TxnOutput, TxnPart } from '../transactions/model.ts'
+export type { Balances, BankInput, BankOutput } from './bank-operations.ts'
+export type { ContainerInput, ContainerOutput } from './containers.ts'
+export type { CounterInput, CounterOutput } from './counter.ts'
+export type { SetInput, SetOutput } from './item-set.ts'
 export { appendKv, casRegister, kvModel, register, withInitial } from './kv.ts'
-export { type BuiltInModel, type InputOf, isObjectName, type ObjectName, type OutputOf, objects } from './objects.ts'
+export type { ListInput, ListOutput } from './list.ts'
+export type { FencedOutput, MutexInput } from './locks.ts'
+export {
+  type BuiltInModel,
+  type CounterStep,
+  type InputOf,
+  isObjectName,
+  type ObjectName,
+  type OutputOf,
+  objects,
+} from './objects.ts'
+export type { VersionedInput, VersionedOutput } from './versioned-kv.ts'
 export {
   type WholeKvInput,
   type WholeKvModel,

@@ -69,7 +69,7 @@ type Explain = NonNullable<AnyModel['explain']>
  * A model of `objects`. Its functions accept `unknown`, because a program that chooses a model by name only passes data
  * from the codec to the model. `check` and `recorder` use the real types, which `InputOf` and `OutputOf` name.
  */
-export interface BuiltInModel<I = unknown, O = unknown> extends AnyModel, Typed<I, O> {
+export interface BuiltInModel<I = unknown, O = unknown> extends AnyModel, BuiltIn {
   /** Without the third argument, it treats the core as the whole history and returns only the sentence. */
   readonly explain?: ((core: Parameters<Explain>[0], at: Parameters<Explain>[1]) => string | undefined) & Explain
   withInitial?(value: Item | null): BuiltInModel<I, O>
@@ -77,22 +77,31 @@ export interface BuiltInModel<I = unknown, O = unknown> extends AnyModel, Typed<
   withRules?(rules: LogRules): BuiltInModel<I, O>
 }
 
-declare const types: unique symbol
+declare const isBuiltIn: unique symbol
 
-/** Exists only for the compiler. A spread drops the accessors of a class, so a copy with another step has no such types. */
-export declare class Typed<I, O> {
-  get [types](): { readonly input: I; readonly output: O }
+/** Exists only for the compiler. A spread drops the methods of a class, so a copy may have another step and other types. */
+declare class BuiltIn {
+  [isBuiltIn]?(): void
 }
 
-export interface Untyped {
-  readonly [types]?: never
+/** Any model but those of `objects`. */
+export interface NotBuiltIn {
+  readonly [isBuiltIn]?: never
 }
 
 /** The type of a model's inputs, such as `InputOf<typeof objects.queue>`. */
-export type InputOf<M> =
-  M extends Typed<infer I, unknown> ? I : M extends Model<infer _S, infer I, infer _O> ? I : never
-export type OutputOf<M> =
-  M extends Typed<unknown, infer O> ? O : M extends Model<infer _S, infer _I, infer O> ? O : never
+export type InputOf<M> = TypesOf<M>[0]
+export type OutputOf<M> = TypesOf<M>[1]
+
+type TypesOf<M> = M extends unknown
+  ? typeof isBuiltIn extends keyof M
+    ? M extends BuiltInModel<infer I, infer O>
+      ? [I, O]
+      : [unknown, unknown]
+    : M extends Model<infer _S, infer I, infer O>
+      ? [I, O]
+      : never
+  : never
 
 /** Declares the signatures of a model and of its variants, each of which has its own step. */
 function builtIn<S, I, O>(given: ObjectModel<S, I, O>, signatures: Signatures): BuiltInModel<I, O> {

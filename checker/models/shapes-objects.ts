@@ -84,7 +84,7 @@ const balance = or(whole, null)
 export const bankSignatures = byFunction({
   transfer: change({ from: name, to: name, amount: whole }),
   read: {
-    ...observer({}, anything, {}),
+    ...observer({}, anything, null),
     output(_input, output) {
       const accounts = Object.keys(isRecord(output) ? output : {})
       const balances = record(Object.fromEntries(accounts.map((account) => [account, balance])))
