@@ -1,9 +1,12 @@
+import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { planOf } from '../planning/planner/planner.ts'
+import type { FinishedRun } from '../run/parallel/finished-run.ts'
+import type { PlannedRun } from '../run/parallel/planned-run.ts'
 import { trialsWith } from './trials.fixture.ts'
 import { keepingOthers, type Trials, tryPlans } from './try-plans.ts'
 
@@ -42,6 +45,27 @@ test('no further plan is run after the time, a Ctrl-C, or enough hits', async ()
   expect(await triesOf(trials, { isOver: ({ tries }: { tries: number }) => tries === 2 })).toBe(2)
   expect(await triesOf(trials, { forMs: 0 })).toBe(0)
   expect(await triesOf({ ...trials, signal: AbortSignal.abort() }, {})).toBe(0)
+})
+
+test.each([
+  ['is no try', true, 0],
+  ['counts if it had ended by then', false, 1],
+])('a failed run at the time limit %s', async (_what, isInterrupted, count) => {
+  const trials = trialsWith(() => 'stuck')
+  const doRuns: Trials['doRuns'] = (options) => {
+    const planned = [options.next()]
+    const next = (): PlannedRun | undefined => planned.pop()
+    const onFinished = ({ outcome, ...finished }: FinishedRun): unknown =>
+      options.onFinished({ ...finished, outcome: { ...outcome, ...(isInterrupted && { isInterrupted }) } })
+    return once(options.signal, 'abort').then(() => trials.doRuns({ ...options, next, onFinished }))
+  }
+  let reported = 0
+  const isKept = (): boolean => ++reported > 0
+  // The clock stands still, so the run begins, and only the timer ends it.
+  const real = { ...trials, mode: 'real', nowMs: () => 0, doRuns, isKept } as const
+  const options = { forMs: 2_001, overheadMs: 0, isHit: () => true }
+  const { hits, interrupted, tries } = await tryPlans([{ ...plans[0]!, durationMs: 1 }], real, options)
+  expect([hits.length, tries, reported, interrupted.length]).toEqual([count, count, count, 1 - count])
 })
 
 test('no real run begins that could not pass before the time is up', async () => {

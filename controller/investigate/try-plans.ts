@@ -11,6 +11,7 @@ import type { FailedTry } from '../../results/store/experiments.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { doRunsHere, type RunsOptions } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
+import { type Hurry, withoutHasteFailures } from './stalls.ts'
 
 /** Where and how plans are tried. */
 export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | 'jobs'> {
@@ -29,6 +30,14 @@ export interface Tried {
   readonly tries: number
 }
 
+export interface AllTried extends Tried {
+  /**
+   * The real runs that were interrupted, without their files. Their failures prove nothing. For example, only the final
+   * reads tell a lost write from a stale read.
+   */
+  readonly interrupted: readonly FinishedRun[]
+}
+
 export interface TryOptions {
   readonly isHit: (finished: FinishedRun) => boolean
   /** Asked before each run, with the number of runs in progress. Default: all plans are run. */
@@ -40,6 +49,8 @@ export interface TryOptions {
   readonly forMs?: number
   /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
   readonly overheadMs?: number
+  /** Shortens the waits of real runs. Default: they wait for the whole bound. */
+  readonly hurry?: Hurry | undefined
   /** Called after each run, while its files still exist. */
   readonly onTry?: (finished: FinishedRun, isHit: boolean) => void
   /** The files of the first hit on real processes for which this is true stay. Default: none stay. */
@@ -52,11 +63,13 @@ const stopMs = 2_000
 /** Longer delays overflow the timers of Node.js. */
 export const longestTimerMs = 2 ** 31 - 1
 
-export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: TryOptions): Promise<Tried> {
+export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: TryOptions): Promise<AllTried> {
   const { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false, onTry } = options
   const { mode, root, jobs, isKept = () => false } = trials
   const left = plans[Symbol.iterator]()
+  const hurry = mode === 'real' ? options.hurry : undefined
   const hits: FinishedRun[] = []
+  const interrupted: FinishedRun[] = []
   let tries = 0
   let given = 0
   let { overheadMs = usualOverheadMs } = options
@@ -77,20 +90,31 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
       const { value: plan } = left.next()
-      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan, isTry: true } : undefined
+      if (plan === undefined || !fits(plan)) return undefined
+      const id = String(++given)
+      return { id, mode, group: whileShrinking, plan, isTry: true, ...(hurry && { hurriedMs: hurry.ms }) }
     },
-    onFinished(finished) {
+    onFinished(ended) {
+      const finished = hurry ? withoutHasteFailures(ended, hurry) : ended
+      const { isInterrupted, outcome } = finished.outcome
+      if (signal.aborted && (isInterrupted || (mode === 'real' && outcomes[outcome].exitCode !== 1))) {
+        interrupted.push(finished)
+        return removeFiles(finished)
+      }
       tries++
       const hasHit = isHit(finished)
       if (hasHit) hits.push(finished)
       overheadMs = overheadOf(finished) ?? overheadMs
       onTry?.(finished, hasHit)
-      const { dir } = finished.run
-      const stays = hits.find(keepsHit) === finished || isKept(finished)
-      if (dir !== undefined && !stays) rmSync(dir, { recursive: true, force: true })
+      if (hits.find(keepsHit) !== finished && !isKept(finished)) removeFiles(finished)
     },
   }).finally(() => clearTimeout(timer))
-  return { hits: hits.sort((a, b) => Number(a.run.id) - Number(b.run.id)), tries }
+  hits.sort((a, b) => Number(a.run.id) - Number(b.run.id))
+  return { hits, tries, interrupted }
+}
+
+function removeFiles({ run: { dir } }: FinishedRun): void {
+  if (dir !== undefined) rmSync(dir, { recursive: true, force: true })
 }
 
 export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
@@ -98,8 +122,8 @@ export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
 }
 
 /** The time that a run took beyond its main phase. A failed run may have waited in vain for the recovery, or skipped its sweep. */
-export function overheadOf({ plan, run }: FinishedRun): number | undefined {
-  return isFailure(run.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
+export function overheadOf({ outcome, plan, run }: FinishedRun): number | undefined {
+  return isFailure(outcome.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
 }
 
 /** The 420 rotations divide evenly among any number of nodes up to seven. */

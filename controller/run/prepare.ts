@@ -35,6 +35,7 @@ export interface RunOptions extends DirectoryOptions {
   readonly mayTouch?: boolean
   /** See `PatienceOptions`. */
   readonly majorityWaitMs?: number | undefined
+  readonly hurriedMs?: number | undefined
   /** Default: those of `history-limits.ts`. */
   readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */

@@ -56,6 +56,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     audit: run.audit,
     comparesReplicas: true,
     majorityWaitMs: options.majorityWaitMs,
+    hurriedMs: options.hurriedMs,
     onHistory: (event) => {
       recorder.addToHistory(event)
       limitHistory(session, event, recorder.historyBytes, limits)

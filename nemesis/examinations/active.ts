@@ -56,8 +56,8 @@ export class ActiveExamination {
   isLast = false
   /** The node that has served since the last fault ended. */
   servedBy: NodeId | undefined
+  readonly fromUs: number
   readonly #id: string
-  readonly #fromUs: number
   readonly #faults: Pick<DirectedFault, 'end'>[] = []
   readonly #cleanups: Cancel[]
   #endSilence: Cancel | undefined
@@ -68,7 +68,7 @@ export class ActiveExamination {
   constructor(id: string, context: Context) {
     this.context = context
     this.#id = id
-    this.#fromUs = this.#healedUs = this.nowUs
+    this.fromUs = this.#healedUs = this.nowUs
     this.#cleanups = [context.schedule.hold(), () => this.#endSilence?.()]
     this.#silence()
   }
@@ -84,7 +84,7 @@ export class ActiveExamination {
     for (const fault of this.#faults) fault.end()
     for (const cleanup of this.#cleanups) cleanup()
     return {
-      fromUs: this.#fromUs,
+      fromUs: this.fromUs,
       toUs,
       absences,
       ...(idle && { idle }),

@@ -38,6 +38,12 @@ export class Examiner {
     return this.#active !== undefined
   }
 
+  /** The time since the examination in progress began, or since its last wait for a majority ended. */
+  get waitedUs(): number | undefined {
+    const { exam } = this.#active ?? {}
+    return exam && exam.nowUs - (exam.absences.at(-1)?.toUs ?? exam.fromUs)
+  }
+
   /** Must be called when no fault is active. Calls `done` unless the examination is abandoned. */
   examine(examination: Examination, occasion: Occasion, done?: () => void): void {
     this.#begin((exam) => performAll(exam, examination, occasion), done)

@@ -18,6 +18,8 @@ export interface PatienceOptions {
    * no minority is taken away. Default: the run decides.
    */
   readonly majorityWaitMs?: number | undefined
+  /** The run is a try of a known stall. It waits this long in place of the bound, or a few of its own failovers. */
+  readonly hurriedMs?: number | undefined
   /** For how much longer TCP may be silent on healed links. */
   backoffMs(): number
 }
@@ -73,6 +75,11 @@ export class Patience {
     return this.#options.majorityWaitMs === 0
   }
 
+  /** Whether a failed wait may be only a slow one. */
+  get isHurried(): boolean {
+    return this.#boundMs < this.#wholeBoundMs
+  }
+
   /** Present if the waits for a majority end before the bound. */
   get excuse(): Excuse | undefined {
     const { majorityWaitMs = Infinity } = this.#options
@@ -93,7 +100,8 @@ export class Patience {
   recoveryMs(): number {
     const { backoffMs, plan } = this.#options
     const isGenerous = plan.hasOpenRecovery && !this.#failure && !this.#isStuck && this.waitedMs === 0
-    return isGenerous ? this.#boundMs + backoffMs() : this.briefMs(0)
+    if (!isGenerous) return this.briefMs(0)
+    return this.isHurried ? Math.max(this.#boundMs + backoffMs(), this.briefMs(0)) : this.#boundMs + backoffMs()
   }
 
   /** How long a node may need to catch up after it has been away for `awayMs`. */
@@ -141,6 +149,11 @@ export class Patience {
   }
 
   get #boundMs(): number {
+    const { hurriedMs = Infinity } = this.#options
+    return Math.min(this.#wholeBoundMs, 1000 * Math.ceil(Math.max(hurriedMs, this.stallMs) / 1000))
+  }
+
+  get #wholeBoundMs(): number {
     return failoverBoundMs(this.#options.plan.recoveryMs, this.#slowestMs)
   }
 }

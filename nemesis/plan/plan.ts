@@ -228,6 +228,8 @@ export interface Recovery {
   readonly behind: readonly string[]
   /** The time that the system was given. After a failure, it includes the wait of an examination that gave up. */
   readonly boundMs: number
+  /** The time until the final reads and all nodes had responded. Absent unless it exceeded the plan's `recoveryMs`. */
+  readonly slowReadsMs?: number
   /** The nodes that were not back from their faults within `boundMs`. Absent if all were. */
   readonly absent?: {
     readonly nodes: readonly NodeId[]

@@ -39,6 +39,8 @@ export interface FailedTry {
   readonly isHit?: true
   /** Its main phase ended early, so it may lack later failures. */
   readonly isCutShort?: true
+  /** How long a real try of a stall has waited in vain. */
+  readonly waitMs?: number
 }
 
 /** How often a simulated plan fails if only its last branch gets new seeds. */

@@ -212,6 +212,8 @@ export interface Outcome extends AuditResult {
   readonly simulationHints?: readonly { readonly name: 'shared-file' | 'retry-loop'; readonly text: string }[]
   /** The run ended early, so its history may lack the final reads. */
   readonly isInterrupted?: boolean
+  /** For how long it had been waiting for the system to serve when it was interrupted. Absent if it had not. */
+  readonly openWaitMs?: number
   /** The response or event that `why` is about. If a value was lost, that happened in `period`. */
   readonly explained?: { readonly timeUs: number; readonly what: string; readonly period?: Gap }
   /** ISO 8601: when the history's clock was 0. Only runs on real processes have it. */

@@ -11,6 +11,7 @@ import { failsOften, hasRecurred } from '../../../results/findings/reproducers.t
 import { visible } from '../../../results/report/wording/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { isFailure, outcomes } from '../../../results/store/outcome.ts'
+import { hurryFor } from '../../investigate/stalls.ts'
 import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
 import { type Assignments, campaignOptions, runnablePlan } from '../../investigate/verify/options.ts'
@@ -170,5 +171,7 @@ async function failsAtOnce({ reproducer, set }: Current, { trials, forMs }: Turn
   const plans = Array<Plan>(firstTries[mode]).fill(runnablePlan(reproducer.plan, mode, set))
   const isHit = showing(finding)
   const hasFailed = ({ hits }: Tried): boolean => hits.length > 0
-  return hasFailed(await tryPlans(plans, keepingOnlyMisses(trials, isHit), { forMs, isHit, isOver: hasFailed }))
+  // The campaign has seen this failure, so it need not be proven again.
+  const options = { forMs, isHit, isOver: hasFailed, hurry: hurryFor(finding, reproducer) }
+  return hasFailed(await tryPlans(plans, keepingOnlyMisses(trials, isHit), options))
 }

@@ -149,6 +149,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(headline && explain(headline)),
     ...(worst?.setupError && { setupError: worst.setupError }),
     ...(isInterrupted && { isInterrupted }),
+    ...(result.openWaitMs !== undefined && { openWaitMs: result.openWaitMs }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
     ...(examinations && { examinations }),
     ...(isFailoverTested && { hasFailedOver: failover.isSeen }),

@@ -69,7 +69,11 @@ export function misreadNotes({ system, workload }: Plan, problems: readonly Prob
 }
 
 /** The tester cannot know the timeouts and the quorums of a system, so it says how to correct its assumptions. */
-export function progressNotes({ examinations = [] }: SessionResult): string[] {
+export function progressNotes({ examinations = [], isHurried }: SessionResult): string[] {
+  if (isHurried)
+    return [
+      'this is a try of a stall that an earlier run has shown, so its waits were short. `run --plan` waits for the whole bound',
+    ]
   if (!examinations.some(({ absences }) => absences.some(hasFailed))) return []
   return [
     'if a failover may take longer, raise `defaults.recoveryMs` or --recovery to a quarter of that time. ' +

@@ -40,6 +40,10 @@ export interface SessionResult {
   /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
   readonly hasSilentNodes?: boolean
   readonly isInterrupted: boolean
+  /** See `Outcome`. */
+  readonly openWaitMs?: number | undefined
+  /** The waits ended before the whole bound. Default: false. */
+  readonly isHurried?: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
   readonly shortened?: { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean } | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */

@@ -22,6 +22,8 @@ export interface PlannedRun {
   readonly isSteered?: boolean
   /** How long a run on real processes waits for a majority. See `MajorityWaits`. */
   readonly majorityWaitMs?: number
+  /** How long a try of a known stall waits on real processes. See `controller/investigate/stalls.ts`. */
+  readonly hurriedMs?: number
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */

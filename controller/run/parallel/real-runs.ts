@@ -58,7 +58,7 @@ export function clustersAtOnce(system: string, jobs: Jobs = 1): number {
   })
 }
 
-/** Returns `undefined` if the run was interrupted and has not found a failure. It is then repeated later. */
+/** Returns `undefined` if the run was interrupted and has not found a failure. It is then repeated later. A try is always returned. */
 export async function doReal(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {
   const isBesideOthers = options.jobs !== undefined && load.running > 0
   load.count(1)
@@ -75,11 +75,12 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
   const { outcome, dir, systemVersion, evidence, shortened } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     majorityWaitMs: planned.majorityWaitMs,
+    hurriedMs: planned.hurriedMs,
     root,
     signal,
     ...consent,
   })
-  if (!signal.aborted || outcomes[outcome.outcome].exitCode === 1) {
+  if (!signal.aborted || planned.isTry || outcomes[outcome.outcome].exitCode === 1) {
     const finished = finishedRun(planned, outcome, {
       seconds: (performance.now() - startMs) / 1000,
       dir,

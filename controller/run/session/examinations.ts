@@ -97,6 +97,11 @@ export class Examinations {
     return this.#examiner.isBusy
   }
 
+  /** See `Examiner`. */
+  get waitedUs(): number | undefined {
+    return this.#examiner.waitedUs
+  }
+
   /** Performs an examination of the plan. */
   examine(examination: Examination, aftermath: Aftermath): void {
     const { baseline, plan } = this.#options

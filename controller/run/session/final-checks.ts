@@ -30,6 +30,7 @@ const untestedRecovery =
 export class FinalChecks {
   readonly #options: FinalChecksOptions
   #recovery: Recovery | undefined
+  #readsBeganUs = 0
 
   constructor(options: FinalChecksOptions) {
     this.#options = options
@@ -55,25 +56,34 @@ export class FinalChecks {
   }
 
   readAllKeys(next: () => void): void {
-    const { baseline, enter, finalReads, patience, plan, skipRest, state } = this.#options
+    const { baseline, clock, enter, finalReads, patience, plan, skipRest, state } = this.#options
     const boundMs = patience.recoveryMs()
     // The run has failed, and reads that no node serves would only time out.
     if (plan.hasOpenPace && state.hasViolation && this.#recovery?.servedMs === undefined) return skipRest()
     enter('final')
+    this.#readsBeganUs = clock.monotonicUs()
     finalReads.run({ baseline, boundMs }, next)
   }
 
   /** Only a black box needs this, as the status of built-in nodes shows a hang. */
   findHungNodes(next: () => void): void {
-    const { clock, kind, recoveryCheck, skipRest, state } = this.#options
+    const { clock, kind, plan, recoveryCheck, skipRest, state } = this.#options
     const recovery = this.#recovery
     if (!kind.isBlackBox || state.isInterrupted || !recovery || recovery.absent) return next()
+    const end = (hung?: Recovery['hung']): void => {
+      const readsMs = Math.round((clock.monotonicUs() - this.#readsBeganUs) / 1000)
+      this.#recovery = {
+        ...recovery,
+        ...(hung && { hung }),
+        ...(readsMs > plan.recoveryMs && { slowReadsMs: readsMs }),
+      }
+      next()
+    }
     const cancel = recoveryCheck.findHungNodes((hung) => {
       state.cancelWait = () => undefined
-      if (hung) this.#recovery = { ...recovery, hung }
-      next()
+      end(hung)
     })
-    if (cancel === undefined) return next()
+    if (cancel === undefined) return end()
     // No client runs now whose end would finish an interrupted session.
     state.cancelWait = () => {
       cancel()

@@ -81,6 +81,7 @@ export function createParts(options: PartsOptions): SessionParts {
     isSimulated,
     startMs: options.startMs,
     majorityWaitMs: options.majorityWaitMs,
+    hurriedMs: options.hurriedMs,
     timeoutMs: probes.timeoutMs,
     catchesUpIdle: kind.promises?.catchesUpIdle,
     backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - startUs),

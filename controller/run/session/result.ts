@@ -14,6 +14,7 @@ export interface Noted extends Pick<SessionResult, 'events' | 'nodes' | 'recover
   readonly workloadErrors: readonly string[]
   readonly startError: SessionResult['startError']
   readonly traffic: SessionResult['traffic']
+  readonly openWaitMs: SessionResult['openWaitMs']
   readonly shortened: SessionResult['shortened']
   readonly frozen: SessionResult['frozen']
 }
@@ -50,6 +51,8 @@ export function resultOf(
     ...(traffic && { traffic }),
     ...(system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
     isInterrupted: noted.isInterrupted,
+    ...(noted.openWaitMs ? { openWaitMs: noted.openWaitMs } : {}),
+    ...(parts?.patience.isHurried && { isHurried: true }),
     ...(shortened && { shortened }),
     ...(onlyLeader === undefined ? {} : { onlyLeader }),
     ...(frozen && { frozen }),

@@ -41,6 +41,8 @@ export class Session {
   /** For the result. */
   #traffic: Traffic | undefined
   #shortened: SessionResult['shortened']
+  #phaseBeganUs = 0
+  #openWaitMs: number | undefined
   #startError: Error | undefined
   #harness: string[] = []
   readonly #workloadErrors: string[] = []
@@ -139,10 +141,19 @@ export class Session {
   interrupt(): void {
     if (this.#state.isInterrupted || this.phase === 'over') return
     this.#state.isInterrupted = true
+    this.#openWaitMs = Math.round(this.#waitedUs() / 1000)
     this.#state.cancelWait()
     this.#heal()
     if (this.phase === 'start') this.#finish([])
     else this.#stopClients()
+  }
+
+  /** For how long the run has been waiting for the system, in an examination or after its faults. */
+  #waitedUs(): number {
+    const isAfterFaults = this.phase === 'recover' || this.phase === 'final'
+    return (
+      this.#parts?.examinations.waitedUs ?? (isAfterFaults ? this.#options.clock.monotonicUs() - this.#phaseBeganUs : 0)
+    )
   }
 
   /** Ends a simulated run at this instant. Its faults stay active, and its open ops get no response. */
@@ -285,6 +296,7 @@ export class Session {
       startError: this.#startError,
       traffic: this.#traffic,
       isInterrupted: this.#state.isInterrupted,
+      openWaitMs: this.#openWaitMs,
       shortened: this.#shortened,
       frozen: this.#failFast?.frozen,
     }
@@ -308,6 +320,7 @@ export class Session {
     if (this.phase === 'main')
       this.#traffic = trafficSince(this.#messagesBefore, this.#options.system, this.history?.events ?? [])
     this.#state.phase = phase
+    this.#phaseBeganUs = this.#options.clock.monotonicUs()
     this.#options.onPhase(phase)
   }
 }

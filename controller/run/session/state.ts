@@ -22,6 +22,7 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly isSimulated?: boolean
   /** See `PatienceOptions`. */
   readonly majorityWaitMs?: number | undefined
+  readonly hurriedMs?: number | undefined
   /** See `ExaminationsOptions`. */
   readonly ignoresStalls?: boolean | undefined
   /** Draws the operations. Default: the stream of the plan's seed. */
