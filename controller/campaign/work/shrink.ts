@@ -6,7 +6,7 @@ import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
-import { hasRecurred, isPoor } from '../../../results/findings/reproducers.ts'
+import { failsOften, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
@@ -33,13 +33,14 @@ export const shrink: Task = {
   },
 }
 
-/** Measures a simulated reproducer whose search ended before it got to that. */
+/** Measures a simulated reproducer whose search ended before it had enough tries. */
 export const measure: Task = {
   name: 'measure',
   doing: 'measuring',
   isDue(finding, { mode, isQuick }) {
     const { example } = finding
-    const isMeasured = Boolean(example.rate?.tries) || hasRecurred(example)
+    const isMeasured =
+      (example.rate?.tries ?? 0) >= measuringTries || failsOften(example) || example.branch !== undefined
     return mode === 'sim' && example.mode === 'sim' && !isQuick && isSeen(finding) && !isMeasured
   },
   async run(finding, turn) {

@@ -10,6 +10,7 @@ import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
 import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
+import { type Hurry, waitIn } from '../stalls.ts'
 import {
   endingAtViolation,
   failedTryOf,
@@ -86,8 +87,12 @@ interface AttemptsOptions {
   readonly seedPrefix?: string | undefined
   /** Other failures are known to occur, so no try ends at a violation. */
   readonly runsToEnd?: boolean | undefined
+  readonly hurry?: Hurry | undefined
   readonly onTry: () => void
 }
+
+/** The tries that make a rate. */
+export const rateTries = { sim: 20, real: 5 }
 
 export class Attempts {
   readonly mode: Trials['mode']
@@ -99,6 +104,7 @@ export class Attempts {
   readonly others = new Set<string>()
   readonly #trials: Trials
   readonly #seedPrefix: string
+  readonly #hurry: Hurry | undefined
   readonly #onTry: () => void
   /** The directories that are kept only for this search. */
   readonly #dirs = new Set<string>()
@@ -111,12 +117,13 @@ export class Attempts {
   #masked = 0
   #isSettled = false
 
-  constructor(sought: Sought, trials: Trials, { forMs, onTry, runsToEnd, seedPrefix = 'try' }: AttemptsOptions) {
+  constructor(sought: Sought, trials: Trials, { forMs, hurry, onTry, runsToEnd, seedPrefix = 'try' }: AttemptsOptions) {
     this.#sought = sought
     this.mode = trials.mode
     this.endMs = nowOf(trials) + forMs
     this.#trials = trials
     this.#seedPrefix = seedPrefix
+    this.#hurry = hurry
     this.#onTry = onTry
     if (runsToEnd) this.#masked = Number.POSITIVE_INFINITY
   }
@@ -151,6 +158,11 @@ export class Attempts {
     return this.mode === 'real' ? plan.durationMs + this.#overheadMs : plan.durationMs * this.#pace
   }
 
+  /** The time that the real tries of a rate take, if they are like those so far. */
+  rateMs({ loop, tally }: Measured): number {
+    return (Math.ceil(rateTries.real / this.jobs(loop)) * tally.seconds * 1000) / Math.max(1, tally.tries)
+  }
+
   /** From now on, all tries of one loop have the same plan, as a rate needs. */
   settle(): void {
     this.#isSettled = true
@@ -183,6 +195,7 @@ export class Attempts {
         isHit: showing(this.sought.finding),
         forMs: this.endMs - startMs,
         overheadMs: this.#overheadMs,
+        hurry: this.#hurry,
         onTry: (finished, isHit) => {
           counting.tally = this.#counted(counting.tally, finished, isHit)
         },
@@ -229,13 +242,14 @@ export class Attempts {
     const isEarly = mainMs < plan.durationMs
     if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
     this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
+    const failed = { ...failedTryOf(finished, isHit), ...(isHit && waitIn(this.#sought.finding, finished)) }
     return {
       tries: tally.tries + 1,
       hits: tally.hits + Number(isHit),
       deepHits: tally.deepHits + Number(isDeep),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
       hitsMs: isHit ? [...tally.hitsMs, firstPlanMs(finished, this.sought)] : tally.hitsMs,
-      failedTries: isFailure(run.outcome) ? [...tally.failedTries, failedTryOf(finished, isHit)] : tally.failedTries,
+      failedTries: isFailure(run.outcome) ? [...tally.failedTries, failed] : tally.failedTries,
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,
       mainMs: tally.mainMs + mainMs,

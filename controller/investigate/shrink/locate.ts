@@ -62,11 +62,19 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
     const isEnough = limits.isForProof && arms.some(({ tally }) => isWorthProving(tally, attempts.count))
     const isOver = isEnough || arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
-    return arm === undefined || isOver ? undefined : tryOnce(arm, hasOne ? limits.betterUntilMs : limits.untilMs)
+    const untilMs = Math.min(hasOne ? limits.betterUntilMs : limits.untilMs, rateBeginsMs(arms, attempts))
+    return arm === undefined || isOver ? undefined : tryOnce(arm, untilMs)
   })
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
   return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
+}
+
+/** Once a short loop has failed on real processes, the time for its rate is not spent on a better one. */
+function rateBeginsMs(arms: readonly Arm[], attempts: Attempts): number {
+  const failing = arms.filter(({ isBroad, tally }) => !isBroad && isFaithful(tally))
+  if (attempts.mode === 'sim' || failing.length === 0) return Infinity
+  return attempts.endMs - Math.min(...failing.map((arm) => attempts.rateMs(arm)))
 }
 
 /** A better loop would shorten the rate and the proof. The search may spend half of the tries that it could save. */

@@ -19,6 +19,7 @@ import { Attempts } from './attempts.ts'
 import { branchOf } from './branch.ts'
 import { isBeyondChance } from './experiments.ts'
 import { locate } from './locate.ts'
+import { beginMs } from './loop.ts'
 import { type Progress, shrink } from './shrink.ts'
 
 const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
@@ -156,6 +157,39 @@ test('without time left, or after a Ctrl-C, nothing is tried', async () => {
   expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [] })
   const interrupted = { ...trials, signal: AbortSignal.abort() }
   expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [] })
+})
+
+/** Real tries of a run with evidence. A pass takes its main phase and 5 s, and a failure `failureMs`. */
+async function inTime(seconds: number, isStuck: (plan: Plan) => boolean, failureMs = 12_000) {
+  const evidence = plan.faults.map((planned) => {
+    const beganUs = 1000 * beginMs(planned)
+    return { planned, beganUs, endedUs: beganUs + 1000 * planned.forMs }
+  })
+  let nowMs = 0
+  const trials = changing(stuckIf(isStuck), ({ run, ...finished }) => {
+    const ms = run.outcome === 'stuck' ? failureMs : finished.plan.durationMs + 5_000
+    nowMs += ms
+    return { ...finished, run: { ...run, seconds: ms / 1000 } }
+  })
+  const search = { forMs: seconds * 1000, trials: { ...trials, mode: 'real', nowMs: () => nowMs } } as const
+  return shrink({ plan, evidence }, stuck, search)
+}
+
+test.each([
+  [23, 12_000, 1],
+  [40, 12_000, 3],
+  [60, 12_000, 4],
+  [100, 12_000, 5],
+  [300, 12_000, 5],
+  [300, 50_000, 5],
+])('%i s on real processes leave a rate, if a failure takes %i ms', async (seconds, failureMs, tries) => {
+  const { hit, rate } = await inTime(seconds, () => true, failureMs)
+  expect([hit?.run.outcome, rate]).toEqual(['stuck', { hits: tries, tries }])
+})
+
+test('if the time ends with the first hit, the tries of the other loops count against its rate', async () => {
+  const { hit, rate, failedTries } = await inTime(62, ({ seed }) => seed === 'try-3')
+  expect([hit?.plan.seed, rate, failedTries?.length]).toEqual(['try-3', { hits: 1, tries: 3 }, 1])
 })
 
 test.each<[string, (plan: Plan) => OutcomeName, object[]]>([

@@ -6,6 +6,8 @@
  * 3. New tries measure the rate of the result. The tries that chose it would overstate the rate.
  * 4. `branchOf` raises the rate of a simulated failure that is still rare.
  * 5. `experimentsOn` shows which faults the failure needs.
+ *
+ * A proof needs a rate more than a small plan, so the other phases get only the time that the third one leaves.
  */
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
@@ -14,8 +16,9 @@ import type { Sought } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import type { BranchFacts, Experiment, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { hurryFor } from '../stalls.ts'
 import type { Trials } from '../try-plans.ts'
-import { Attempts, type Counting, fitted, type Measured, untried } from './attempts.ts'
+import { Attempts, type Counting, fitted, type Measured, rateTries, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
 import { isShortestProof, mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
 import { experimentsOn } from './experiments.ts'
@@ -36,6 +39,8 @@ export interface Search {
   readonly seedPrefix?: string
   /** The tries go on after a failure, because other failures of the store would hide this one. Default: false. */
   readonly runsToEnd?: boolean
+  /** The longest wait after which earlier tries of a stall were served. Default: 0. */
+  readonly servedMs?: number
 }
 
 export interface Progress {
@@ -48,7 +53,7 @@ export interface Progress {
 export interface Shrunk {
   /** The best run of the smallest plan. The files of a real one are kept. Absent if no try reproduced the failure. */
   readonly hit?: FinishedRun
-  /** That of the plan of `hit`, or else of the original plan. Absent if no time was left to measure it. */
+  /** That of the plan of `hit`, or else of the original plan. Absent if no try of that plan has ended in time. */
   readonly rate?: Rate
   readonly failedTries?: readonly FailedTry[]
   readonly secondsPerFailure?: number
@@ -68,8 +73,8 @@ const phases = {
 
 /** The shares of the time after which the first phase ends: with a loop that fails slowly, and without any. */
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
-/** The largest shares of the time that are set aside for the last two phases. */
-const lateShares = { rate: 0.4, experiments: 0.25, simulated: 0.3 }
+/** The share of the time that is set aside for real experiments at most, and for the last phases of a simulation at least. */
+const lateShares = { experiments: 0.25, simulated: 0.3 }
 /** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
 const lateTries = { frequent: 12, rare: 30 }
 /** The share of the remaining time after which a low rate leads to a branch. */
@@ -78,7 +83,6 @@ const firstRateShare = 0.4
 const affordablePasses = 20
 /** The margin of a plan for a proof, beyond the latest of its few hits. */
 const afterHit = { factor: 1.5, ms: 1_500 }
-const rateTries = { sim: 20, real: 5 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
 
@@ -103,7 +107,8 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     phase = next
     report()
   }
-  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, runsToEnd, seedPrefix, onTry: report })
+  const hurry = hurryFor(sought.finding, run, search.servedMs)
+  const attempts = new Attempts(aimOf(run, sought), trials, { forMs, hurry, runsToEnd, seedPrefix, onTry: report })
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
   try {
@@ -111,8 +116,12 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     const { any, better } = locateShares[mode]
     // A proof has no phase that could improve a loop later.
     const betterShare = isForProof && mode === 'sim' ? any : better
-    const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + any * forMs, isForProof }
-    smallest = (await locate(run, attempts, limits)) ?? smallest
+    // If no loop fails, the remaining time measures the whole plan, unless that is too long for it.
+    const anyShare = attempts.passMs(smallest.loop) < (1 - any) * forMs ? any : 1
+    const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + anyShare * forMs, isForProof }
+    const located = await locate(run, attempts, limits)
+    const searched = located && pooled(located, attempts.count)
+    smallest = located ?? smallest
 
     if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest, mode, firstPlanMs(run, sought)) }
     else {
@@ -130,18 +139,24 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     attempts.settle()
     smallest = withinTime(smallest, attempts)
     const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
-    const { counting, branched } = await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
+    const { counting, branched }: Begun =
+      located && goesOnCounting(located, attempts)
+        ? { counting: { loop: located.loop, tally: located.tally } }
+        : await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
     await measureRate(counting, attempts, { isKnown })
-    const { loop, tally } = counting
-    hit = branched?.hit ?? tally.best ?? smallest.tally.best
+    hit = branched?.hit ?? counting.tally.best ?? smallest.tally.best
+    // An earlier hit may have had a shorter plan than the one that was measured.
+    const isOverstated = counting.tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < counting.loop.plan.durationMs
+    const isMeasured = counting.tally.tries > 0 && !isOverstated
+    const earlier = isMeasured || branched ? undefined : searched
+    hit = earlier?.tally.best ?? hit
     const found = {
       ...(hit && { hit }),
       ...(branched && { branch: branched.facts }),
       ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
     }
-    // An earlier hit may have had a shorter plan than the one that was measured.
-    const isOverstated = tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < loop.plan.durationMs
-    if (tally.tries === 0 || isOverstated) return { ...found, experiments: [] }
+    if (!isMeasured && earlier === undefined) return { ...found, experiments: [] }
+    const { loop, tally } = earlier ?? counting
     const rate = { hits: tally.hits, tries: tally.tries }
 
     enter('experiments')
@@ -164,16 +179,28 @@ function aimOf(run: FailedRun, sought: Sought): Sought {
   return { ...sought, failure: { ...sought.failure, outcome }, isAmbiguous: isAmbiguous(run, sought) }
 }
 
+/**
+ * The rate of a loop for which no time is left. Its own tries would overstate it, because it was chosen for its hits. So the
+ * tries of all other loops count as its misses.
+ */
+function pooled({ loop, tally }: Measured, tries: number): Measured {
+  return { loop, tally: { ...tally, tries } }
+}
+
+/** Whether the time is too short for a new rate, and all real tries so far had this loop. It was then not chosen among others. */
+function goesOnCounting(located: Measured, attempts: Attempts): boolean {
+  const isShort = attempts.endMs - attempts.nowMs < attempts.rateMs(located) + attempts.passMs(located.loop)
+  return attempts.mode === 'real' && located.tally.tries === attempts.count && isShort
+}
+
 /** The share of the time that the rate and a few passes of experiments will take. */
 function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
   if (attempts.mode === 'sim') {
     const tries = isRare(tally) ? lateTries.rare : lateTries.frequent
     return Math.max(lateShares.simulated, (tries * attempts.passMs(loop)) / forMs)
   }
-  const jobs = attempts.jobs(loop)
-  const rateMs = (Math.ceil(rateTries.real / jobs) * tally.seconds * 1000) / Math.max(1, tally.tries)
-  const experimentsMs = (jobs === 1 ? 3 : 2) * attempts.passMs(loop)
-  return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
+  const experimentsMs = (attempts.jobs(loop) === 1 ? 3 : 2) * attempts.passMs(loop)
+  return attempts.rateMs({ loop, tally }) / forMs + Math.min(lateShares.experiments, experimentsMs / forMs)
 }
 
 /**
@@ -206,11 +233,16 @@ interface RatePhase {
   readonly isKnown: IsKnown
 }
 
+interface Begun {
+  readonly counting: Counting
+  readonly branched?: Branched
+}
+
 /** Begins to measure a simulated loop, and branches it if its rate is low. Returns the tries with new seeds so far. */
 async function branchIfRare(
   { loop, tally }: Measured,
   { run, attempts, enter, isForProof, isKnown }: RatePhase,
-): Promise<{ counting: Counting; branched?: Branched }> {
+): Promise<Begun> {
   const counting: Counting = { loop, tally: untried }
   if (attempts.mode === 'real') return { counting }
   // A proof needs hits with new seeds anyway, and the fix may change the run before its branch.
