@@ -15,6 +15,9 @@
  * 6. A failure that is new since the edit may be the same bug in another form, such as a failed assertion. Leaving out
  *    its tries would leave only the passes, so it prevents the answer, and its call ends the count.
  * 7. The run that found the bug is no part of the rate: it was chosen because it failed. See `assumedRate`.
+ * 8. A failing try may take longer than a pass, so a time limit could leave only the passes. An unfinished try that may
+ *    have been about to fail therefore ends the count, although it is no failure.
+ * 9. The tries of a stall may have been hurried. `../stalls.ts` says which of them count.
  *
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */
@@ -77,7 +80,7 @@ export function compare(question: Question): Comparison {
   for (const own of calls.filter(([first]) => first?.call !== call).map((each) => each.reverse())) {
     const [hasFailed, isCounted] = [own.some(isFailed), own[0]?.purpose === 'test' || count.length > 0]
     count.push(...own)
-    if (hasFailed || newerIn(own, before, question).length > 0) {
+    if (hasFailed || own.some(isUnfinished) || newerIn(own, before, question).length > 0) {
       attempt += isCounted ? 1 + Number(count.some(({ isRelated }) => isRelated)) : 0
       if (hasFailed) before.push(...count)
       count = []
@@ -90,7 +93,8 @@ export function compare(question: Question): Comparison {
 export function standingOf(comparison: Comparison, reproducer: string): Standing {
   const { attempt, before, count, isFromFile, mode, now } = comparison
   const isNarrowed = count.some(({ isRelated }) => isRelated)
-  const drawn = ratedTries(before, reproducer, mode)
+  const servedMs = longestServedMs(comparison.tries)
+  const drawn = ratedTries(before, reproducer, mode).filter((each) => !isTooShort(each, servedMs))
   const isHit = (each: Try): boolean => isFailed(each) || (!isNarrowed && each.isRelated === true)
   // A partial fix makes a failure rarer. If the last call that saw it has shown that, the other tries say nothing.
   const last = drawn.findLast((each) => each.code === 'current' && isFailed(each))?.call
@@ -107,7 +111,10 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
   return {
     rate,
     isLowered,
-    passes: now.some(isFailed) ? 0 : drawnFrom(count, reproducer).filter(({ result }) => result === 'passed').length,
+    passes:
+      now.some(isFailed) || now.some(isUnfinished)
+        ? 0
+        : drawnFrom(count, reproducer).filter(({ result }) => result === 'passed').length,
     needed: isFromFile ? savedPassesNeeded(earlier, mode) : inCount,
   }
 }
@@ -123,6 +130,16 @@ export function ratedTries(before: readonly Try[], reproducer: string, mode: Mod
     seeds.add(seed)
     return !isRepeated && (isCutShort || result !== 'neither')
   })
+}
+
+/** The longest wait of the tries that did not stall. */
+export function longestServedMs(tries: readonly Try[]): number {
+  return tries.reduce((most, { result, waitMs = 0 }) => (result === 'passed' ? Math.max(most, waitMs) : most), 0)
+}
+
+/** Whether a try has failed only by a wait that another one has passed. */
+export function isTooShort({ result, waitMs = Infinity }: Try, servedMs: number): boolean {
+  return result === 'failed' && waitMs <= servedMs
 }
 
 export function isRarer(rate: Rate, other: Rate): boolean {
@@ -191,6 +208,10 @@ export function rateOf(tries: readonly Try[], isHit: (each: Try) => boolean, cou
 
 export function isFailed({ result }: Try): boolean {
   return result === 'failed'
+}
+
+export function isUnfinished(tried: Try): boolean {
+  return tried.isUnfinished === true
 }
 
 export function hasKind({ failures }: Try, signature: string): boolean {

@@ -11,9 +11,10 @@ import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.t
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { withoutExaminations } from '../shrink/loop.ts'
+import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
 import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { hidingFields, type Observed, observedIn } from './changes.ts'
-import { isFailed, kindsIn } from './comparison.ts'
+import { isFailed, kindsIn, longestServedMs } from './comparison.ts'
 import { isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
 import { isNearby, nearbyPlan, nearbySeed, nearbySeedOf } from './nearby.ts'
 import { type Evidence, type Experiment, type Refutation, type Runs, refutingTry, type Search } from './next.ts'
@@ -171,8 +172,14 @@ export class Experiments {
   async #repeat(runs: Runs, { forMs, isOver }: { forMs: number; isOver: () => boolean }): Promise<boolean> {
     const plans = Array.from({ length: Math.min(runs.times, this.given.mode === 'sim' ? 1 : 100) }, () => runs)
     const isFirstOfKind = (finished: FinishedRun): boolean => runs.code === 'current' && this.#isFirstOfKind(finished)
-    const { tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
+    const { finding } = this.given
+    const own = this.reproducer(runs.reproducer)
+    const hurry = isStall(finding) ? hurryFor(finding, runOf(own) ?? own, this.#servedMs) : undefined
+    // Only the whole bound can show that the current code still stalls.
+    const isDeciding = (): boolean => runs.code === 'current' && !this.#hasFailed
+    const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
       forMs,
+      hurry: isDeciding() || runs.other ? undefined : hurry,
       overheadMs: this.#overheadMs,
       isHit: () => false,
       isOver: (tried) => tried.tries > 0 && isOver(),
@@ -183,7 +190,26 @@ export class Experiments {
         if (runs.reason === 'refutation' && refutingTry(this.made) === made) this.#adopt(made)
       },
     })
+    const mayHaveFailed = (each: FinishedRun): boolean =>
+      mayHaveStalled(finding, each) || judged(own, each).result === 'failed'
+    if (isDeciding() && interrupted.some(mayHaveFailed)) this.#addUnfinished(runs)
     return tries > 0
+  }
+
+  #addUnfinished({ reproducer }: Runs): void {
+    const { call, tries } = this.evidence
+    const judgement = { result: 'neither', failures: [], isUnfinished: true } as const
+    const tried: Try = { ...judgement, code: 'current', reproducer, seed: '', call, purpose: 'test', isExact: true }
+    this.#store(tried)
+    this.evidence = { ...this.evidence, tries: [...tries, tried] }
+  }
+
+  get #hasFailed(): boolean {
+    return this.made.some((each) => each.code === 'current' && isFailed(each))
+  }
+
+  get #servedMs(): number {
+    return longestServedMs(this.evidence.tries)
   }
 
   *#plans(all: readonly Runs[]): Generator<Plan> {
@@ -258,6 +284,7 @@ export class Experiments {
       trials: isCurrent ? this.#trials(this.#options.trials.isKept) : this.#observing(this.#trials(undefined)),
       oldCode: isOld ? this.#keptCode : undefined,
       isForProof: isOld,
+      servedMs: this.#servedMs,
       hit: known,
     })
     if (hit && isCurrent && !known) this.add(hit, { code: 'current', reproducer: idOf(this.given), isExact: true })

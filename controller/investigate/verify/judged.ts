@@ -10,6 +10,7 @@ import { headlineOf, warningText } from '../../../results/report/headline/headli
 import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
@@ -29,7 +30,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const failures = [...kindsOf(found), ...[...excused, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(
     (kind) => (isNamed(kind.signature) ? { ...kind, signature: finding.signature } : kind),
   )
-  const seen = { failures, ...(isCutShort(finished) && { isCutShort: true as const }) }
+  const seen = { failures, ...waitIn(finding, finished), ...(isCutShort(finished) && { isCutShort: true as const }) }
   if (failures.some(({ signature }) => signature === finding.signature) || (isFromFile && isOfSystem(outcome)))
     return { ...seen, result: 'failed' }
   const isRelated = found.some((each) => relationTo(finding, each) !== 'unrelated')

@@ -21,6 +21,7 @@ import {
   stateOf,
 } from './next.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
+import { stallAdvice } from './stall-advice.ts'
 import { tableOf } from './table.ts'
 import type { OtherFailure, Verification } from './verify.ts'
 
@@ -267,6 +268,8 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     return [
       'The definition now tolerates a crash that is new since the edit, which may be the same bug in another form.',
     ]
+  const ofWaits = stallAdvice(reproducer, verification)
+  if (ofWaits) return ofWaits
   if (verification.isInterrupted) return ['The call was interrupted. The next one continues its count.']
   const last = now.at(-1)
   if (last === undefined) {

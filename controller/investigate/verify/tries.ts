@@ -33,6 +33,10 @@ export interface Judgement {
   readonly isRelated?: true
   /** The main phase ended early, so the run may lack later failures. */
   readonly isCutShort?: true
+  /** Only for a stall on real processes. See `waitIn`. */
+  readonly waitMs?: number
+  /** The time limit or Ctrl-C has ended it, and it may have been about to fail. */
+  readonly isUnfinished?: true
 }
 
 export interface Try extends Judgement {

@@ -59,6 +59,21 @@ test('a bug that fails is still failing', async () => {
   `)
 })
 
+test('a try that was interrupted with the failure is neither a failure nor a reason to keep the count', async () => {
+  const interrupt = new AbortController()
+  const finding = wantedNamed('raft-kv/node-crash')
+  const { plans, ...system } = fakeSystem(() => {
+    if (plans.length < 3) return {}
+    interrupt.abort()
+    return { outcome: 'node-crash', isInterrupted: true }
+  })
+  const trials = { root, signal: interrupt.signal, ...system }
+  const cut = await verify({ ...measured, finding }, { trials, forMs: 300_000 })
+  expect([cut.answer, cut.failure, cut.others, cut.now.length]).toEqual(['undecided', undefined, [], 2])
+  const next = await verified(() => ({}), { reproducer: { ...measured, finding } })
+  expect([next.answer, next.plans.length]).toEqual(['fixed', next.needed])
+})
+
 const branched: Reproducer = {
   ...unmeasured,
   mode: 'sim',

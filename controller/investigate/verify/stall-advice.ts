@@ -1,0 +1,34 @@
+/** Says why the time limit or a long wait has left a verification undecided. */
+import { failoverBoundMs } from '../../../nemesis/examinations/bound.ts'
+import { count } from '../../../results/report/wording/figures.ts'
+import { isStall } from '../stalls.ts'
+import { isTooShort, isUnfinished, longestServedMs, ratedTries } from './comparison.ts'
+import type { Reproducer } from './reproducer.ts'
+import type { Verification } from './verify.ts'
+
+/** Returns `undefined` if neither has. */
+export function stallAdvice({ finding, plan }: Reproducer, verification: Verification): string[] | undefined {
+  const { before, mode, old, rate, tries } = verification
+  if (verification.count.some(isUnfinished)) {
+    const why = isStall(finding)
+      ? `it may have stalled. A stall can take ${seconds(failoverBoundMs(plan.recoveryMs))} to show`
+      : 'it looked like this failure. Only a whole try can tell'
+    return [
+      `The call ended during a try, and ${why}.`,
+      'The count of passes begins again. Repeat the command with a longer --for.',
+    ]
+  }
+  const servedMs = longestServedMs(tries)
+  const isOutwaited = ratedTries(before, verification.plan.id, mode).some((each) => isTooShort(each, servedMs))
+  if (!isOutwaited || rate.hits >= 2) return undefined
+  return [
+    `A try was served only after ${seconds(servedMs)}. The tries that measured the stall gave up sooner, so they do not count.`,
+    old === undefined
+      ? 'Run this command once on the code that has the bug. Its tries now wait longer.'
+      : 'Repeat the command. It measures the old code with longer waits.',
+  ]
+}
+
+function seconds(ms: number): string {
+  return `${count(Math.round(ms / 1000))} s`
+}
