@@ -148,7 +148,8 @@ export async function shrink(failed: FailedRun, sought: Sought, search: Search):
     // An earlier hit may have had a shorter plan than the one that was measured.
     const isOverstated = counting.tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < counting.loop.plan.durationMs
     const isMeasured = counting.tally.tries > 0 && !isOverstated
-    const earlier = isMeasured || branched ? undefined : searched
+    const keepsSmaller = trials.signal.aborted && smallest.tally !== located?.tally
+    const earlier = isMeasured || branched || keepsSmaller ? undefined : searched
     hit = earlier?.tally.best ?? hit
     const found = {
       ...(hit && { hit }),

@@ -70,7 +70,7 @@ test.each([
   },
 )
 
-test('an interrupted search stores its best try', { tags: ['slow'] }, async () => {
+test('an interrupted search stores its best try, with the rate so far', { tags: ['slow'] }, async () => {
   const interrupt = new AbortController()
   const { signal } = interrupt
   const sought = soughtIn(plan, (await runSimulated(plan)).outcome, root)!
@@ -81,7 +81,7 @@ test('an interrupted search stores its best try', { tags: ['slow'] }, async () =
     onProgress: ({ phase }) => phase === 'reduce' && interrupt.abort(),
   })
   const stored = reproducerGiven(root, example!.run!)
-  expect([stored.plan.seed, stored.rate]).toEqual([expect.stringMatching(/^try-/), undefined])
+  expect([stored.plan.seed, stored.rate]).toEqual([expect.stringMatching(/^try-/), { hits: 4, tries: 4 }])
 })
 
 test('a run without a rate is verified with a newer reproducer of its finding, but not with an older one', async () => {
