@@ -103,7 +103,9 @@ export interface CheckedPartition {
  */
 export function checkHistory(history: History, options: CheckHistoryOptions = {}): CheckedHistory {
   const { customModel, initial, isolation, key, failedCasObserves = false, isBrief = false } = options
-  const { model: name = history.model } = options
+  const { model: chosen = history.model } = options
+  // `conditional-kv` is any key-value model with the further facts of this history.
+  const name = history.model === 'conditional-kv' && isModelName(chosen) ? history.model : chosen
   if (key !== undefined) refuseOtherKeys(history.events, key)
   const modelName = customModel === undefined ? name : customModelName
   refuseInitial(modelName, initial)

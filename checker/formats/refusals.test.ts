@@ -48,10 +48,10 @@ test.each([
 
 test.each([
   ['an unknown status', withField('status', 'ok', 'conflict'), 'line 2, column 1: in the field "status", the outcome'],
-  ['a status code', withField('code', 200, 409), 'the outcome 200 is unknown'],
+  ['a code that is no HTTP status', withField('code', 20, 40), 'the outcome 20 is unknown'],
   ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'the outcome "conflict" is unknown'],
   ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'the type "okk"'],
-  ['a version in a request', withField('version', 1, 2), 'a write that expects it needs a model'],
+  ['a version in a request', withField('version', 1, 2), 'if it expects it, --fields replaces=version'],
   ['a time of day', '{"op":"put","value":1,"start":"10:00:01","end":"10:00:02"}', 'is not a time'],
   ['a row for each part of a transaction', withField('txn_id', 1, 2), 'write each transaction as one operation'],
   ['a row for each part, joined by xid', withField('xid', 1, 2), 'write each transaction as one operation'],

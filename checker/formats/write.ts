@@ -1,7 +1,7 @@
 /** Writes histories for other checkers. */
 
 import { type Fields, isFields, type Json } from '../json.ts'
-import { isModelName } from '../models/index.ts'
+import { isStoreName } from '../models/index.ts'
 import type { History, HistoryEvent } from './events/history.ts'
 import { encodeEvent, encodeHeader } from './events/jsonl.ts'
 import { HistoryError, inRealTime, matched } from './events/pairs.ts'
@@ -37,9 +37,10 @@ export function writeJepsenJson(history: History): string {
  * Keys become part of the value: `[key value]`. Other tools skip the fields after `value`. A refused compare-and-set
  * becomes `:fail` with `:swapped false`, which says that the key held another value.
  */
-function opsOf({ events, model }: History): readonly Fields[] {
+function opsOf(history: History): readonly Fields[] {
+  const { events, model } = withNamedConditions(history)
   const invocations = new Map<number, HistoryEvent>()
-  const isStore = isModelName(model)
+  const isStore = isStoreName(model)
   // An answer that says nothing repeats the argument, unless other answers of the function say something.
   const telling = new Set(
     events.flatMap(({ f, output }) => ((isStore ? f === 'read' : valueIn(output) !== null) ? [f] : [])),
@@ -64,6 +65,35 @@ function opsOf({ events, model }: History): readonly Fields[] {
   })
 }
 
+/** In other formats, only the name of a field tells a version from an opaque tag, and a success must be explicit. */
+function withNamedConditions(history: History): History {
+  if (history.model !== 'conditional-kv') return history
+  const renamed = (fields: Fields, from: string, to: string): Fields => {
+    const { [from]: tag, ...others } = fields
+    return typeof tag === 'number' ? { ...others, [to]: tag } : fields
+  }
+  const conditional = new Set<number>()
+  const events = history.events.map((event): HistoryEvent => {
+    const { type, process, f, value, output } = event
+    if (type === 'invoke') {
+      if (!isFields(value)) conditional.delete(process)
+      else if (f !== 'read') conditional.add(process)
+      if (!isFields(value)) return event
+      const { ifExists, ...others } = value
+      return {
+        ...event,
+        value: ifExists === false ? { ...others, ifAbsent: true } : renamed(value, 'ifMatch', 'expectedVersion'),
+      }
+    }
+    if (!isFields(output)) return event
+    return {
+      ...event,
+      output: { ...(conditional.has(process) && { applied: true }), ...renamed(output, 'tag', 'version') },
+    }
+  })
+  return { ...history, events }
+}
+
 /** The answer without the object around the value of a read. */
 function valueIn(output: Json = null): Json {
   return isFields(output) && !isOpaque(output) ? (output.value ?? null) : withoutAnyValues(output)
@@ -83,14 +113,15 @@ function toEdn(value: Json): string {
  * Writes operations as JSON: `Input` is `{f, key, value}`, `Output` the answer. Failed operations are left out, because
  * Porcupine has no way to mark them.
  */
-export function writePorcupine({ events, model }: History): string {
+export function writePorcupine(history: History): string {
+  const { events, model } = withNamedConditions(history)
   if (lacksInvocations(events)) throw new HistoryError(noInvocations, events[0]?.index ?? 0)
   const lines = matched(inRealTime(events)).flatMap(({ invocation, completion }) => {
     if (completion?.type === 'fail') return []
     const { process, f, key, value, timeUs } = invocation
     const isAnswered = completion?.type === 'ok'
     const answer = isAnswered ? (completion.output ?? null) : null
-    const [input, output] = [{ f, key, value }, isModelName(model) ? answer : valueIn(answer)]
+    const [input, output] = [{ f, key, value }, isStoreName(model) ? answer : valueIn(answer)]
     const end = isAnswered ? Math.round(completion.timeUs * 1000) : neverReturned
     const operation = { ClientId: process, Input: input, Call: Math.round(timeUs * 1000), Output: output }
     // `JSON.stringify` would round the largest int64.

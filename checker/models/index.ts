@@ -10,6 +10,7 @@ export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp 
 export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
 export type { TxnInput, TxnOutput, TxnPart } from '../transactions/model.ts'
 export type { Balances, BankInput, BankOutput } from './bank-operations.ts'
+export type { ConditionalInput, ConditionalOutput, Tag } from './conditional-step.ts'
 export type { ContainerInput, ContainerOutput } from './containers.ts'
 export type { CounterInput, CounterOutput } from './counter.ts'
 export type { SetInput, SetOutput } from './item-set.ts'
@@ -45,6 +46,11 @@ export type ModelName = keyof typeof models
 
 export function isModelName(name: string): name is ModelName {
   return Object.hasOwn(models, name)
+}
+
+/** Whether the operations of this model are those of a key-value store, possibly with conditions. */
+export function isStoreName(name: string): boolean {
+  return isModelName(name) || name === 'conditional-kv'
 }
 
 /** What a caller must know about a model to check its histories. */

@@ -453,6 +453,28 @@ export const examples: readonly (readonly [ObjectName, 'valid' | 'illegal', stri
     ],
   ],
   [
+    'conditional-kv',
+    'valid',
+    'a write with an old tag is refused',
+    [
+      ['write', { value: 'a', ifExists: false }, { tag: 'x' }, 0, 1],
+      ['write', { value: 'b', ifMatch: 'x' }, { tag: 'y' }, 2, 3],
+      ['write', { value: 'c', ifMatch: 'x' }, { applied: false }, 4, 5],
+      ['read', undefined, { value: 'b', tag: 'y' }, 6, 7],
+      ['delete', { ifMatch: 'y' }, { existed: true }, 8, 9],
+    ],
+  ],
+  [
+    'conditional-kv',
+    'illegal',
+    'two deletes remove one value',
+    [
+      ['write', 'a', {}, 0, 1],
+      ['delete', undefined, { existed: true }, 2, 5],
+      ['delete', undefined, { existed: true }, 3, 4],
+    ],
+  ],
+  [
     'etcd',
     'valid',
     'a put is read at its revision',

@@ -8,13 +8,14 @@ import type { Model } from '../model.ts'
 import type { IsolationLevel, Item, LogRules, ObjectModel, PartitionContext } from '../object-model.ts'
 import { transactions } from '../transactions/model.ts'
 import { bank, bankTotal } from './bank.ts'
+import { conditionalKv } from './conditional-kv.ts'
 import { priorityQueue, queue, stack, unorderedQueue } from './containers.ts'
 import { type CounterInput, type CounterOutput, counter } from './counter.ts'
 import { itemSet } from './item-set.ts'
 import { list } from './list.ts'
 import { fencedLock, mutex } from './locks.ts'
 import { declareSignatures, type Signatures } from './shape.ts'
-import { versionedKvSignatures } from './shapes-kv.ts'
+import { conditionalKvSignatures, versionedKvSignatures } from './shapes-kv.ts'
 import {
   bankSignatures,
   counterSignatures,
@@ -54,6 +55,7 @@ export const objects = {
   bank: builtIn(bank, bankSignatures),
   'bank-total': builtIn(bankTotal, bankSignatures),
   log: builtIn(log, logSignatures),
+  'conditional-kv': builtIn(conditionalKv, conditionalKvSignatures),
 } as const
 
 export type ObjectName = keyof typeof objects

@@ -1,5 +1,6 @@
 /** The signatures of the key-value models. */
 import type { KvInput, KvOutput } from '../register/kv-operations.ts'
+import type { ConditionalInput, ConditionalOutput } from './conditional-step.ts'
 import {
   fieldOf,
   flag,
@@ -93,6 +94,39 @@ export function wholeKvSignatures(each: Signatures): Signatures {
     },
   }
   return { by: 'f', functions: { ...each.functions, txn } }
+}
+
+const tag = optional(shape('a string or a whole number', (value) => text.accepts(value) || whole.accepts(value)))
+
+/** Adds conditions and tags to a function of the key-value model. */
+function conditional(f: KvInput['f']): Signature<ConditionalInput, ConditionalOutput> {
+  const plain = all[f]
+  const hasCondition = (input: ConditionalInput) => (input.ifMatch ?? input.ifExists) !== undefined
+  return {
+    ...plain,
+    input: record({ ...plain.input.fields, ifMatch: tag, ifExists: optional(flag) }),
+    output(input, output) {
+      const facts = { applied: optional(flag), existed: optional(flag) }
+      if (fieldOf(output, 'applied') === false) return record(facts)
+      return record({ ...plain.output(input, output).fields, ...facts, ...(f !== 'delete' && { tag }) })
+    },
+    isBlind(output, input) {
+      if (output === undefined) return f === 'read' || f === 'cas' || hasCondition(input)
+      return (output.tag ?? output.existed ?? output.applied) === undefined && plain.isBlind?.(output, input) === true
+    },
+    outputOf(result, input) {
+      if (typeof result !== 'boolean' || f === 'read' || f === 'cas') return plain.outputOf(result, input)
+      // `Map.delete` says whether it found the key.
+      return hasCondition(input) ? { applied: result } : f === 'delete' ? { existed: result } : result ? {} : result
+    },
+  }
+}
+
+export const conditionalKvSignatures: Signatures = {
+  by: 'f',
+  functions: Object.fromEntries(
+    (['read', 'write', 'delete', 'cas', 'append'] as const).map((f) => [f, conditional(f)]),
+  ),
 }
 
 const versionRead = record({ f: oneOf('get'), value: text, version: whole })

@@ -211,6 +211,9 @@ function toOutput(completion: HistoryEvent): KvOutput {
   const { f, output = {} } = completion
   if (!isFields(output)) throw misfit(completion)
   const { version, revision, value, swapped, found } = output
+  if (output.existed !== undefined || output.applied !== undefined || output.tag !== undefined) {
+    throw new HistoryError(`${JSON.stringify(output)} of a ${f} needs --model conditional-kv`, completion.index)
+  }
   const seen: Mutable<KvOutput> = {}
   if (version !== undefined) seen.version = countIn(version, completion)
   if (revision !== undefined) seen.revision = countIn(revision, completion)

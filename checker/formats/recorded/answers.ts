@@ -24,6 +24,8 @@ export interface Op {
   readonly answer: Answer
   /** Whether `value` is from a field for responses, although the event also has a value, which may hold its key. */
   readonly isValueApart?: true
+  /** The condition of an invocation, or the fields that a completion adds to its output (`conditions.ts`). */
+  readonly facts?: { readonly [name: string]: Json | undefined }
 }
 
 /** The recorded answer to an operation. `value` is the returned value, or an object with fields of these roles. */
@@ -92,7 +94,7 @@ export function endOf(answer: Answer, fail: (message: string) => never): 'ok' | 
 }
 
 export function unknownOutcome(text: string): string {
-  return `the outcome ${text} is unknown; write ok, fail if the operation surely had no effect, or info if it may have had one`
+  return `the outcome ${text} is unknown; write ok, fail if the operation surely had no effect, info if it may have had one, or an HTTP status`
 }
 
 /** Whether a response is an object in which no field has a known role, such as the balances of all accounts. */

@@ -6,8 +6,8 @@
  * - an answer that only repeats the argument (`repeats.ts`)
  * - a transaction whose writes are known only at its end (`transactions.ts`)
  */
-import { isFields, type Json } from '../../json.ts'
-import { isModelName } from '../../models/index.ts'
+import { type Fields, isFields, type Json } from '../../json.ts'
+import { isStoreName } from '../../models/index.ts'
 import {
   impliedModel,
   isStoreFunction,
@@ -20,6 +20,8 @@ import type { History, ReadOptions } from '../events/history.ts'
 import type { Draft } from '../events/order.ts'
 import type { Unchecked } from '../events/unchecked.ts'
 import { endingOf, endOf, isOpaque, isRepeated, type Op } from './answers.ts'
+import type { ConditionFields } from './condition-fields.ts'
+import { withConditions } from './conditions.ts'
 import { isOfLog, isPoll, positionIn } from './logs.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
@@ -28,22 +30,35 @@ import { addUnchecked } from './unchecked-fields.ts'
 
 type Fail = (message: string, at: number) => never
 
+export interface Meaning extends Pick<History, 'model' | 'initial'> {
+  readonly events: readonly Draft[]
+  /** The invocations with a condition. It joins their values once these are normalized. */
+  readonly conditions: ReadonlyMap<Draft, Fields>
+}
+
 /** Returns one event for each op, whose argument and output have the form that models expect. They have no times yet. */
 export function meaningOf(
   given: readonly Op[],
   options: ReadOptions,
-  context: Omit<RepeatsContext, 'addsReturnSums'> & { readonly unchecked: Unchecked },
-): Pick<History, 'model' | 'initial'> & { readonly events: readonly Draft[] } {
-  const { notes, fail } = context
+  context: Omit<RepeatsContext, 'addsReturnSums'> & {
+    readonly unchecked: Unchecked
+    /** Absent for a model that the user wrote, which judges conditions and statuses itself. */
+    readonly taken: ConditionFields | undefined
+  },
+): Meaning {
+  const { notes, fail, taken } = context
+  const unkeyed = withoutKeys(withOutcomes(given), options, fail)
   const ops = withWrites(
-    withoutVersions(withoutKeys(withOutcomes(given), options, fail)).map(asTransaction),
+    withoutVersions(taken === undefined ? unkeyed : withConditions(unkeyed, { ...context, taken })).map(asTransaction),
     notes,
     fail,
   )
   const functions = [...new Set(ops.map(({ f }) => f))]
   const seen = ops.find((op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
-  const model = isOfLog(ops, functions) ? 'log' : impliedModel(functions, seen && seenIn(seen))
-  const isStore = isModelName(model)
+  const implied = isOfLog(ops, functions) ? 'log' : impliedModel(functions, seen && seenIn(seen))
+  const model = ops.some(({ facts }) => facts !== undefined) ? 'conditional-kv' : implied
+  const isStore = isStoreName(model)
+  const conditions = new Map<Draft, Fields>()
   if (model === 'transactions') refuseJoinedLists(ops, fail)
   const nameOf = keyNames(fail)
   const repeats =
@@ -54,7 +69,9 @@ export function meaningOf(
   if (isCompletionsOnly && isStore) fail(noInvocations, ops[0]?.at ?? 0)
   const arguments_ = new Map<number, Json>()
   /** Sets the output of an event, or its type if the operation did not succeed. */
-  const complete = (event: Draft, { f, process, value, answer, at }: Op): void => {
+  const complete = (event: Draft, { f, process, value, answer: said, facts, at }: Op): void => {
+    // A compare-and-set that ends with ok has swapped, unless a field of its response says otherwise.
+    const answer = f === 'cas' && context.isLog ? { done: true, ...said } : said
     const failHere = (message: string) => fail(message, at)
     const isPart = (name: string) => !(isStore ? isSkipped : isIgnored)(plainName(name), options)
     const seen = isFields(value) ? Object.fromEntries(Object.entries(value).filter(([name]) => isPart(name))) : value
@@ -64,6 +81,9 @@ export function meaningOf(
       if (ending.type !== 'ok') return
       const isWildcard = options.nilReadsMatchAnything === true && ending.output.value === null
       event.output = isWildcard ? {} : ending.output
+      if (facts !== undefined) event.output = defined({ ...event.output, ...facts })
+      // For `conditional-kv`, an empty output of a read would mean an absent key.
+      else if (isWildcard && model === 'conditional-kv') event.type = 'fail'
       return
     }
     event.type = answer.done === false ? 'info' : endOf(answer, failHere)
@@ -88,6 +108,7 @@ export function meaningOf(
     if (error !== undefined) event.error = error
     if (type === 'invoke') {
       arguments_.set(process, value)
+      if (op.facts !== undefined) conditions.set(event, defined(op.facts))
       // A poll from null has an unknown start.
       if ((value !== null && f !== 'read') || (model === 'log' && isPoll(f))) event.value = value
       return event
@@ -103,7 +124,13 @@ export function meaningOf(
     addUnchecked(completion, context.unchecked, options)
     return event
   })
-  return { model, events, initial: isStore ? initialOf(events) : null }
+  return { model, events, conditions, initial: isStore && model !== 'conditional-kv' ? initialOf(events) : null }
+}
+
+function defined(fields: NonNullable<Op['facts']>): Fields {
+  const kept: Record<string, Json> = {}
+  for (const name in fields) if (fields[name] !== undefined) kept[name] = fields[name]
+  return kept
 }
 
 /** In a store of texts, programs in Go read "" for a missing key. Then all missing keys are read as "". */

@@ -6,7 +6,7 @@
  */
 
 import { isFields, type Json } from '../../json.ts'
-import { isModelName } from '../../models/index.ts'
+import { isStoreName } from '../../models/index.ts'
 import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainNames } from '../events/functions.ts'
 import type { History, ReadOptions } from '../events/history.ts'
 import { normalized } from '../events/normalize.ts'
@@ -15,6 +15,7 @@ import { saysNothing } from '../events/unchecked.ts'
 import { FormatError, type Text } from '../text/text.ts'
 import type { Op } from './answers.ts'
 import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
+import { takeConditionFields } from './condition-fields.ts'
 import { readTable } from './csv.ts'
 import { Fields, isCount, isNothing } from './fields.ts'
 import { isKafka, kafkaEvents, kafkaRecords, rewindsIn } from './kafka.ts'
@@ -45,7 +46,12 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 
 /** `whole` reads the same records with all their fields, if the events need these. */
 function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOptions, whole?: () => Records): History {
-  const { ops, unchecked, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(text, notation, options)
+  const { ops, taken, unchecked, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(
+    text,
+    notation,
+    options,
+    whole === undefined,
+  )
   const ofWorkload = workloadHistory(ops, options, { unchecked, finals, isLog, notes, fail })
   if (ofWorkload !== undefined) return { ...ofWorkload, notes: [...notes, ...unchecked.notes()] }
   if (kafka !== undefined) {
@@ -57,7 +63,7 @@ function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOption
     return { model: 'log', initial: null, events: ofLog(events, times, notes), notes }
   }
   const times = ops.map(({ time }) => time)
-  const { events: drafts, ...facts } = meaningOf(ops, options, { unchecked, isLog, notes, fail })
+  const { events: drafts, conditions, ...facts } = meaningOf(ops, options, { taken, unchecked, isLog, notes, fail })
   notes.push(...(whole === undefined ? unchecked.notes() : addRecordedFields(drafts, ops, whole, options)))
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
   if (ops[0]?.client !== undefined) {
@@ -66,13 +72,17 @@ function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOption
   const part = isLog || options.separateOperations ? undefined : withSharedTimes(events)
   if (part !== undefined) fail(sharedTimes, ops[drafts.indexOf(part)]?.at ?? 0)
   expandDrains(events) // Refuses a drain that makes the history undecidable.
-  if (notation === 'csv' && isModelName(facts.model)) refuseEmptyKeys(ops, fail)
+  if (notation === 'csv' && isStoreName(facts.model)) refuseEmptyKeys(ops, fail)
   notes.push(...assumptionsOf(facts.model, drafts, options))
-  return { ...facts, initial: isFirstExample ? 0 : facts.initial, events: normalized(events, notes), notes }
+  const normal = normalized(events, notes)
+  for (const [event, condition] of conditions) {
+    event.value = event.value === undefined ? condition : { value: event.value, ...condition }
+  }
+  return { ...facts, initial: isFirstExample ? 0 : facts.initial, events: normal, notes }
 }
 
 /** The records take a third of the memory of a long history. They are freed when this returns. */
-function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
+function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions, readsConditions: boolean) {
   const skipping = {
     isSkipped: (name: string) => isSkipped(name, options) && !isFinalMark(name, options),
     isId: (name: string) => isId(name, options),
@@ -83,11 +93,13 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   )
   const read = isKafka(all) ? kafkaRecords(all) : all
   const kafka = read === all ? undefined : { rewinds: notation === 'lines' ? undefined : rewindsIn(read.records) }
-  const found = rolesOf(read, options)
+  const roles = rolesOf(read, options)
+  const isOfOther = kafka !== undefined || (options.workload ?? 'detect') !== 'detect'
+  const { found = roles, taken } = readsConditions && !isOfOther ? takeConditionFields(read, roles, options) : {}
   refuseUnknownFields(read, found.roles, found.unknown)
   const fields = new Fields(read, found)
   const isLog = fields.has('type') || read.records.length === 0 || areUntimedTransactions(fields)
-  const ops = isLog ? eventsIn(fields, read.ids) : operationsIn(fields)
+  const ops = isLog ? eventsIn(fields, read.ids) : operationsIn(fields, taken?.byOffset)
   if (isLog && fields.has('index')) refuseSecondTest(ops, read.fail)
   if (!options.separateOperations) refuseSharedIds(read, ops, fields.has('client'))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
@@ -98,7 +110,17 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
     ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog }),
   ]
   for (const name of read.skipped) if (mayBeResponse(name, options)) fields.unchecked.add(name.trim())
-  return { ops, unchecked: fields.unchecked, isLog, isFirstExample, kafka, finals: all.finals, notes, fail: read.fail }
+  return {
+    ops,
+    taken,
+    unchecked: fields.unchecked,
+    isLog,
+    isFirstExample,
+    kafka,
+    finals: all.finals,
+    notes,
+    fail: read.fail,
+  }
 }
 
 /**
@@ -161,8 +183,7 @@ function eventsIn(fields: Fields, ids: Records['ids']): readonly Op[] {
       key: fields.value(record, 'key') ?? null,
       value:
         (type === 'ok' ? orPosition(given, { fields, record, f, argument: arguments_.get(process) }) : given) ?? null,
-      // A compare-and-set that ends with ok has swapped, unless a field of its response says otherwise.
-      answer: f === 'cas' ? { done: true, ...answer } : answer,
+      answer,
       error: isError ? value.slice(1) : fields.error(record),
     }
     const isValueApart = type === 'ok' && given !== value && Array.isArray(value)
@@ -192,7 +213,7 @@ function typeOfFailed({ fields }: RawRecord, f: string, value: Json | undefined)
 }
 
 /** Returns two events for each operation, one if it never returned. */
-function operationsIn(fields: Fields): readonly Op[] {
+function operationsIn(fields: Fields, taken?: ReadonlyMap<number, Json>): readonly Op[] {
   const { records, fail } = fields
   const [first] = records
   if (first !== undefined && !fields.has('begin')) fields.missing(first, 'begin')
@@ -203,7 +224,7 @@ function operationsIn(fields: Fields): readonly Op[] {
   // Programs often leave out empty values, but hardly those of all reads.
   const reads = records.filter((record) => fields.function(record) === 'read')
   const answerOf = (record: RawRecord) => [
-    ...[fields.value(record, 'value'), fields.value(record, 'answer')],
+    ...[fields.value(record, 'value'), fields.value(record, 'answer'), taken?.get(record.at)],
     ...Object.values(fields.answer(record)),
   ]
   if (reads[0] !== undefined && !reads.some((read) => answerOf(read).some((each) => each !== undefined))) {

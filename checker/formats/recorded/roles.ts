@@ -31,7 +31,7 @@ const table = {
     ...['invocation', 'type'],
   ],
   key: ['key', 'k', 'register'],
-  /** The version that a write replaces. */
+  /** The version or tag that a write replaces. `condition-fields.ts` knows more names. */
   replaces: ['requestversion'],
   /** The two values of a compare-and-set. */
   from: ['expected', 'expectedvalue', 'expect', 'from', 'old', 'oldvalue', 'arg1'],
@@ -54,7 +54,7 @@ const table = {
   /** The argument. Without an answer, the value of a read is what it returned. */
   value: [
     ...['value', 'v', 'val', 'arg', 'args', 'argument', 'newvalue', 'data', 'input', 'inputvalue', 'writevalue'],
-    ...['amount', 'delta', 'by', 'ops', 'operations', 'parts'],
+    ...['body', 'amount', 'delta', 'by', 'ops', 'operations', 'parts'],
   ],
   /** The new value of a compare-and-set, if writes have their value in another field. */
   to: ['new', 'to', 'arg2', 'newvalue'],

@@ -82,7 +82,7 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
     return [`${field} seems to hold errors; pass --fields error=${written}`, first.at]
   }
   if (name === 'version') {
-    const advice = `if a write creates this version, pass --fields version=${written}; a write that expects it needs a model`
+    const advice = `if a write creates this version, pass --fields version=${written}; if it expects it, --fields replaces=${written}`
     return [`${field} of a request is ambiguous; ${advice}`, first.at]
   }
   if (cells.every(({ value }) => typeof value === 'boolean')) {

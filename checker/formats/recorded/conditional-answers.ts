@@ -1,0 +1,312 @@
+/**
+ * Decides what a response proves: its status, and flags such as `found`. A flag can mean several things, so the other
+ * responses of the history count as evidence. In doubt, the reading that says less is taken, with a note.
+ */
+import type { Json } from '../../json.ts'
+import type { Tag } from '../../models/conditional-step.ts'
+import { isError, type Op } from './answers.ts'
+import { isCount, kindOf } from './condition-names.ts'
+import type { Remarks } from './conditional-notes.ts'
+import { type Condition, flagIn, type Recorded } from './conditional-tags.ts'
+import type { ConditionContext } from './conditions.ts'
+import { codeIn, errorIn, type Status, statusIn } from './statuses.ts'
+
+export interface Exchange extends Recorded, Condition {
+  readonly f: string
+  readonly tag: Tag | undefined
+  readonly tagField: string | undefined
+  /** The tag that a read named in `If-None-Match`. */
+  readonly cached: Tag | undefined
+}
+
+interface Context extends ConditionContext {
+  readonly remarks: Remarks
+  /** Whether versions and revisions are passed on to the key-value model. */
+  readonly keepsCounts: boolean
+}
+
+/** The name of the flag that a bare response such as `true` is, and of the one that a status is. */
+const [result, status] = ['result', 'status']
+
+export class Responses {
+  readonly #context: Context
+  /** Entries such as `delete found true`: a group of operations, a flag, and a value that it has. */
+  readonly #seen = new Set<string>()
+  /** For each group, the flag that is true wherever it appears. */
+  readonly #neverFalse = new Map<string, string>()
+
+  constructor(exchanges: readonly Exchange[], context: Context) {
+    this.#context = context
+    for (const each of exchanges) {
+      const group = groupOf(each)
+      const { completion, invocation, tag, f } = each
+      for (const [name, flag] of flagsOf(each)) this.#seen.add(`${group} ${name} ${flag}`)
+      const said = statusOf(each)
+      if (said === 'ok' || said === 'missing') this.#seen.add(`${group} ${status} ${said === 'ok'}`)
+      if (said === 'ok' && each.response.status !== undefined) this.#seen.add(`${f} has statuses`)
+      if (tag !== undefined) this.#seen.add(`${group} has tags`)
+      if (f === 'read' && (completion?.value ?? null) !== null) this.#seen.add('read has values')
+      if (f === 'write' && invocation.value === '') this.#seen.add('empty value')
+      if (f === 'write' && codeIn(each.response.status) === 200) this.#seen.add('write 200')
+      if (f === 'write' && codeIn(each.response.status) === 204) this.#seen.add('write 200')
+    }
+    for (const entry of this.#seen) {
+      const [group = '', name = '', flag] = entry.split(' ')
+      if (flag === 'true' && name !== status && !this.#has(group, name, false)) this.#neverFalse.set(group, name)
+    }
+  }
+
+  /** Returns the completion without the fields that were interpreted. */
+  read(exchange: Exchange, op: Op): Op {
+    if (op.type === 'info' || op.answer.unknown === true) return op
+    const { remarks, isLog } = this.#context
+    const { f, response } = exchange
+    const said = statusOf(exchange)
+    const ended = (type: 'fail' | 'info') => endedAs(type, exchange, op)
+    if (said === 'conflict') remarks.add('conflict')
+    if (said === 'info' && statusIn(response.status ?? 0) === undefined) remarks.add('noStatus')
+    if (codeIn(response.status) === 202) remarks.add('accepted')
+    if (said === 'info' || said === 'conflict') return ended('info')
+    if (said === 'fail' || ((said ?? 'ok') === 'ok' && op.type === 'fail')) return ended('fail')
+    if (said === undefined && (isError(op.answer.error) || op.answer.failed === true)) return op
+    const isEmpty = op.value === null && Object.keys(response).every((name) => kindOf(name)?.startsWith('if'))
+    if (said === undefined && !isLog && isEmpty && this.#seen.has(`${f} has statuses`)) {
+      remarks.add('noStatus')
+      return ended('info')
+    }
+    if (f === 'read') return this.#ofRead(exchange, op, said)
+    if (said === undefined || said === 'ok')
+      return f === 'delete' ? this.#ofDelete(exchange, op) : this.#ofWrite(exchange, op)
+    if (said === 'missing' && f === 'delete') return this.#notFound(exchange, op)
+    return this.#refused(exchange, op, said)
+  }
+
+  #ofRead(exchange: Exchange, op: Op, said: Status | undefined): Op {
+    const { tag, cached, variant, response } = exchange
+    if (said === 'refused' || said === 'exists') return this.#refused(exchange, op, said)
+    const exists = flagsOf(exchange).find(
+      ([name]) => kindOf(name) === 'found' || (name === result && variant === 'head'),
+    )
+    const done = flagsOf(exchange).find(([name]) => kindOf(name) === 'done')
+    const isAbsent = said === 'missing' || exists?.[1] === false
+    // `ok: false` may mean an absent key or an error.
+    if (done?.[1] === false && said === undefined && exists === undefined) return endedAs('info', exchange, op)
+    const used = [exists?.[0], done?.[0]]
+    if (isAbsent && exchange.condition !== undefined)
+      return this.#ok(exchange, op, used, { value: undefined, applied: false, existed: false })
+    if (isAbsent) return this.#ok(exchange, op, used)
+    // Programs in Go record "" for an absent key.
+    const value =
+      variant === 'head' || said === 'unchanged' || (op.value === '' && !this.#seen.has('empty value'))
+        ? null
+        : op.value
+    const shown = tag ?? (said === 'unchanged' ? cached : undefined)
+    const tagged = shown === undefined ? undefined : { tag: shown }
+    if (value !== null) return { ...this.#ok(exchange, op, used, tagged), value }
+    const hasValues = variant !== 'head' && said !== 'unchanged' && this.#seen.has('read has values')
+    const hasStatus = response.status !== undefined && this.#has('read', status, false)
+    const isPresent =
+      exists?.[1] ?? (hasStatus || (!hasValues && (tagged !== undefined || variant === 'head' || said === 'unchanged')))
+    if (isPresent) return this.#ok(exchange, op, used, { value: undefined, existed: true, ...tagged })
+    if (hasValues || response.status === undefined) return this.#ok(exchange, op, used)
+    this.#context.unchecked.add(undefined, 'read')
+    return endedAs('info', exchange, op)
+  }
+
+  #ofWrite(exchange: Exchange, op: Op): Op {
+    const { remarks } = this.#context
+    const { f, condition, tag, response, variant, invocation } = exchange
+    const group = groupOf(exchange)
+    const isCreate = condition?.ifExists === false
+    const isAboutWrite = ([name]: Flag) =>
+      kindOf(name) === 'changed'
+        ? !/delet|remov/.test(name) && (isCreate || !/created|inserted/.test(name))
+        : kindOf(name) !== 'found'
+    const [name, flag] =
+      flagsOf(exchange)
+        .filter(isAboutWrite)
+        .find(([each]) => !this.#isUnused(group, each)) ?? []
+    const isPlain = condition === undefined && f !== 'cas'
+    if (flag === false && isPlain && (name !== result || op.value === false)) return this.#unsure(exchange, op, name)
+    if (flag === false && !isPlain) {
+      // Programs in Go also write the result that a write does not return, as 0.
+      if (name !== result || op.value === false || this.#has(group, result, true))
+        return this.#refused(exchange, op, 'refused', name)
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    const omitted = flag === undefined && !isPlain && tag === undefined ? this.#neverFalse.get(group) : undefined
+    if (omitted !== undefined && isAboutWrite([omitted, true]) && (omitted !== result || op.value === null)) {
+      // Redis answers nil if it refuses a write. Other clients record a timeout like that.
+      const isRedis = variant === 'create' || exchange.request.nx !== undefined || exchange.request.xx !== undefined
+      if (omitted !== result || isRedis) {
+        remarks.add('omitted', this.#text(omitted))
+        return this.#refused(exchange, op, 'refused')
+      }
+    }
+    const isSilent = flag === undefined && statusOf(exchange) === undefined && !this.#context.isLog && op.value === null
+    const hasMore = omitted !== undefined || (tag === undefined && this.#seen.has(`${group} has tags`))
+    if (isSilent && !isPlain && f !== 'cas' && hasMore) {
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    if (codeIn(response.status) === 201 && !isCreate && this.#seen.has('write 200')) remarks.add('created')
+    const done = this.#ok(exchange, op, [name], tag === undefined ? undefined : { tag })
+    if (f === 'cas')
+      return flag === true || statusOf(exchange) === 'ok' ? { ...done, value: true } : { ...done, value: op.value }
+    return name === result || statusIn(op.value) === 'ok' || op.value === invocation.value
+      ? done
+      : { ...done, value: op.value }
+  }
+
+  #ofDelete(exchange: Exchange, op: Op): Op {
+    const { remarks } = this.#context
+    const group = groupOf(exchange)
+    const flags = flagsOf(exchange).filter(([name]) => !this.#isUnused(group, name))
+    const done = flags.find(([name]) => kindOf(name) === 'done')
+    const isAboutDelete = ([name]: Flag) =>
+      kindOf(name) !== 'done' && !/created|inserted|stored|written|updated/.test(name)
+    const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
+    const isConditional = exchange.condition !== undefined
+    if (name === 'existed' && !flag) return this.#notFound(exchange, op, [name, done?.[0]])
+    if (done?.[1] === false && (isConditional || kindOf(name) !== 'found')) {
+      return isConditional ? this.#refused(exchange, op, 'refused', done[0]) : this.#unsure(exchange, op, done[0])
+    }
+    const hasBoth = this.#has(group, name, true) && this.#has(group, name, false)
+    // A count and `found` are clear. `deleted: true` may only mean done, and `exists: false` may describe the result.
+    const isCount = kindOf(name) === 'changed' && (flag === false || typeof exchange.response[name] === 'number')
+    const isClear = isCount || /^(?:found|existed|waspresent)$/.test(name)
+    const mayBeFailure = name === result && this.#has('write', result, false) && this.#has('write', result, true)
+    const used = [name, done?.[0]]
+    const plain = name === result || statusIn(op.value) === 'ok' ? null : op.value
+    if (isConditional && !flag && (isClear || hasBoth || op.value === false))
+      return this.#refused(exchange, op, 'refused', name)
+    if (isClear || (hasBoth && !mayBeFailure && (!isConditional || name === status))) {
+      if (!isClear) remarks.add('found', this.#text(name))
+      return flag
+        ? { ...this.#ok(exchange, op, used, { existed: true }), value: plain }
+        : this.#notFound(exchange, op, used)
+    }
+    const omitted = isConditional && flags.length === 0 ? this.#neverFalse.get(group) : undefined
+    if (omitted !== undefined || (isConditional && !flag)) {
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    const saysMore = name !== status || codeIn(exchange.response.status) !== undefined
+    if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
+    const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure)
+    return mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
+  }
+
+  #notFound(exchange: Exchange, op: Op, used: readonly (string | undefined)[] = []): Op {
+    const needsKey = exchange.condition !== undefined && exchange.condition.ifExists !== false
+    return this.#ok(exchange, op, used, { existed: false, ...(needsKey && { applied: false }) })
+  }
+
+  #refused(exchange: Exchange, op: Op, said: Status, used?: string): Op {
+    const { f, condition, doubt } = exchange
+    const isCreate = condition?.ifExists === false
+    const fits = said === 'refused' || (said === 'exists' && isCreate) || (said === 'missing' && !isCreate)
+    if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), value: false }
+    if (condition === undefined || doubt !== undefined || !fits) {
+      if (condition !== undefined || doubt === undefined) this.#context.remarks.add(doubt ?? 'unexplained')
+      return endedAs('fail', exchange, op)
+    }
+    const isAbsent = said === 'missing' || (!isCreate && exchange.response.existed === false)
+    const facts = { applied: false, ...(isAbsent && { existed: false }), ...(f === 'read' && { value: undefined }) }
+    return this.#ok(exchange, op, [used, isAbsent ? 'existed' : undefined], facts)
+  }
+
+  /** A flag that is false does not prove that an operation without a condition had no effect. */
+  #unsure(exchange: Exchange, op: Op, name: string | undefined): Op {
+    this.#context.unchecked.add(name === result ? undefined : this.#written(name), exchange.f)
+    return endedAs('info', exchange, op)
+  }
+
+  /** A completion with these facts. The fields that are neither `used` nor passed on are reported as not checked. */
+  #ok(exchange: Exchange, op: Op, used: readonly (string | undefined)[], facts?: Op['facts']): Op {
+    const { f, response, tagField, request } = exchange
+    const { unchecked, keepsCounts } = this.#context
+    const isNegative = (statusOf(exchange) ?? 'ok') !== 'ok'
+    const answer: { version?: Json; revision?: Json; exists?: Json } = {}
+    for (const [name, value] of Object.entries(response)) {
+      const kind = kindOf(name)
+      if (kind === 'status' || kind?.startsWith('if') || used.includes(name)) continue
+      if (keepsCounts && isCount(name)) answer[name === 'version' ? name : 'revision'] = value
+      else if (f === 'cas' && kind === 'found' && typeof value !== 'boolean') answer.exists = value
+      else if (name === tagField && facts?.tag !== undefined) continue
+      else if (value !== 0 && value !== request[name] && !(kind === 'done' && (value === true || isNegative))) {
+        unchecked.add(this.#written(name), facts?.applied === false ? `a refused ${f}` : f)
+      }
+    }
+    return { ...op, type: 'ok', value: null, answer, error: undefined, ...(facts && { facts }) }
+  }
+
+  #has(group: string, name: string, flag: boolean): boolean {
+    return this.#seen.has(`${group} ${name} ${flag}`)
+  }
+
+  /** Programs in Go write all fields in all records. One that is also constant in plain writes then says nothing. */
+  #isUnused(group: string, name: string): boolean {
+    if (group === 'write' || name === result) return false
+    const isConstant = (flag: boolean) =>
+      this.#has('write', name, flag) && !this.#has('write', name, !flag) && !this.#has(group, name, !flag)
+    return isConstant(false) || (kindOf(name) === 'found' && isConstant(true))
+  }
+
+  #written(name = ''): string {
+    return this.#context.taken.written.get(name) ?? name
+  }
+
+  #text(name: string): string {
+    return name === result || name === status ? `the ${name}` : JSON.stringify(this.#written(name))
+  }
+}
+
+type Flag = readonly [name: string, value: boolean]
+
+/** Operations of one group use their flags in the same way. */
+function groupOf({ f, condition }: Exchange): string {
+  if (condition === undefined || f === 'read') return f
+  return `${f}-${condition.ifExists === false ? 'absent' : 'matching'}`
+}
+
+function flagsOf({ f, variant, response, completion, invocation, condition }: Exchange): readonly Flag[] {
+  const flags: Flag[] = []
+  for (const name in response) {
+    const [kind, flag] = [kindOf(name), flagIn(response[name])]
+    if (flag !== undefined && (kind === 'found' || kind === 'changed' || kind === 'done')) flags.push([name, flag])
+  }
+  const { value = null, isValueApart = false } = completion ?? {}
+  // The completion of an event often repeats its argument.
+  const isResult =
+    f === 'read' ? variant === 'head' : value !== invocation.value || isValueApart || completion?.at === invocation.at
+  const isWord =
+    condition !== undefined &&
+    f === 'write' &&
+    statusIn(value ?? completion?.answer.outcome) === 'ok' &&
+    codeIn(value) === undefined
+  const flag =
+    isWord && response.status === undefined
+      ? true
+      : typeof value === 'string' && !/^(?:true|false)$/.test(value)
+        ? undefined
+        : flagIn(value)
+  return isResult && flag !== undefined ? [...flags, [result, flag]] : flags
+}
+
+/** `undefined` if the response has no status. The name of an error may say more than its status, such as 400. */
+function statusOf({ f, response, completion, invocation }: Exchange): Status | undefined {
+  const { value = null, answer = {}, error } = completion ?? {}
+  const isResult = f !== 'read' && value !== invocation.value && (codeIn(value) ?? 200) >= 200
+  const said = statusIn(response.status ?? answer.outcome ?? (isResult ? value : undefined))
+  if (said === 'ok' && response.status !== undefined) return said
+  const named = errorIn(error ?? String(answer.error ?? ''))
+  if (named !== undefined && (named !== 'conflict' || said === undefined)) return named
+  if (said === undefined && response.status !== undefined) return 'info'
+  return said ?? ((codeIn(error) ?? 0) >= 300 ? statusIn(error) : undefined)
+}
+
+function endedAs(type: 'fail' | 'info', { response }: Exchange, op: Op): Op {
+  return { ...op, type, error: op.error ?? (response.status === undefined ? undefined : String(response.status)) }
+}

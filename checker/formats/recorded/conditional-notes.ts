@@ -1,0 +1,44 @@
+/** The notes on responses that can be read in several ways. Each says which reading the verdict rests on. */
+import { plural } from '../../plural.ts'
+
+const sentences = {
+  conflict: (count: string) =>
+    `${count} ended with a conflict (409), which proves neither a mismatch nor a failure, and counted as a timeout; ` +
+    'record 412 if the condition did not hold, or fail if the operation surely had no effect',
+  accepted: (count: string) => `${count} with the status 202 (accepted) counted as a timeout`,
+  noStatus: (count: string) => `${count} without a known status counted as a timeout`,
+  unexplained: (count: string) =>
+    `the refusal of ${count} was not checked, as no condition explains it; pass --fields replaces=NAME if a field holds the expected tag`,
+  noCondition: (count: string) =>
+    `the condition of ${count} was not checked, as it is empty or of an unknown kind; write 0 for create-if-absent`,
+  tombstone: (count: string) =>
+    `the condition of ${count} was not checked, as it may name the version of a deleted key`,
+  weak: (count: string) => `the refusal of ${count} was not checked, as a weak ETag need not match`,
+  omitted: (count: string, field: string) => `${field} is never false, so ${count} without it counted as refused`,
+  silent: (count: string) => `${count} with a condition did not say whether it was applied, and counted as a timeout`,
+  found: (_: string, field: string) =>
+    `${field} of a delete was read as whether it found a value, since the history has both responses`,
+  alwaysDone: (count: string, field: string) =>
+    `whether ${count} found a value was not checked, as ${field} is the same for all deletes; record it as "found"`,
+  created: (count: string) => `201 may not mean that the key was absent, so that was not checked for ${count}`,
+  status: (count: string) => `the status of ${count} only counted as a failure without an effect`,
+}
+
+export class Remarks {
+  readonly #counts = new Map<
+    string,
+    { readonly about: keyof typeof sentences; readonly field: string; count: number }
+  >()
+
+  add(about: keyof typeof sentences, field = ''): void {
+    const known = this.#counts.get(about + field) ?? { about, field, count: 0 }
+    known.count++
+    this.#counts.set(about + field, known)
+  }
+
+  notes(): readonly string[] {
+    return Array.from(this.#counts.values(), ({ about, field, count }) =>
+      sentences[about](plural(count, 'operation'), field),
+    )
+  }
+}

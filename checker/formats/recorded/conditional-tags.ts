@@ -1,0 +1,230 @@
+/** Finds the condition of each recorded operation, and the tag that its response shows. */
+import type { Fields, Json } from '../../json.ts'
+import type { Tag } from '../../models/conditional-step.ts'
+import { isError, type Op } from './answers.ts'
+import { isCondition, isCount, kindOf, tagFamilies, type Variant } from './condition-names.ts'
+import type { Remarks } from './conditional-notes.ts'
+import { statusIn } from './statuses.ts'
+
+/** An operation with the known fields of its request and its response, by their plain names. */
+export interface Recorded {
+  readonly invocation: Op
+  readonly variant: Variant
+  readonly request: Record<string, Json>
+  response: Record<string, Json>
+  completion?: Op
+}
+
+export interface Condition {
+  /** `ifMatch` or `ifExists`. */
+  readonly condition?: Fields
+  /** Why a refusal proves nothing about the key. */
+  readonly doubt?: 'tombstone' | 'weak'
+}
+
+export class Tags {
+  /** Whether any operation has a condition. */
+  readonly hasConditions: boolean
+  /** Whether any operation expects a tag. */
+  readonly areExpected: boolean
+  /** The field with the tag in the responses of each function. */
+  readonly #fields = new Map<string, string>()
+  readonly #areVersions: boolean
+  /** In ZooKeeper, a new key has version 0. Elsewhere, 0 means that the key is absent. */
+  readonly #countsFromZero: boolean
+  /** If the function says which operations have a condition, a 0 in the others is an unused field of Go. */
+  readonly #hasMatchFunction: boolean
+  /** The keys with the tags that they had while they were absent. */
+  readonly #tombstones = new Set<string>()
+  readonly #expectsTombstones: boolean
+
+  constructor(all: readonly Recorded[], named: string | undefined) {
+    const expecting = all.filter((each) => each.invocation.f !== 'read' && expectedName(each.request) !== undefined)
+    const expected = new Set(
+      expecting.map(({ request }) => textOf(expectedIn(request))).filter((each) => !isSpecial(each)),
+    )
+    const hint = expectedName(expecting[0]?.request ?? {}) ?? ''
+    this.areExpected = expecting.length > 0
+    this.#hasMatchFunction = expecting.some(({ variant, invocation }) => variant === 'match' || invocation.f === 'cas')
+    this.hasConditions =
+      this.areExpected ||
+      all.some(
+        ({ variant, request }) =>
+          variant === 'create' || Object.keys(request).some((name) => isCondition(kindOf(name))),
+      )
+    const family = familyOf(all, { expected, hint, named, allowsCounts: this.hasConditions })
+    for (const { invocation, response } of all) {
+      for (const name in response) {
+        // etcd returns the revision of the whole store beside that of the key.
+        const mayBeOfStore = name === 'revision' && invocation.f === 'read' && expected.size === 0
+        const known = this.#fields.get(invocation.f)
+        if (!mayBeOfStore && rankIn(family, name) < (known === undefined ? Infinity : rankIn(family, known))) {
+          this.#fields.set(invocation.f, name)
+        }
+      }
+    }
+    const shown = all.flatMap((each) => this.#textShownBy(each) ?? [])
+    const isOrdered = /^(?!resourceversion|versionid)\w*(?:version|rev|revision|index)$/.test(
+      family?.[0] ?? hint.replace(/^(?:if|expected)/, ''),
+    )
+    this.#areVersions = isOrdered && [...shown, ...expected].every((each) => /^-?\d{1,15}$/.test(each))
+    this.#countsFromZero = all.some((each) => this.#textShownBy(each) === '0' && showsValue(each))
+    // Where reads return only tags, a read without a value does not show an absent key.
+    const hasValues = all.some((each) => each.invocation.f === 'read' && showsValue(each))
+    const showsAbsence = ({ invocation: { f }, variant, completion, response }: Recorded) =>
+      f === 'delete' ||
+      statusIn(response.status) === 'missing' ||
+      (f === 'read' &&
+        hasValues &&
+        variant === 'plain' &&
+        response.status === undefined &&
+        (completion?.value ?? '') === '')
+    const ofValues = new Set(
+      all.filter((each) => !showsAbsence(each)).map((each) => idOf(each, this.#textShownBy(each))),
+    )
+    for (const each of all.filter(showsAbsence)) {
+      const text = this.#textShownBy(each)
+      // A delete may also return the tag of the value that it removed.
+      const isOwn = each.invocation.f === 'read' || !ofValues.has(idOf(each, text))
+      if (text !== undefined && !isSpecial(text) && isOwn) this.#tombstones.add(idOf(each, text))
+    }
+    this.#expectsTombstones = expecting.some((each) =>
+      this.#tombstones.has(idOf(each, textOf(expectedIn(each.request)))),
+    )
+  }
+
+  /** The name of the field with the tag in the responses of this function. */
+  fieldOf(f: string): string | undefined {
+    return this.#fields.get(f)
+  }
+
+  shownBy(operation: Recorded): Tag | undefined {
+    const text = this.#textShownBy(operation)
+    return text === undefined || text === '-1' || (text === '0' && !this.#countsFromZero) ? undefined : this.tagIn(text)
+  }
+
+  tagIn(value: Json): Tag {
+    const text = textOf(value)
+    return this.#areVersions && /^\d{1,15}$/.test(text) ? Number(text) : text
+  }
+
+  conditionOf(operation: Recorded, remarks: Remarks): Condition {
+    const { request, variant, invocation } = operation
+    const { f } = invocation
+    const given = f === 'read' ? request.ifmatch : expectedIn(request)
+    const text = given === undefined ? undefined : textOf(given)
+    const isZero = text === '0' && !this.#countsFromZero
+    if (text === '*') return { condition: { ifExists: true } }
+    if (text !== undefined && this.#tombstones.has(idOf(operation, text))) {
+      remarks.add('tombstone')
+      return { doubt: 'tombstone' }
+    }
+    if (text !== undefined && text !== '-1' && !isZero) {
+      return { condition: { ifMatch: this.tagIn(text) }, ...(String(given).startsWith('W/') && { doubt: 'weak' }) }
+    }
+    if (f === 'read') return {}
+    const isUnused = f === 'delete' || (this.#hasMatchFunction && variant === 'plain' && f !== 'cas')
+    const flags = Object.entries(request).map(([name, value]) => [name, kindOf(name), flagIn(value)] as const)
+    const isCreate =
+      variant === 'create' ||
+      (isZero && !isUnused) ||
+      textOf(request.ifnonematch) === '*' ||
+      flags.some(([name, kind, flag]) =>
+        name.startsWith('prev')
+          ? flag === false && kind === 'ifExists'
+          : flag && (kind === 'ifAbsent' || kind === 'ifNoneMatch'),
+      )
+    // A store that keeps the version of a deleted key refuses the version 0.
+    if (isCreate)
+      return { condition: { ifExists: false }, ...(isZero && this.#expectsTombstones && { doubt: 'tombstone' }) }
+    if (flags.some(([, kind, flag]) => kind === 'ifExists' && flag)) return { condition: { ifExists: true } }
+    const hasOther = request.ifnonematch !== undefined && flagIn(request.ifnonematch) === undefined
+    if (hasOther || variant === 'match' || (f === 'cas' && !Array.isArray(invocation.value))) remarks.add('noCondition')
+    return {}
+  }
+
+  #textShownBy({ invocation, response }: Recorded): string | undefined {
+    const value = response[this.#fields.get(invocation.f) ?? '']
+    return value === undefined ? undefined : textOf(value)
+  }
+}
+
+/** `undefined` unless the value is true or false, in one of the usual spellings. */
+export function flagIn(value: Json | undefined): boolean | undefined {
+  if (typeof value === 'boolean') return value
+  const text = typeof value === 'object' ? '' : String(value)
+  return /^(?:1|t|true|y|yes)$/i.test(text) ? true : /^(?:0|f|false|n|no)$/i.test(text) ? false : undefined
+}
+
+export function expectedIn(request: Fields): Json | undefined {
+  return request[expectedName(request) ?? '']
+}
+
+function expectedName(request: Fields): string | undefined {
+  const names = Object.keys(request)
+  return names.find((name) => kindOf(name) === 'ifMatch') ?? names.find((name) => kindOf(name) === 'tag')
+}
+
+/** A header has quotes around an ETag, and other places often lack them. */
+function textOf(tag: Json | undefined): string {
+  return (typeof tag === 'object' ? JSON.stringify(tag) : String(tag)).replace(/^(?:W\/)?"(.*)"$/, '$1')
+}
+
+function isSpecial(text: string): boolean {
+  return text === '*' || text === '0' || text === '-1'
+}
+
+function idOf({ invocation }: Recorded, tag: string | undefined): string {
+  return `${invocation.key} ${tag}`
+}
+
+function showsValue(operation: Recorded): boolean {
+  const { invocation, variant, completion, response } = operation
+  if (invocation.f !== 'read')
+    return variant === 'create' && completion?.type === 'ok' && !isError(completion.error) && isSuccess(response)
+  return (completion?.value ?? '') !== '' && completion?.value !== 0
+}
+
+function isSuccess(response: Fields): boolean {
+  return (statusIn(response.status) ?? 'ok') === 'ok' && !Object.values(response).includes(false)
+}
+
+type Family = readonly string[]
+
+/** A name such as `new_version` comes before all plain ones. */
+function rankIn(family: Family | undefined, name: string): number {
+  if (kindOf(name) === 'newTag') return family?.some((each) => name.endsWith(each)) ? -1 : Number.POSITIVE_INFINITY
+  return family?.includes(name) ? family.indexOf(name) : Number.POSITIVE_INFINITY
+}
+
+interface Evidence {
+  readonly expected: ReadonlySet<string>
+  /** The name of the field with the expected tag. */
+  readonly hint: string
+  readonly named: string | undefined
+  /** Without conditions, versions and revisions follow the stricter rules of the key-value models. */
+  readonly allowsCounts: boolean
+}
+
+/** A response may have several tags, such as an ETag and a generation. The conditions show which of them counts. */
+function familyOf(all: readonly Recorded[], { expected, hint, named, allowsCounts }: Evidence): Family | undefined {
+  const shown = new Map<string, Set<string>>()
+  for (const { response } of all) {
+    for (const name in response) {
+      const isTag = kindOf(name) === 'newTag' || (kindOf(name) === 'tag' && (allowsCounts || !isCount(name)))
+      if (isTag) shown.set(name, (shown.get(name) ?? new Set()).add(textOf(response[name])))
+    }
+  }
+  const scored = tagFamilies.flatMap((family: Family) => {
+    const names = [...shown.keys()].filter((name) => rankIn(family, name) < Number.POSITIVE_INFINITY)
+    const texts = new Set(names.flatMap((name) => [...(shown.get(name) ?? [])]).filter((each) => !isSpecial(each)))
+    const isHinted = family.some((each) => hint.endsWith(each))
+    const matches = [...texts].filter((each) => expected.has(each)).length
+    const isOther = matches === 0 && !isHinted && tagFamilies.flat().some((each) => hint.endsWith(each))
+    if (named !== undefined && names.includes(named)) return [{ family, score: Number.MAX_VALUE }]
+    return texts.size === 0 || isOther
+      ? []
+      : [{ family, score: (isHinted && matches > 0 ? expected.size : 0) + matches + (isHinted ? 0.5 : 0) }]
+  })
+  return scored.sort((a, b) => b.score - a.score)[0]?.family
+}

@@ -1,0 +1,185 @@
+/** Histories with conditional writes and statuses, as people record them. */
+import { describe, expect, test } from 'vitest'
+import { checkInputOf } from '../../api/check-input.ts'
+import { chances } from '../../chances.fixture.ts'
+import { checkHistory } from '../../cli/check-history.ts'
+import type { Fields } from '../../json.ts'
+import { simulatedStore, tagKinds } from '../../models/conditional.fixture.ts'
+import type { ConditionalOperation } from '../../models/conditional-step.ts'
+import type { History, ReadOptions } from '../events/history.ts'
+import { readHistory } from '../guess.ts'
+import { writers } from '../write.ts'
+
+/** Whole operations on one key, one after another. */
+const lines = (...rows: readonly Fields[]) =>
+  rows
+    .map((row, place) => JSON.stringify({ client: place, key: 'k', start: 2 * place, end: 2 * place + 1, ...row }))
+    .join('\n')
+const put = (value: string, more: Fields = {}) => ({ op: 'put', value, ...more })
+const get = (value: string | null, more: Fields = {}) => ({ op: 'get', ...(value !== null && { value }), ...more })
+const del = (more: Fields = {}) => ({ op: 'delete', ...more })
+
+function checked(text: string, options: ReadOptions = {}) {
+  const { verdict, cause, notes } = checkHistory(readHistory(text, undefined, options))
+  return `${cause?.kind ?? verdict}${notes.map((note) => `; ${note}`).join('')}`
+}
+
+type Row = readonly [title: string, expected: string | RegExp, text: string, options?: ReadOptions]
+
+// biome-ignore format: One history on each line is easier to compare.
+const rows: readonly Row[] = [
+  ['two deletes found the value', 'double delete', lines(put('a'), del({ found: true }), del({ found: true }))],
+  ['a delete found nothing', 'stale read', lines(put('a'), del({ found: false }))],
+  ['deletes with the right responses', 'valid', lines(put('a'), del({ existed: true }), del({ existed: false }), get(null, { found: false }))],
+  ['two deletes counted one key', 'double delete', lines(put('a'), del({ deleted: 1 }), del({ deleted: 1 }))],
+  ['a nested flag', 'double delete', lines(put('a'), del({ output: { found: true } }), del({ output: { found: true } }))],
+  ['deletes that always say true', /^valid; whether 2 operations found a value was not checked/, lines(put('a'), del({ result: true }), del({ result: true }))],
+  ['deletes that always say deleted', /^valid; whether .* "deleted"/, lines(put('a'), del({ deleted: true }), del({ deleted: true }))],
+  ['results of both kinds', /^double delete; the result of a delete was read/, lines(del({ result: 0 }), put('a'), del({ result: 1 }), del({ result: 1 }))],
+  ['an unused field of Go', /^valid; not checked: "found"/, lines(put('a', { found: false }), del({ found: false }))],
+  ['the 204 of S3', /^valid; whether .* the status/, lines(put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
+  ['204 where others say 404', /^double delete; the status of a delete/, lines(del({ status: 404 }), put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
+  ['404 only for a conditional delete', /^valid; whether/, lines(del({ status: 404, if_match: 'x' }), del({ status: 204 }))],
+
+  ['404 after a put', 'stale read', lines(put('a', { status: 200 }), get(null, { status: 404 }))],
+  ['statuses as text', 'stale read', lines(put('a', { status: '201 Created' }), get('no such key', { status: '404 Not Found' }))],
+  ['a nested status', 'stale read', lines(put('a', { response: { status: 200 } }), get(null, { response: { status: 404 } }))],
+  ['a status as the result', 'stale read', lines(put('a', { result: 200 }), get(null, { result: 404 }))],
+  ['a status in a named field', 'stale read', lines(put('a', { rc: 200 }), get(null, { rc: 404 })), { fields: { outcome: 'rc' } }],
+  ...[500, 503, 504, 408, 499, 307, 0, 'timeout'].flatMap((status): Row[] => [
+    [`a put with ${status} that took effect`, 'valid', lines(put('a', { status }), get('a', { status: 200 }))],
+    [`a put with ${status} that did not`, 'valid', lines(put('a', { status }), get(null, { status: 404 }), get('error', { status }))],
+  ]),
+  ['a put with 429 that took effect', 'value of a failed write', lines(put('a', { status: 429 }), get('a', { status: 200 }))],
+  ['a put without a status', /^valid; 1 operation without a known status/, lines(put('a', { status: 200 }), put('b'), get('a', { status: 200 }))],
+  ['an error among statuses', /^valid; 1 operation without a known status/, lines(put('a', { status: 'ECONNRESET' }), get('a', { status: 200 }))],
+  ['202', /^valid; .* 202/, lines(put('a', { status: 202 }), get(null, { status: 404 }))],
+  ['statuses of a queue', 'valid', lines({ op: 'enqueue', value: 1, status: 503 }, { op: 'enqueue', value: 2, status: 200 }, { op: 'dequeue', value: 2, status: 200 })],
+
+  ['two puts at one version', 'lost update', lines(put('a', { expected_version: 0, version: 1 }), put('b', { expected_version: 1, version: 2 }), put('c', { expected_version: 1, version: 3 }), get('c', { version: 3 }))],
+  ['the same with named fields', 'lost update', lines(put('a', { at: 0, now: 1, status: 'ok' }), put('b', { at: 1, now: 2, status: 'ok' }), put('c', { at: 1, now: 3, status: 'ok' })), { fields: { replaces: 'at', version: 'now' } }],
+  ['a cas by version', 'lost update', lines(put('a', { version: 1 }), { op: 'cas', value: 'b', expected: 1, version: 2, ok: true }, { op: 'cas', value: 'c', expected: 1, version: 3, ok: true })],
+  ['a new tag beside the old one', 'lost update', lines(put('a', { new_etag: 'x' }), put('b', { etag: 'x', new_etag: 'y' }), put('c', { etag: 'x', new_etag: 'z' }))],
+  ['headers', 'lost update', lines(put('a', { etag: '"x"' }), put('b', { headers: { 'If-Match': '"x"', Accept: '*/*' }, etag: 'y' }), put('c', { headers: { 'If-Match': 'x' }, etag: 'z' }))],
+  ['412 although the tag matched', 'false conflict', lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'x', status: 412 }))],
+  ['409 although the tag matched', /^valid; 1 operation ended with a conflict/, lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'x', status: 409 }), get('a', { etag: 'x', status: 200 }))],
+  ['412 for a weak tag', /^valid; .* weak ETag/, lines(put('a', { etag: 'W/"x"', status: 200 }), put('b', { if_match: 'W/"x"', status: 412 }))],
+  ['a refused put that took effect', 'value of a failed write', lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'y', status: 412 }), get('b', { status: 200 }))],
+  ['the exception of DynamoDB', 'false conflict', lines(put('a', { version: 1, status: 200 }), put('b', { expected_version: 1, status: 400, error: 'ConditionalCheckFailedException' }))],
+  ['304 for an old tag', 'stale read', lines(put('a', { etag: 'x', status: 200 }), put('b', { etag: 'y', status: 200 }), get(null, { if_none_match: 'x', status: 304 }))],
+  ['a head', 'valid', lines(put('a', { etag: 'x', status: 200, if_none_match: '*' }), { op: 'HEAD', etag: 'x', status: 200 }, get('a', { etag: 'x', status: 200 }))],
+  ['the revisions of etcd', /^valid; not checked: "revision" of read/, lines(put('a', { expected_revision: 0, revision: 5, succeeded: true }), get('a', { mod_revision: 5, revision: 9 }), put('b', { expected_revision: 5, revision: 10, succeeded: true }))],
+  ['the revisions of CouchDB', 'lost update', lines(...[null, '1-a', '1-a'].map((rev, place) => ({ input: put(`v${place}`, { _rev: rev }), output: { ok: true, rev: `${place + 1}-a` } })))],
+  ['the indexes of Consul', 'lost update', lines(put('a', { cas: 0, result: true }), get('a', { ModifyIndex: 7 }), put('b', { cas: 7, result: true }), put('c', { cas: 7, result: true }))],
+  ['the versions of ZooKeeper', 'valid', lines({ op: 'create', value: 'a', version: 0 }, get('a', { version: 0 }), put('b', { expected_version: 0, version: 1 }), put('c', { expected_version: -1, version: 2 }))],
+  ['a version that survives a delete', /^valid; .* deleted key/, lines(put('a', { expected_version: 0, version: 1 }), del({ version: 2 }), put('b', { expected_version: 2, version: 3 }))],
+  ['generations that decrease', 'valid', lines(put('a', { if_generation_match: 0, generation: 9 }), put('b', { if_generation_match: 9, generation: 4 }))],
+  ...[{ if_none_match: '*' }, { expected_version: 0 }, { op: 'putIfAbsent' }, { op: 'create' }, { op: 'SETNX', result: 1 }, { nx: true, result: 'OK' }].map(
+    (more): Row => [`two creates with ${JSON.stringify(more)}`, 'double create', lines(put('a', more), put('b', more))],
+  ),
+  ...[[1, 0], [true, false], ['OK', null]].map(
+    ([yes = null, no = null]): Row => [`a setnx that says ${no}`, /^valid/, lines({ op: 'setnx', value: 'a', result: yes }, { op: 'setnx', value: 'b', result: no }, { op: 'get', result: 'a' })],
+  ),
+  ['a create that was refused for no reason', 'false conflict', lines({ op: 'putIfAbsent', value: 'a', created: true }, del(), { op: 'putIfAbsent', value: 'b', created: false })],
+
+  ['a false flag that Go left out', /^valid; "swapped" is never false/, lines(put('x'), { op: 'cas', expected: 'x', value: 'y', swapped: true }, { op: 'cas', expected: 'x', value: 'z' }, get('y'))],
+  ['a cas with statuses', 'valid', lines(put('x', { status: 200 }), { op: 'cas', expected: 'x', value: 'y', status: 200 }, { op: 'cas', expected: 'x', value: 'z', status: 412 }, get('y', { status: 200 }))],
+  ['events in EDN', 'lost update', `
+    {:process 0 :type :invoke :f :write :value [1 "a"]} {:process 0 :type :ok :f :write :value [1 "a"] :etag "x"}
+    {:process 0 :type :invoke :f :write :value [1 {:value "b" :if-match "x"}]} {:process 1 :type :invoke :f :write :value [1 "c"] :etag "x"}
+    {:process 0 :type :ok :f :write :value [1 {:etag "y"}]} {:process 1 :type :ok :f :write :value [1 "c"] :etag "z"}`],
+  ['a failed event with 412', 'false conflict', `
+    {:process 0 :type :invoke :f :put :value "a" :if-none-match "*"} {:process 0 :type :fail :f :put :value "a" :error :precondition-failed}`],
+]
+
+test.each(rows.map((row) => [row[0], row] as const))('%s', (_, [, expected, text, options]) => {
+  if (typeof expected === 'string') expect(checked(text, options)).toBe(expected)
+  else expect(checked(text, options)).toMatch(expected)
+})
+
+test('a tag beside a write is refused if nothing shows whether it was expected or returned', () => {
+  expect(() => checked(lines(put('a', { etag: 'x' })))).toThrow('--fields version=etag if the write returned it')
+  expect(checked(lines(put('a', { etag: 'x' })), { fields: { version: 'etag' } })).toBe('valid')
+  expect(checked(lines(put('a', { etag: 'x' }), get('a', { etag: 'x' })))).toBe('valid')
+})
+
+test('a chosen key-value model also checks the responses of deletes', () => {
+  const history = readHistory(lines(put('a'), del({ found: false })))
+  expect(checkHistory(history, { model: 'cas-register' }).verdict).toBe('illegal')
+})
+
+function recordOf({ input, output }: ConditionalOperation): readonly [request: Fields, response: Fields] {
+  const isVersion = typeof (input.ifMatch ?? output?.tag) === 'number'
+  const request = {
+    op: { read: 'GET', delete: 'DELETE' }[String(input.f)] ?? 'PUT',
+    key: 'k',
+    ...(input.f === 'write' && { value: input.value }),
+    ...(input.ifMatch !== undefined && { [isVersion ? 'expected_version' : 'if_match']: input.ifMatch }),
+    ...(input.ifExists !== undefined && { [input.ifExists ? 'if_match' : 'if_none_match']: '*' }),
+  }
+  const isMissing = output?.value === null || output?.existed === false
+  const status = output === undefined ? 504 : output.applied === false ? 412 : isMissing ? 404 : 200
+  const { value = null, tag } = output ?? {}
+  return [
+    request,
+    { status, ...(value !== null && { value }), ...(tag !== undefined && { [isVersion ? 'version' : 'etag']: tag }) },
+  ]
+}
+
+const timesOf = ({ process, call, return: end }: ConditionalOperation) => ({
+  client: process,
+  start: call,
+  end: Number.isFinite(end) ? end : call + 1,
+})
+const flat = (history: readonly ConditionalOperation[]) =>
+  history.map((each): Fields => Object.assign(timesOf(each), ...recordOf(each)))
+
+const notations: Readonly<Record<string, (history: readonly ConditionalOperation[]) => string>> = {
+  flat: (history) =>
+    flat(history)
+      .map((each) => JSON.stringify(each))
+      .join('\n'),
+  nested: (history) =>
+    history
+      .map((each) => JSON.stringify({ ...timesOf(each), input: recordOf(each)[0], output: recordOf(each)[1] }))
+      .join('\n'),
+  table(history) {
+    const names = [...new Set(flat(history).flatMap(Object.keys))]
+    return [names, ...flat(history).map((each) => names.map((name) => each[name] ?? ''))].join('\n')
+  },
+  events: (history) =>
+    history
+      .flatMap((each) => {
+        const [[request, response], { client, start, end }] = [recordOf(each), timesOf(each)]
+        return [
+          { type: 'invoke', client, time: start, ...request },
+          { type: 'return', client, time: end, ...response },
+        ]
+      })
+      .sort((a, b) => a.time - b.time)
+      .map((each) => JSON.stringify(each))
+      .join('\n'),
+}
+
+const seenByModel = (history: History) =>
+  checkInputOf(history).operations.map(({ input, output }) => ({ input, output }))
+
+describe.each(tagKinds)('a simulated store with tags of the kind %s', (tags) => {
+  function simulated(more = {}) {
+    const chance = chances(3)
+    return simulatedStore(() => chance(1000) / 1000, { size: 150, clients: 3, tags, timeouts: 0.03, ...more })
+  }
+
+  test.each(Object.entries(notations))('keeps its verdict as %s records', (_, write) => {
+    expect(checkHistory(readHistory(write(simulated()))).verdict).toBe('valid')
+    expect(
+      checkHistory(readHistory(write(simulated({ bug: 'refuses wrongly', size: 400, timeouts: 0 }))), { isBrief: true })
+        .verdict,
+    ).toBe('illegal')
+  })
+
+  test.each(Object.entries(writers))('loses nothing in the format %s', (_, write) => {
+    const history = readHistory(notations.flat?.(simulated()) ?? '')
+    expect(seenByModel(readHistory(write(history)))).toEqual(seenByModel(history))
+  })
+})

@@ -1,0 +1,66 @@
+/** What an HTTP status, or the error of a store, proves about an operation. */
+import type { Json } from '../../json.ts'
+import { outcomeIn } from './roles.ts'
+
+/**
+ * - `missing`: the key was absent.
+ * - `refused`: the condition did not hold.
+ * - `exists`: the key existed, so a create was refused.
+ * - `unchanged`: the key had the tag that a read named.
+ * - `conflict`: S3 also says so if a concurrent request got in the way, and a cluster of CouchDB may keep such a write.
+ *   So it proves neither a mismatch nor a failure.
+ */
+export type Status = 'ok' | 'fail' | 'info' | 'missing' | 'refused' | 'exists' | 'unchanged' | 'conflict'
+
+/** The number of a status such as 200, "200", "200 OK" or "HTTP/1.1 200 OK". Clients record 0 if there was no response. */
+export function codeIn(value: Json | undefined): number | undefined {
+  const text = typeof value === 'number' || typeof value === 'string' ? String(value) : ''
+  const [, code] = /^(?:HTTP\S* )?([1-5]\d\d|0|-1)(?:$|:? \D)/.exec(text) ?? []
+  return code === undefined ? undefined : Number(code)
+}
+
+/** `undefined` if the value is neither a status nor a known word. */
+export function statusIn(value: Json | undefined): Status | undefined {
+  const code = codeIn(value)
+  if (code !== undefined) return codes[code] ?? 'info'
+  const outcome = outcomeIn(value)
+  return (
+    errorIn(value) ?? (outcome === 'invoke' ? undefined : outcome) ?? (isSuccess.test(bare(value)) ? 'ok' : undefined)
+  )
+}
+
+/** What an error says about the key; `undefined` for all other errors. */
+export function errorIn(value: Json | undefined): Status | undefined {
+  const word = bare(value)
+  return word === '' ? undefined : errors.find(([pattern]) => pattern.test(word))?.[1]
+}
+
+/** The server rejects these requests before it executes them. After 202, 408, 499 or 5xx, it may still do so. */
+const rejections = [400, 401, 403, 405, 406, 411, 413, 414, 415, 422, 423, 428, 429, 431]
+
+const codes: Readonly<Record<number, Status>> = {
+  200: 'ok',
+  201: 'ok',
+  204: 'ok',
+  304: 'unchanged',
+  404: 'missing',
+  409: 'conflict',
+  410: 'missing',
+  412: 'refused',
+  ...Object.fromEntries(rejections.map((code) => [code, 'fail'])),
+}
+
+const isSuccess = /^(?:created|nocontent|applied|stored|updated|written|deleted|removed)$/
+
+const errors: readonly (readonly [RegExp, Status])[] = [
+  [/condition(?:alcheck)?(?:failed|notmet)|^(?:err)?(?:version|etag|tag|revision|cas)?mismatch$/, 'refused'],
+  [/^(?:bad|wrong|err)version$|^(?:casfailed|versionconflict)$/, 'refused'],
+  [/^(?:err)?(?:blob|key|node|object|entity)?(?:already)?exists$|^eexist$/, 'exists'],
+  [/^(?:err)?(?:blob|key|object)?notfound$|^(?:err)?no(?:such)?(?:key|node)$|^(?:missing|absent)$/, 'missing'],
+  [/^notmodified$/, 'unchanged'],
+  [/^(?:conditionalrequest|documentupdate)?conflict$/, 'conflict'],
+]
+
+function bare(value: Json | undefined): string {
+  return typeof value === 'string' ? value.replace(/[^a-z]/gi, '').toLowerCase() : ''
+}
