@@ -56,7 +56,7 @@ export function assertRecorded(
   const worst = partitions.find((each) => each.verdict === verdict)
   const lines =
     verdict === 'illegal' && worst !== undefined
-      ? [...illegalLines(inputOf(model, operations, failed), worst), ...voidHint(model, calls)]
+      ? [...illegalLines(inputOf(model, operations, failed), worst, options), ...voidHint(model, calls)]
       : (vacuousLines(model, calls) ?? undecidedLines(worst, notes))
   if (lines.length === 0) return result
   const message = [...lines, ...notes.map((note) => `note: ${note}`)].join('\n  ')
@@ -65,8 +65,12 @@ export function assertRecorded(
 
 const maxListed = 12
 
-function illegalLines(input: AnyInput, illegal: PartitionResult<AnyOperation>): readonly string[] {
-  const { text, shown: all } = diagnose(input, illegal)
+function illegalLines(
+  input: AnyInput,
+  illegal: PartitionResult<AnyOperation>,
+  limits: CheckOptions | undefined,
+): readonly string[] {
+  const { text, shown: all } = diagnose(input, illegal, limits)
   const listed = all.slice(-maxListed)
   const lines = describeCore(input, listed).map(({ process, text: described }, index) => {
     const each = listed[index] as AnyOperation

@@ -19,7 +19,7 @@ interface Change {
 }
 
 /** Fields that some response has, and one that none has. */
-const additions = { value: 1, version: 1, swapped: true, found: 1, count: 1, refusal: 'compacted', stale: true }
+const additions = { value: 1, version: 9, swapped: true, found: 1, count: 1, refusal: 'compacted', stale: true }
 
 function changesOf(value: unknown, path = 'output'): readonly Change[] {
   const others = [null, 'text', 1, true, {}, [], [1], Number.NaN].filter(
@@ -149,6 +149,10 @@ test.each<[string, (output: object) => object, boolean]>([
   )
 })
 
+test('the law covers every model of objects', () => {
+  expect([...Object.keys(references), ...Object.keys(determined)]).toEqual(expect.arrayContaining(Object.keys(objects)))
+})
+
 const everything = { start: 'a', end: '\0', limit: 0, keysOnly: false }
 const kv = { key: 'a', value: 'v', modRevision: 2, version: 1 }
 const empty = { kvs: [], count: 0, deleted: 0 }
@@ -186,6 +190,13 @@ const determined = {
       { revision: 3, found: { kvs: [], count: 0 } },
     ],
   ],
+  'conditional-kv': [
+    [{ f: 'write', value: 'a' }, { tag: 'x' }],
+    [{ f: 'read' }, { value: 'a', tag: 'x' }],
+    [{ f: 'write', value: 'b', ifMatch: 'x' }, { tag: 'y' }],
+    [{ f: 'write', value: 'c', ifMatch: 'x' }, { applied: false }],
+    [{ f: 'read' }, { value: 'b', tag: 'y' }],
+  ],
   log: [
     [logWrite('a'), 1],
     [logWrite('b'), 2],
@@ -197,32 +208,36 @@ const determined = {
 /** Each result of an etcd transaction has these fields, although a put uses none. A note is enough for them. */
 const unused = /results\[\]\.(count|deleted)$/
 
-/** Whether a changed response only leaves something out: a revision, a version (0 is unknown), or the last entries. */
+/** Whether a changed response only leaves something out: a revision, a tag, a version (0 is unknown), or the last entries. */
 function saysLess({ output, path, kind }: Change, given: unknown): boolean {
   const text = JSON.stringify(output) ?? '{}'
   if (Array.isArray(given)) return /^\[\]$|"pairs":\[(\[1,"a"\])?\]/.test(text)
-  const isBare = JSON.stringify(given) === '{"revision":3}' && text === '{}'
-  return isBare || (path === 'output.revision' && kind === 'removed') || text.includes('"version":0')
+  const isBare = /^\{"(revision|tag)":[^,]*\}$/.test(JSON.stringify(given)) && text === '{}'
+  const isOptional = /^output\.(revision|tag)$/.test(path) || (path === 'output.value' && !('value' in Object(output)))
+  return isBare || (isOptional && kind === 'removed') || text.includes('"version":0')
 }
 
-test.each(['etcd', 'log'] as const)('each field of a response of %s is checked, refused or named', (name) => {
-  const model: Reference['model'] = objects[name]
-  const history = determined[name].map(([input, output], id) => ({
-    id,
-    process: 0,
-    input,
-    output,
-    call: 2 * id,
-    return: 2 * id + 1,
-  }))
-  expect(check(model, history)).not.toHaveProperty('notes')
-  expect(check(model, history).verdict).toBe('valid')
-  const breaches = history.slice(1, -1).flatMap(({ id, output }) =>
-    changesOf(output).flatMap((change) => {
-      const changed = history.map((each) => (each.id === id ? { ...each, output: change.output } : each))
-      const kind = unused.test(change.path) ? 'retyped' : change.kind
-      return breachOf(model, changed, id, { ...change, kind }, saysLess(change, output)) ?? []
-    }),
-  )
-  expect(breaches).toEqual([])
-})
+test.each(['etcd', 'conditional-kv', 'log'] as const)(
+  'each field of a determined response of %s is checked, refused or named',
+  (name) => {
+    const model: Reference['model'] = objects[name]
+    const history = determined[name].map(([input, output], id) => ({
+      id,
+      process: 0,
+      input,
+      output,
+      call: 2 * id,
+      return: 2 * id + 1,
+    }))
+    expect(check(model, history)).not.toHaveProperty('notes')
+    expect(check(model, history).verdict).toBe('valid')
+    const breaches = history.slice(1, -1).flatMap(({ id, output }) =>
+      changesOf(output).flatMap((change) => {
+        const changed = history.map((each) => (each.id === id ? { ...each, output: change.output } : each))
+        const kind = unused.test(change.path) ? 'retyped' : change.kind
+        return breachOf(model, changed, id, { ...change, kind }, saysLess(change, output)) ?? []
+      }),
+    )
+    expect(breaches).toEqual([])
+  },
+)

@@ -107,6 +107,18 @@ test.each<[unknown, RegExp]>([
   expect(assertLinearizable).toThrow(message)
 })
 
+test('two deletes cannot both remove one value, and a conditional write says whether it was applied', async () => {
+  const { record, assertLinearizable } = recorder(objects['conditional-kv'])
+  const create = { ...write(1), ifExists: false }
+  await Promise.all([record(create, async () => true), record(create, async () => false)])
+  await record({ f: 'delete', key: 'k' }, () => true)
+  assertLinearizable()
+  await record({ f: 'delete', key: 'k' }, () => true)
+  expect(assertLinearizable).toThrow('double delete')
+  await record(create, () => null)
+  expect(assertLinearizable).toThrow('output is null')
+})
+
 test('inputs and outputs are recorded as they were', async () => {
   const { record, operations } = recorder<null, unknown, unknown>({ init: () => null, step: () => [null] })
   const make = () => ({
@@ -141,7 +153,7 @@ test('an own model gets null from a call that resolved to undefined', async () =
   assertLinearizable()
   await record('get', () => undefined)
   expect(assertLinearizable).toThrow(
-    /The operation that cannot be placed is event 4.*"get" -> null. It met the state 1/,
+    /The operation that cannot be placed is at event 4.*"get" -> null. It met the state 1.*null\.\n/,
   )
   // @ts-expect-error The model has no such output.
   await record('get', () => 'one')

@@ -61,6 +61,15 @@ function respondAsKey({ value, version }: Key, input: KeyInput): readonly [Key, 
   return changed(input.f === 'append' ? `${value ?? ''}${input.value}` : (input.value ?? null))
 }
 
+type ConditionalInput = Input & { readonly ifExists?: boolean }
+
+function respondConditionally(state: Key, input: ConditionalInput): ReturnType<typeof respondAsKey> {
+  const existed = state.value !== null
+  if (input.ifExists === !existed) return [state, { applied: false, existed }]
+  const [next, response] = respondAsKey(state, input)
+  return [next, { ...response, applied: true, existed }]
+}
+
 /** A response of a key may leave out fields. A read that has `value: undefined` found nothing. */
 function isPartOf(response: Readonly<Record<string, unknown>>, output: unknown): boolean {
   if (typeof output !== 'object' || output === null || Array.isArray(output)) return false
@@ -132,6 +141,26 @@ export const references: Readonly<Record<string, Reference>> = {
   'append-kv': keyValue(appendKv, appends, false),
   'append-kv with versions': keyValue(appendKv, appends, true),
   'a whole store': keyValue(wholeKv(casRegister), [...writes, ...swaps], true),
+  'conditional-kv': reference<Key, ConditionalInput>({
+    model: objects['conditional-kv'],
+    initial: { value: null, version: 0 },
+    inputs: [
+      { f: 'read' },
+      { f: 'delete' },
+      ...writes,
+      ...[true, false].map((ifExists) => ({ f: 'write', value: 3, ifExists })),
+    ],
+    respond(state, input) {
+      const [next, { version: _, ...response }] = respondConditionally(state, input)
+      return [next, response]
+    },
+    accepts(state, input, output) {
+      const [next, response] = respondConditionally(state, input)
+      // A response without `applied` says that the operation was applied.
+      const isRefusalHidden = response.applied === false && Object(output).applied !== false
+      return isPartOf(response, output) && !isRefusalHidden ? [next] : []
+    },
+  }),
   counter: reference<number, { f: string; value?: number }>({
     model: objects.counter,
     initial: 0,

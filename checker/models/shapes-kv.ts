@@ -115,6 +115,8 @@ function conditional(f: KvInput['f']): Signature<ConditionalInput, ConditionalOu
       return (output.tag ?? output.existed ?? output.applied) === undefined && plain.isBlind?.(output, input) === true
     },
     outputOf(result, input) {
+      // Redis resolves a refused write to `null`, and other stores an applied one. So `null` stays, and is refused.
+      if (result === null && hasCondition(input) && f !== 'read') return result
       if (typeof result !== 'boolean' || f === 'read' || f === 'cas') return plain.outputOf(result, input)
       // `Map.delete` says whether it found the key.
       return hasCondition(input) ? { applied: result } : f === 'delete' ? { existed: result } : result ? {} : result
@@ -149,7 +151,7 @@ export const versionedKvSignatures: Signatures = {
       output: () => putResult,
       isBlind: (output) => output === undefined,
       outputOf(result) {
-        if (result === false || isAcknowledgement(result))
+        if (result === false || (result !== null && isAcknowledgement(result)))
           return { f: 'put', result: result === false ? 'refused' : 'applied' }
         return isLiteral(result) ? { f: 'put', ...result } : { f: 'put', result }
       },
