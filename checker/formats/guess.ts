@@ -71,6 +71,9 @@ export function readHistory(text: Text, given?: FormatName, options: ReadOptions
 /** A comment line, or a fence of Markdown. In EDN, `#` also begins tags and sets. */
 const remark = /^[ \t\ufeff]*(?:\/\/|```|~~~|#(?![\w./-]+\s*[{[("]|[{_]|#(?:-?Inf|NaN))).*/gm
 
+/** The first cell of a row may begin like a comment, as `#N/A` and `#general` do. */
+const remarkInTable = /^[ \ufeff]*(?:\/\/|```|~~~|#)[^,;|\t\r\n]*$/gm
+
 /** Reads a text. If that fails, reads it again without its comment lines, so that other texts need no extra pass. */
 function withoutRemarks(text: Text, format: FormatName, read: (text: Text) => History): History {
   try {
@@ -78,12 +81,13 @@ function withoutRemarks(text: Text, format: FormatName, read: (text: Text) => Hi
   } catch (error) {
     // The checksums of faultline's own format forbid all edits.
     if (!(error instanceof FormatError) || format === 'faultline') throw error
+    const pattern = format === 'csv' ? remarkInTable : remark
     let count = 0
-    for (const piece of piecesIn(text)) count += piece.match(remark)?.length ?? 0
+    for (const piece of piecesIn(text)) count += piece.match(pattern)?.length ?? 0
     if (count === 0) throw error
     const history = read({
       *[Symbol.iterator]() {
-        for (const piece of piecesIn(text)) yield piece.replace(remark, '')
+        for (const piece of piecesIn(text)) yield piece.replace(pattern, '')
       },
     })
     return {

@@ -82,6 +82,17 @@ export const etcd = steps(
   ['range', range, { Range: { Count: 0 }, Revision: 3 }],
 )
 
+const change = { Type: 'put-operation', Key: 'k', Value: { Value: 'a' }, Revision: 2, IsCreate: true }
+
+export const etcdWatch = [...etcd.slice(0, 2), ...steps(['watch', { Key: 'k', Revision: 1 }, { Events: [change], Revision: 2 }])]
+
+// biome-ignore format: One operation after another is easier to follow.
+export const kafka = steps(
+  ['send', [['send', 'k', 11]], [['send', 'k', [0, 11]]]],
+  ['send', [['send', 'k', 12]], [['send', 'k', [1, 12]]]],
+  ['poll', [['poll']], [['poll', { k: [[0, 11], [1, 12]] }]]],
+)
+
 export type Writer = (history: readonly Step[], model: string) => string
 
 const lines = (records: readonly Json[]) => records.map((each) => JSON.stringify(each)).join('\n')
@@ -170,12 +181,11 @@ export const writeVersioned: Writer = (history) =>
 
 export const writeEtcd: Writer = (history) =>
   lines(
-    history.map(({ value, output, beside }, place) => ({
-      ClientId: 0,
-      Input: value,
-      Call: 2 * place,
-      Output: output,
-      Return: 2 * place + 1,
-      ...beside,
-    })),
+    history.map(({ f, value, output, beside }, place): Json =>
+      f === 'watch'
+        ? { Request: value, Responses: [output], ...beside }
+        : { ClientId: 0, Input: value, Call: 2 * place, Output: output, Return: 2 * place + 1, ...beside },
+    ),
   )
+
+export const writeKafka: Writer = (history) => lines(events(history))

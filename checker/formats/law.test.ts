@@ -18,6 +18,8 @@ const cases: readonly Case[] = [
   ),
   ['versioned-kv', 'the labs', law.versioned, law.writeVersioned],
   ['etcd', 'a report', law.etcd, law.writeEtcd],
+  ['etcd', 'a report with a watch', law.etcdWatch, law.writeEtcd],
+  ['log', "Jepsen's test of Kafka", law.kafka, law.writeKafka],
 ]
 
 const isQuick = ([model, format]: Case) => format === 'flat operations' && /cas-register|^queue/.test(model)
@@ -102,7 +104,7 @@ function variantsOf(value: Json, isGo: boolean): readonly (readonly [path: reado
 /** Gives every response a further field that cannot be true: a number that counts down, or a key that is never found. */
 function addedFields(history: readonly law.Step[], format: string): readonly Change[] {
   const numbers = ['version', 'revision', 'etag', 'offset', 'seq', 'count', 'old', 'observed', 'meta', 'leaseInfo']
-  const flags = format === 'a report' ? [] : ['found', 'exists']
+  const flags = format.startsWith('a report') ? [] : ['found', 'exists']
   return [...numbers, ...flags, 'id'].flatMap((name) => {
     const field = (place: number): Fields => ({ [name]: flags.includes(name) ? false : 90 - place })
     const inside = history.map((step, place) => ({

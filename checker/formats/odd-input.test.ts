@@ -181,6 +181,10 @@ describe('comments and Markdown fences', () => {
     expect(readHistory(text)).toMatchObject({ events: [{ type: 'invoke' }, { type: 'ok' }], notes: note('2 lines') })
   })
 
+  test('do not include a row whose first cell is an error of a spreadsheet', () => {
+    expect(() => readHistory('value,op,start,end\n1,write,1,2\n#N/A,read,3,4')).toThrow('error of a spreadsheet')
+  })
+
   test('do not move the line of an error', () => {
     expect(() => readHistory(`# run 7\n${call}\n${end?.slice(0, -3)}`)).toThrow('line 3')
   })
