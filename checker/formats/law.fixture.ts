@@ -84,7 +84,10 @@ export const etcd = steps(
 
 const change = { Type: 'put-operation', Key: 'k', Value: { Value: 'a' }, Revision: 2, IsCreate: true }
 
-export const etcdWatch = [...etcd.slice(0, 2), ...steps(['watch', { Key: 'k', Revision: 1 }, { Events: [change], Revision: 2 }])]
+export const etcdWatch = [
+  ...etcd.slice(0, 2),
+  ...steps(['watch', { Key: 'k', Revision: 1 }, { Events: [change], Revision: 2 }]),
+]
 
 // biome-ignore format: One operation after another is easier to follow.
 export const kafka = steps(
@@ -181,10 +184,11 @@ export const writeVersioned: Writer = (history) =>
 
 export const writeEtcd: Writer = (history) =>
   lines(
-    history.map(({ f, value, output, beside }, place): Json =>
-      f === 'watch'
-        ? { Request: value, Responses: [output], ...beside }
-        : { ClientId: 0, Input: value, Call: 2 * place, Output: output, Return: 2 * place + 1, ...beside },
+    history.map(
+      ({ f, value, output, beside }, place): Json =>
+        f === 'watch'
+          ? { Request: value, Responses: [output], ...beside }
+          : { ClientId: 0, Input: value, Call: 2 * place, Output: output, Return: 2 * place + 1, ...beside },
     ),
   )
 

@@ -35,8 +35,18 @@ test("Jepsen's bookkeeping needs no note", () => {
 
 test('a full queue is not blamed for an item that it refused', () => {
   const text = '[0 :invoke :offer 1] [0 :ok :offer false] [0 :invoke :poll nil] [0 :ok :poll nil]'
-  expect(resultOf(text, 'queue')).toMatchObject({ verdict: 'valid', notes: ['not checked: the response of enqueue'] })
+  expect(resultOf(text, 'queue')).toMatchObject({
+    verdict: 'valid',
+    notes: ['not checked: the response of enqueue'],
+  })
   expect(resultOf(text.replace('false', 'true'), 'queue').verdict).toBe('illegal')
+})
+
+test('the notes of the reader and of the model reach the page', () => {
+  const history = readHistory('{"op":"enqueue","value":1,"result":7,"seq":4,"start":1,"end":2}')
+  const { notes, page } = checkHistory(history, { isBrief: true })
+  expect(notes).toEqual(['not checked: "seq"', 'not checked: the response of enqueue'])
+  expect(page('h')).toContain('not checked: the response of enqueue')
 })
 
 function holdsFor(...[model, format, history, write]: Case): void {

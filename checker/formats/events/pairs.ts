@@ -114,7 +114,8 @@ function forEachPair(
     const state = states.get(process)
     const begun = typeof state === 'number' ? events[state] : undefined
     if (type === 'invoke') {
-      if (begun !== undefined) refuse(event, `begins an operation while that of event ${begun.index} is still open`)
+      if (begun !== undefined)
+        refuse(event, `begins an operation while that of event ${begun.index} is still open${stillOpen}`)
       if (state === 'crashed') refuse(event, 'continues after an info; its client needs a new process number')
       states.set(process, place)
       ends[place] = noCompletion
@@ -132,6 +133,8 @@ function forEachPair(
 }
 
 type Mutable<T> = { -readonly [field in keyof T]: T[field] }
+
+const stillOpen = '; record an info after a timeout, or give both events of each operation the same field "id"'
 
 function refuse({ process, index }: HistoryEvent, problem: string): never {
   throw new HistoryError(`process ${process} ${problem}`, index)
