@@ -8,22 +8,31 @@ const chunkBytes = 1 << 16
 const maxLineBytes = constants.MAX_STRING_LENGTH
 const newline = 0x0a
 
+export interface Chunks {
+  readonly all: Iterable<Buffer>
+  readonly bytes: number
+}
+
 /**
  * A regular file is read whenever its chunks are needed, so a line that is too long takes no memory. The bytes of a pipe
  * or an archive are kept, up to the point where a line becomes too long. Throws a `FormatError`.
  */
-export async function chunksOf(file: number): Promise<Iterable<Buffer>> {
+export async function chunksOf(file: number): Promise<Chunks> {
   const stats = fstatSync(file)
   // The standard input is read from its current position.
   const isFile = file !== 0 && stats.isFile()
   const stored = isFile ? { [Symbol.iterator]: () => chunksIn(file, 0) } : Array.from(chunksIn(file, null), lineLimit())
   const [first] = stored
-  if (first?.[0] === 0x1f && first[1] === 0x8b) return unpacked(stored)
+  if (first?.[0] === 0x1f && first[1] === 0x8b) return kept(await unpacked(stored))
   if (isFile && stats.size > maxLineBytes) {
     const measure = lineLimit()
     for (const chunk of stored) measure(chunk)
   }
-  return stored
+  return isFile ? { all: stored, bytes: stats.size } : kept([...stored])
+}
+
+function kept(all: readonly Buffer[]): Chunks {
+  return { all, bytes: all.reduce((sum, { length }) => sum + length, 0) }
 }
 
 /** Returns a function that takes each chunk in turn and returns it, or throws if its line has become too long. */

@@ -4,8 +4,18 @@ import { join } from 'node:path'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
 import type { History, ReadOptions } from '../formats/events/history.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
-import { decodeChunks, FormatError, type IfInvalid, piecesIn, type Text } from '../formats/text/text.ts'
-import { chunksOf } from './file-chunks.ts'
+import { seemsPlain } from '../formats/plain-operations.ts'
+import {
+  decodeChunks,
+  FormatError,
+  type IfInvalid,
+  lineBreaksIn,
+  piecesIn,
+  startOf,
+  type Text,
+} from '../formats/text/text.ts'
+import { type Chunks, chunksOf } from './file-chunks.ts'
+import { collectSooner } from './memory.ts'
 
 /** Names of the history in the folder of a run: faultline's, Jepsen's, and the plain text of Jepsen and Maelstrom. */
 const names = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log']
@@ -26,23 +36,36 @@ export async function historyAt(
   if (report.length > 0) return { format: 'etcd-report', history: readEtcdReport(report, options) }
   const file = path === '-' ? 0 : openSync(isFolder ? fileIn(path) : path, 'r')
   try {
-    return historyIn(await chunksOf(file), format, options)
+    return await historyIn(await chunksOf(file), format, options)
   } finally {
     if (file !== 0) closeSync(file)
   }
 }
 
-function historyIn(chunks: Iterable<Uint8Array>, format: FormatName | undefined, options: ReadOptions): ReadHistory {
+async function historyIn(chunks: Chunks, format: FormatName | undefined, options: ReadOptions): Promise<ReadHistory> {
   const textWith = (ifInvalid: IfInvalid): Text => ({
-    [Symbol.iterator]: () => decodeChunks(chunks, ifInvalid)[Symbol.iterator](),
+    [Symbol.iterator]: () => decodeChunks(chunks.all, ifInvalid)[Symbol.iterator](),
   })
   const text = textWith('mark')
   if (isBlank(text)) throw new FormatError('the file is empty', 1, 1)
   const known = format ?? guessFormat(text, options)
   if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
+  // The other readers leave little garbage.
+  const isGeneral = known !== 'faultline' && known !== 'etcd-report'
+  if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text)) await collectSooner()
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
   return { format: known, history: readHistory(isLog ? text : textWith('fail'), known, options) }
+}
+
+/** With fewer lines, the memory stays below 1 GB anyway. */
+const manyLines = 500_000
+
+/** Estimates the number of lines from the beginning of a text. */
+function hasManyLines(text: Text, bytes: number): boolean {
+  if (bytes < manyLines) return false
+  const start = startOf(text, 50_000)
+  return (lineBreaksIn(start) * bytes) / start.length > manyLines
 }
 
 const unknownFormat =

@@ -1,5 +1,5 @@
 /**
- * Reports that memory ran out. Node.js cannot catch that: V8 prints a native stack trace and aborts, or the kernel kills
+ * Saves memory, and reports that it ran out. Node.js cannot catch that: V8 prints a native stack trace and aborts, or the kernel kills
  * the process. So if memory may run out, the command starts itself again as a child process, and watches how that ends.
  */
 import { fstatSync, readFileSync, statSync } from 'node:fs'
@@ -8,8 +8,10 @@ import { fstatSync, readFileSync, statSync } from 'node:fs'
 const notChecked = 254
 const childMark = 'PORCUPINE_TS_WATCHED'
 /** The densest formats need about this many bytes of memory for each byte of a file. */
-const bytesPerByte = 30
-/** The default heap of Node.js on a machine with 8 GB. A search may fill half of it. */
+const bytesPerByte = 25
+/** The limit of the tables of a search. */
+const searchBytes = 2 ** 30
+/** The default heap of Node.js on a machine with 8 GB. */
 const smallHeapBytes = 2 ** 31
 
 export const outOfMemory =
@@ -18,6 +20,15 @@ export const outOfMemory =
 /** How V8 and the C++ runtime begin their report of a fatal error. */
 const nativeReport = /\n*(?:<--- Last few GCs|FATAL ERROR|#\n# Fatal|terminate called)/
 const aboutMemory = /out of memory|\bOOM\b|bad_alloc|allocation failed|failed to reserve/i
+
+/**
+ * Makes V8 collect garbage whenever the heap has grown by 15 %. By default it may wait until the heap is four times as
+ * large, so the records of a file would stay in memory during the whole check.
+ */
+export async function collectSooner(): Promise<void> {
+  const { setFlagsFromString } = await import('node:v8')
+  setFlagsFromString('--heap-growing-percent=15')
+}
 
 /** Whether JavaScript threw because it got no memory outside of its heap. */
 export function isOutOfMemory(error: unknown): boolean {
@@ -31,7 +42,7 @@ export function isOutOfMemory(error: unknown): boolean {
  * should do the work itself, because it is that child, or because these arguments leave enough memory.
  */
 export async function runWatched(words: readonly string[], command: string): Promise<number | undefined> {
-  if (process.env[childMark] !== undefined || !mayRunOut(words)) return undefined
+  if (process.env[childMark] !== undefined || !(await mayRunOut(words))) return undefined
   // Most commands do not need this module, and start sooner without it.
   const { spawn } = await import('node:child_process')
   const stdio: ('inherit' | 'pipe' | 'ignore')[] = ['inherit', 'inherit', 'pipe']
@@ -70,12 +81,15 @@ export async function runWatched(words: readonly string[], command: string): Pro
   })
 }
 
-function mayRunOut(words: readonly string[]): boolean {
-  const bytes = words.reduce((sum, word) => sum + bytesIn(word), 0)
-  const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(' ')
-  if (bytes === 0) return false
-  if (bytes * bytesPerByte > smallHeapBytes || /--max[-_](?:old[-_]space|heap)[-_]size/.test(flags)) return true
-  return availableBytes() < smallHeapBytes / 2 + bytes * bytesPerByte
+async function mayRunOut(words: readonly string[]): Promise<boolean> {
+  const isHeapSet = /--max[-_](?:old[-_]space|heap)[-_]size/.test(
+    [...process.execArgv, process.env.NODE_OPTIONS].join(),
+  )
+  // The states of the user's own model can have any size.
+  if (isHeapSet || words.some((word) => /\.[cm]?[jt]s$/.test(word))) return true
+  const needed = searchBytes + bytesPerByte * words.reduce((sum, word) => sum + bytesIn(word), 0)
+  if (needed > availableBytes()) return true
+  return needed > smallHeapBytes && needed > (await import('node:v8')).getHeapStatistics().heap_size_limit
 }
 
 /** The size of the history that an argument names: 0 if there is no such file, and infinite if its size says nothing. */

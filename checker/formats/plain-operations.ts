@@ -29,6 +29,12 @@ export function readPlainOperations(text: Text, options: ReadOptions): History |
   return history && !options.separateOperations && withSharedTimes(history.events) ? undefined : history
 }
 
+/** Whether a text begins like a history that this reader accepts. */
+export function seemsPlain(text: Text): boolean {
+  const start = startOf(text, sampleSize)
+  return layoutOf(start)?.record.test(start.replace(/^\[/, '')) === true
+}
+
 const sampleSize = 10_000
 const functions = ['read', 'write', 'cas', 'delete', 'append']
 

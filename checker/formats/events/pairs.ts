@@ -165,16 +165,15 @@ function toOperation(invocation: HistoryEvent, completion: HistoryEvent | undefi
   const { index: id, process, timeUs: call, client = completion?.client } = invocation
   // The node of a retry that succeeded may differ from that of the first attempt.
   const node = completion?.node ?? invocation.node
-  const operation: Mutable<RecordedOperation> = {
-    id,
-    process,
-    input: toInput(invocation),
-    output: isOk ? toOutput(completion) : undefined,
-    call,
-    return: isOk || completion?.type === 'fail' ? completion.timeUs : Number.POSITIVE_INFINITY,
-    completedAt: completion?.index,
-  }
-  if (client !== undefined) operation.client = client
+  const input = toInput(invocation)
+  const output = isOk ? toOutput(completion) : undefined
+  const end = isOk || completion?.type === 'fail' ? completion.timeUs : Number.POSITIVE_INFINITY
+  const completedAt = completion?.index
+  // An object that gets all its fields at once needs the least memory.
+  const operation: Mutable<RecordedOperation> =
+    client === undefined
+      ? { id, process, input, output, call, return: end, completedAt }
+      : { id, process, input, output, call, return: end, completedAt, client }
   if (invocation.isPipelined) operation.isPipelined = true
   if (node !== undefined) operation.node = node
   if (completion?.error !== undefined) operation.error = completion.error

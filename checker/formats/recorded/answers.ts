@@ -35,6 +35,8 @@ export type Ending = { readonly type: 'ok'; readonly output: Fields } | { readon
 
 /** How Go, Python and others print that there was no error. */
 const noError = /^(?:|0|ok|false|null|none|<?nil>?)$/i
+/** The output of most writes. An object for each would need a tenth of the memory of a history. */
+const noFields: Fields = {}
 const absent = /^(?:err)?(?:nokey|(?:key)?notfound|nil)$/
 
 /** Reads the answer of a function with this argument. `fail` is called if it is unclear what the answer means. */
@@ -50,13 +52,14 @@ export function endingOf(
     f === 'read' && (exists === false || absent.test(plainName(String((isError(error) ? error : outcome) ?? ''))))
   const type = endOf(isAbsent ? { ...answer, outcome: 'ok' } : answer, fail)
   if (type !== 'ok') return { type }
-  const seen = { ...countIn('version', version, fail), ...countIn('revision', revision, fail) }
+  const hasCounts = version !== undefined || revision !== undefined
+  const seen = hasCounts ? { ...countIn('version', version, fail), ...countIn('revision', revision, fail) } : noFields
   if (f === 'read') {
     if (!isAbsent && value === undefined && Object.keys(seen).length === 0)
       fail('its response does not show what it read')
     if (done === false && exists === undefined && outcomeIn(outcome) === undefined) return { type: 'info' }
     if (isAbsent) return { type: 'ok', output: { ...seen, value: null } }
-    return { type: 'ok', output: value === undefined ? seen : { ...seen, value } }
+    return { type: 'ok', output: value === undefined ? seen : hasCounts ? { ...seen, value } : { value } }
   }
   if (f === 'cas') {
     const swapped = typeof value === 'boolean' ? value : (done ?? (isRepeated(value, argument) ? true : undefined))

@@ -34,9 +34,7 @@ export function isTable(start: string, options: ReadOptions): boolean {
 
 export function readTable(given: Text, options: ReadOptions): Records {
   const text = withLineFeeds(given)
-  const fail = (message: string, at: number): never => {
-    throw new FormatError(message, ...positionIn(text, at))
-  }
+  const fail = failureIn(text)
   const start = startOf(text, maxCharactersAbove)
   const header = headerOf(start, options) ?? fail(noHeader, 0)
   const rows: Row[] = []
@@ -68,6 +66,13 @@ export function readTable(given: Text, options: ReadOptions): Records {
   const hasValue = (column: number) => rows.some(({ cells }) => !isNoValue(cells[column]?.trim() ?? ''))
   const skipped = new Set(header.cells.filter((name, column) => isSkipped(nameOf(name), options) && hasValue(column)))
   return { records, names: written, ids: idsIn(header, rows, options), skipped, notes, fail, lineOf: lineFinder(text) }
+}
+
+/** The result is needed for longer than the rows. As a closure of `readTable`, it would keep them in memory. */
+function failureIn(text: Text): Records['fail'] {
+  return (message, at) => {
+    throw new FormatError(message, ...positionIn(text, at))
+  }
 }
 
 function idsIn(header: Header, rows: readonly Row[], options: ReadOptions): Records['ids'] {

@@ -28,6 +28,7 @@ export class Fields {
   readonly #units: Units
   readonly #storeFunction = remembered(storeFunction)
   readonly #answerRoles: readonly AnswerRole[]
+  #lastAnswer: Answer = {}
 
   constructor({ records, names, fail }: Records, { roles, units, errors }: FoundRoles) {
     this.records = records
@@ -70,12 +71,15 @@ export class Fields {
     return f === 2 && this.has('to') ? 'cas' : this.#storeFunction(name)
   }
 
+  /** Most records say the same about their outcome as the one before. They then share one object. */
   answer(record: RawRecord): Answer {
+    if (this.#answerRoles.every((role) => this.value(record, role) === this.#lastAnswer[role])) return this.#lastAnswer
     const answer: { -readonly [role in keyof Answer]: Json } = {}
     for (const role of this.#answerRoles) {
       const value = this.value(record, role)
       if (value !== undefined) answer[role] = value
     }
+    this.#lastAnswer = answer
     return answer
   }
 

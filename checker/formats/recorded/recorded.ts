@@ -62,7 +62,7 @@ function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOption
     notes.push(...unchecked.notes())
     return { model: 'log', initial: null, events: ofLog(events, times, notes), notes }
   }
-  const times = ops.map(({ time }) => time)
+  const times = isLog ? ops.map(({ time }) => time) : []
   const { events: drafts, conditions, ...facts } = meaningOf(ops, options, { taken, unchecked, isLog, notes, fail })
   notes.push(...(whole === undefined ? unchecked.notes() : addRecordedFields(drafts, ops, whole, options)))
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
@@ -212,6 +212,8 @@ function typeOfFailed({ fields }: RawRecord, f: string, value: Json | undefined)
   return f === 'cas' && fields.swapped === false ? 'ok' : 'fail'
 }
 
+const noAnswer = {}
+
 /** Returns two events for each operation, one if it never returned. */
 function operationsIn(fields: Fields, taken?: ReadonlyMap<number, Json>): readonly Op[] {
   const { records, fail } = fields
@@ -253,7 +255,7 @@ function operationsIn(fields: Fields, taken?: ReadonlyMap<number, Json>): readon
       f,
       key: fields.value(record, 'key') ?? null,
       value: hasNoArgument ? null : (argument ?? null),
-      answer: {},
+      answer: noAnswer,
       error: undefined,
     }
     const answer = fields.answer(record)
