@@ -262,6 +262,7 @@ function proofOf(model: ConditionalModel, history: readonly Op[], pair: Pair, va
 function sentenceOf({ process, input, output = {}, return: end }: Op, at: (time: number) => string): string {
   const { applied, existed, tag, value } = output
   const key = input.key ?? 'the register'
+  if (value === null) return `c${process} found ${key} absent ${at(end)}`
   const argument = 'value' in input ? JSON.stringify(input.f === 'cas' ? input.value[1] : input.value) : ''
   const isDone = applied !== false && output.swapped !== false && !(input.f === 'delete' && existed === false)
   const [done, tried] = verbs[input.f]

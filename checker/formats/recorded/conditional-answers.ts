@@ -40,7 +40,9 @@ export class Responses {
     for (const each of exchanges) {
       const group = groupOf(each)
       const { completion, invocation, tag, f } = each
-      for (const [name, flag] of flagsOf(each)) this.#seen.add(`${group} ${name} ${flag}`)
+      const flags = flagsOf(each)
+      for (const [name, flag] of flags) this.#seen.add(`${group} ${name} ${flag}`)
+      if (flags.length > 0) this.#seen.add(`${group} has flags`)
       const said = statusOf(each)
       if (said === 'ok' || said === 'missing') this.#seen.add(`${group} ${status} ${said === 'ok'}`)
       if (said === 'ok' && each.response.status !== undefined) this.#seen.add(`${f} has statuses`)
@@ -135,7 +137,7 @@ export class Responses {
       remarks.add('silent')
       return endedAs('info', exchange, op)
     }
-    const omitted = flag === undefined && !isPlain && tag === undefined ? this.#neverFalse.get(group) : undefined
+    const omitted = flag === undefined && !isPlain ? this.#neverFalse.get(group) : undefined
     if (omitted !== undefined && isAboutWrite([omitted, true]) && (omitted !== result || op.value === null)) {
       // Redis answers nil if it refuses a write. Other clients record a timeout like that.
       const isRedis = variant === 'create' || exchange.request.nx !== undefined || exchange.request.xx !== undefined
@@ -145,7 +147,11 @@ export class Responses {
       }
     }
     const isSilent = flag === undefined && statusOf(exchange) === undefined && !this.#context.isLog && op.value === null
-    const hasMore = omitted !== undefined || (tag === undefined && this.#seen.has(`${group} has tags`))
+    // If all creates were refused, only the other conditional writes show that a flag was left out.
+    const sibling = this.#neverFalse.get(isCreate ? 'write-matching' : 'write-absent')
+    const mayBeOmitted =
+      omitted !== undefined || (kindOf(sibling ?? '') === 'done' && !this.#seen.has(`${group} has flags`))
+    const hasMore = mayBeOmitted || (tag === undefined && this.#seen.has(`${group} has tags`))
     if (isSilent && !isPlain && f !== 'cas' && hasMore) {
       remarks.add('silent')
       return endedAs('info', exchange, op)

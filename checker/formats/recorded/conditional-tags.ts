@@ -152,7 +152,8 @@ export class Tags {
 /** `undefined` unless the value is true or false, in one of the usual spellings. */
 export function flagIn(value: Json | undefined): boolean | undefined {
   if (typeof value === 'boolean') return value
-  const text = typeof value === 'object' ? '' : String(value)
+  if (typeof value !== 'string' && value !== 0 && value !== 1) return undefined
+  const text = String(value)
   return /^(?:1|t|true|y|yes)$/i.test(text) ? true : /^(?:0|f|false|n|no)$/i.test(text) ? false : undefined
 }
 
@@ -167,7 +168,8 @@ function expectedName(request: Fields): string | undefined {
 
 /** A header has quotes around an ETag, and other places often lack them. */
 function textOf(tag: Json | undefined): string {
-  return (typeof tag === 'object' ? JSON.stringify(tag) : String(tag)).replace(/^(?:W\/)?"(.*)"$/, '$1')
+  const text = typeof tag === 'object' ? JSON.stringify(tag) : String(tag)
+  return text.endsWith('"') ? text.replace(/^(?:W\/)?"(.*)"$/, '$1') : text
 }
 
 function isSpecial(text: string): boolean {

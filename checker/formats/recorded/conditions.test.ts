@@ -83,6 +83,7 @@ const rows: readonly Row[] = [
   ['a create that was refused for no reason', 'false conflict', lines({ op: 'putIfAbsent', value: 'a', created: true }, del(), { op: 'putIfAbsent', value: 'b', created: false })],
 
   ['a false flag that Go left out', /^valid; "swapped" is never false/, lines(put('x'), { op: 'cas', expected: 'x', value: 'y', swapped: true }, { op: 'cas', expected: 'x', value: 'z' }, get('y'))],
+  ['a false flag that etcd left out', /^valid; "succeeded" is never false/, lines(put('a', { expected_revision: 0, revision: 3, succeeded: true }), put('b', { expected_revision: 0, revision: 3 }))],
   ['a cas with statuses', 'valid', lines(put('x', { status: 200 }), { op: 'cas', expected: 'x', value: 'y', status: 200 }, { op: 'cas', expected: 'x', value: 'z', status: 412 }, get('y', { status: 200 }))],
   ['events in EDN', 'lost update', `
     {:process 0 :type :invoke :f :write :value [1 "a"]} {:process 0 :type :ok :f :write :value [1 "a"] :etag "x"}

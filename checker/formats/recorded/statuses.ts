@@ -14,8 +14,9 @@ export type Status = 'ok' | 'fail' | 'info' | 'missing' | 'refused' | 'exists' |
 
 /** The number of a status such as 200, "200", "200 OK" or "HTTP/1.1 200 OK". Clients record 0 if there was no response. */
 export function codeIn(value: Json | undefined): number | undefined {
-  const text = typeof value === 'number' || typeof value === 'string' ? String(value) : ''
-  const [, code] = /^(?:HTTP\S* )?([1-5]\d\d|0|-1)(?:$|:? \D)/.exec(text) ?? []
+  if (typeof value === 'number') return (value >= 100 && value < 600) || value === 0 || value === -1 ? value : undefined
+  if (typeof value !== 'string') return undefined
+  const [, code] = /^(?:HTTP\S* )?([1-5]\d\d|0|-1)(?:$|:? \D)/.exec(value) ?? []
   return code === undefined ? undefined : Number(code)
 }
 
@@ -23,6 +24,7 @@ export function codeIn(value: Json | undefined): number | undefined {
 export function statusIn(value: Json | undefined): Status | undefined {
   const code = codeIn(value)
   if (code !== undefined) return codes[code] ?? 'info'
+  if (typeof value !== 'string') return undefined
   const outcome = outcomeIn(value)
   return (
     errorIn(value) ?? (outcome === 'invoke' ? undefined : outcome) ?? (isSuccess.test(bare(value)) ? 'ok' : undefined)
