@@ -296,12 +296,11 @@ function scenariosFrom({
   return { ...(scenarios !== undefined && { hasScenarios: scenarios }), ...(scenario && { scenarios: scenario }) }
 }
 
-/** All settings that a plan contains. They cannot be combined with `--plan`. */
+/** The settings of a plan that cannot be combined with `--plan`. Only `--set` can change one. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
   ...['scenario', 'startWith'],
   ...[
-    'set',
     'with',
     'opTimeout',
     'sessions',

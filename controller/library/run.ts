@@ -122,14 +122,16 @@ function drawn(names: Named, settings: Settings): Planned {
   return repeatablePlan(options)
 }
 
-function read(stored: string | Plan, names: Named, { isSimulated, without = [], ...settings }: Settings): Planned {
+function read(stored: string | Plan, names: Named, given: Settings): Planned {
+  const { isSimulated, without = [], systemOptions = {}, ...settings } = given
   const [setting] = Object.keys(settings)
   if (setting !== undefined)
     throw new UsageError({
       given: `plan with ${setting}`,
-      expected: 'either a plan or settings, because a plan contains all settings',
+      expected: 'either a plan or settings, because a plan contains all settings. Only `systemOptions` can change it',
     })
-  const use: PlanUse = { mode: isSimulated ? 'sim' : 'real', inline: names.inline, without }
+  const set = storedOptions(systemOptions)
+  const use: PlanUse = { mode: isSimulated ? 'sim' : 'real', inline: names.inline, without, set }
   const plan = typeof stored === 'string' ? readPlan(stored, use) : checkedPlan(stored, use)
   for (const part of ['system', 'workload'] as const) {
     const [given, planned] = [names[part], plan[part].name]
@@ -139,5 +141,6 @@ function read(stored: string | Plan, names: Named, { isSimulated, without = [], 
         expected: `the plan's ${part}, '${planned}'`,
       })
   }
-  return { plan, repeat: typeof stored === 'string' && without.length === 0 ? repeatPlan('real', stored) : undefined }
+  const isChanged = without.length > 0 || Object.keys(set).length > 0
+  return { plan, repeat: typeof stored === 'string' && !isChanged ? repeatPlan('real', stored) : undefined }
 }

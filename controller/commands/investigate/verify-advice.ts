@@ -12,10 +12,11 @@ import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { defaultRoot, files } from '../../../results/store/run.ts'
 import { hidingFields } from '../../investigate/verify/changes.ts'
 import { refutingTry } from '../../investigate/verify/next.ts'
-import { campaignOptions, withChanges } from '../../investigate/verify/options.ts'
+import { campaignOptions } from '../../investigate/verify/options.ts'
 import type { Reproducer } from '../../investigate/verify/reproducer.ts'
 import { isUntested, setFlags } from '../../investigate/verify/text.ts'
 import type { Verification } from '../../investigate/verify/verify.ts'
+import { withChanges } from '../../planning/inputs/read-plan.ts'
 
 interface Call {
   readonly reproducer: Reproducer

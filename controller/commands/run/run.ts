@@ -66,7 +66,7 @@ export function runCommand(): Command {
     .addOption(
       new Option(
         '--plan <file>',
-        'run a stored plan; cannot be combined with options that the plan sets (default: none)',
+        'run a stored plan; of its settings, only the system options can be changed, with --set (default: none)',
       ).conflicts(settings),
     )
     .option('--keep-running', 'keep the cluster running after the test, until Ctrl-C', false)
@@ -84,7 +84,8 @@ export function runCommand(): Command {
 async function runInTerminal(options: RunCommandOptions): Promise<number> {
   const { plan, root, failFast, yes, json = false, quiet = false, keepRunning = false } = options
   const interrupt = interruptSignal()
-  const settings = plan === undefined ? planOptionsFrom(options) : { plan, without: options.without }
+  const settings =
+    plan === undefined ? planOptionsFrom(options) : { plan, without: options.without, systemOptions: options.set }
   const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
     if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
     console.log(`\n${coloured(ended.text, ended.outcome.outcome)}`)

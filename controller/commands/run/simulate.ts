@@ -75,7 +75,7 @@ export function simulateCommand(): Command {
     .addOption(
       new Option(
         '--plan <file>',
-        'run a stored plan; cannot be combined with options that the plan sets (default: none)',
+        'run a stored plan; of its settings, only the system options can be changed, with --set (default: none)',
       ).conflicts([...manySeeds, ...settings, 'plain', 'world']),
     )
     .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
@@ -164,14 +164,17 @@ export function simulatedOptionsFrom(options: SimulateOptions): PlanOptions {
 async function simulateOne(options: SimulateOptions): Promise<number> {
   const { plan: file, root, trace, from = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = options
   const planOptions = simulatedOptionsFrom(options)
-  const plan = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim' })
+  const { systemOptions: set = {} } = planOptions
+  const plan = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim', set })
   if (trace) {
     console.log(await traceTable(plan, { fromS: from, untilS: until }))
     return 0
   }
   const run = await watchedRun(plan, options)
   if (run === undefined) return outcomes.vacuous.exitCode
-  const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
+  // A changed plan is repeated from the directory of its run.
+  const isChanged = Object.keys(set).length > 0
+  const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
   const { dir, text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests()
   if (

@@ -5,6 +5,7 @@ import { withUpgradeSpecs } from '../../../cluster/base/upgrade.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { requireObjects, systemNamed } from '../../planning/inputs/parts.ts'
+import { withChanges } from '../../planning/inputs/read-plan.ts'
 import { subjectOf } from '../../planning/inputs/subject.ts'
 import { checkedSystem, validPlan } from '../../planning/inputs/validate.ts'
 
@@ -18,15 +19,6 @@ export function changesOf(plan: Plan, mode: Mode, set: Assignments): Options {
   const before = { ...Object.fromEntries(specs.map(([name, spec]) => [name, spec.default])), ...valuesOf(plan.system) }
   const after = valuesOf(currentSystem(plan, mode, set))
   return Object.fromEntries(Object.entries(after).filter(([name, value]) => name in set && value !== before[name]))
-}
-
-/** The stored plan with these changes, and no others. */
-export function withChanges(plan: Plan, changes: Assignments): Plan {
-  const { bug: before, ...system } = plan.system
-  const { bug = before, ...others } = changes
-  const isKnownBug = systemNamed(system.name).bugs !== undefined
-  const options = { ...system.options, ...(isKnownBug ? others : changes) } as Options // `currentSystem` checks them.
-  return { ...plan, system: { ...system, options, ...(isKnownBug && bug ? { bug: String(bug) } : {}) } }
 }
 
 /** The plan for today's definition, which may have gained or lost options. Throws a `UsageError` if it cannot run. */

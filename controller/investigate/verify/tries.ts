@@ -11,7 +11,7 @@ import { statusOf } from '../../../results/findings/findings.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { endsWithinLine, wrapStoreError } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
-import { withChanges } from './options.ts'
+import { withChanges } from '../../planning/inputs/read-plan.ts'
 import { idOf, type Reproducer, triesOfRate } from './reproducer.ts'
 
 export const triesFile = 'tries.jsonl'

@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { isPlan } from '../../../nemesis/plan/plan-schema.ts'
 import { planOf } from '../planner/planner.ts'
-import { readPlan } from './read-plan.ts'
+import { checkedPlan, readPlan } from './read-plan.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'faultline-plan-'))
 afterAll(() => rmSync(dir, { recursive: true }))
@@ -35,6 +35,29 @@ test('the pick `these` needs known nodes and a fault that supports it', () => {
 test('a stored plan is read back unchanged', () => {
   expect(plan.faults.some(({ begin }) => 'on' in begin)).toBe(true)
   expect(readBack(JSON.stringify(plan))).toEqual(plan)
+})
+
+test('given options replace those of a plan, and a wrong one is not blamed on the plan', () => {
+  writeFileSync(file, JSON.stringify(plan))
+  const withSet = (set: Record<string, string>) => readPlan(file, { mode: 'real', set })
+  const { bug: _bug, ...system } = plan.system
+  expect(withSet({ tickMs: '37', bug: '' })).toEqual({
+    ...plan,
+    system: { ...system, options: { ...system.options, tickMs: 37 } },
+  })
+  expect(() => withSet({ tikMs: '37' })).toThrow(/^(?!.*--plan).*tikMs/s)
+})
+
+test('given options change the expected isolation level, unless the plan has asked for another one', () => {
+  const stored = planOf({ seed: '7', system: 'postgresql', workload: 'transactions' })
+  const levelAfter = (options: object) => {
+    const workload = { ...stored.workload, options: { ...stored.workload.options, ...options } }
+    const use = { mode: 'real', set: { isolation: 'read-committed' } } as const
+    return checkedPlan({ ...stored, faults: [], scenarios: undefined, workload }, use).workload.options.isolation
+  }
+  expect(stored.workload.options.isolation).toMatch(/serializable/)
+  expect(levelAfter({})).toMatch(/read-committed|monotonic-atomic-view/)
+  expect(levelAfter({ isolation: 'snapshot-isolation' })).toBe('snapshot-isolation')
 })
 
 test('a stored plan of the simulation is read back unchanged', () => {

@@ -1,10 +1,11 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
 import { readFileSync } from 'node:fs'
+import type { Options } from '../../../cluster/base/settings.ts'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
 import { type Plan, planVersion } from '../../../nemesis/plan/plan.ts'
 import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { isFields } from '../../../results/store/fields.ts'
-import { inlineSystem, requireObjects } from './parts.ts'
+import { type Inline, inlineSystem, requireObjects, systemNamed } from './parts.ts'
 import { type PlanUse, UnsupportedPlan, validPlan } from './validate.ts'
 
 /** Throws a `UsageError` for an invalid plan. Missing options get the values of the bug or defaults. */
@@ -20,7 +21,7 @@ export function readPlan(file: string, use: PlanUse): Plan {
 
 /** The same for a plan in memory. */
 export function checkedPlan(given: unknown, use: PlanUse): Plan {
-  const { inline = {}, file } = use
+  const { inline = {}, file, set = {} } = use
   // The files in `regressions/` contain a plan in the field `plan`.
   const value = isFields(given) && isFields(given.plan) ? given.plan : given
   const problem = planProblem(value)
@@ -29,12 +30,32 @@ export function checkedPlan(given: unknown, use: PlanUse): Plan {
   requireObjects(plan, inline, file)
   if (inline.system !== undefined && plan.system.name !== inlineSystem)
     throw new UsageError({ given: `a definition with a plan for ${plan.system.name}`, expected: 'the plan alone' })
+  const hasChanges = Object.keys(set).length > 0
   try {
-    return validPlan(plan, use)
+    return validPlan(hasChanges ? withChanges(withoutPromisedLevel(plan, inline), set, inline) : plan, use)
   } catch (cause) {
     if (!(cause instanceof UsageError) || cause instanceof UnsupportedPlan) throw cause
+    // If the plan itself is valid, the mistake is in the given options.
+    if (hasChanges && checkedPlan(plan, { ...use, set: {} })) throw cause
     throw wrongPlan(file, `${cause.usage.given}; expected ${cause.usage.expected}`, cause)
   }
+}
+
+/** The stored plan with these options of its system. `bug` also names the known bug of a built-in system. */
+export function withChanges(plan: Plan, changes: NonNullable<PlanUse['set']>, inline: Inline = {}): Plan {
+  const { bug: before, ...system } = plan.system
+  const { bug = before, ...others } = changes
+  const isKnownBug = systemNamed(system.name, inline).bugs !== undefined
+  const options = { ...system.options, ...(isKnownBug ? others : changes) } as Options // `validPlan` checks them.
+  return { ...plan, system: { ...system, options, ...(isKnownBug && bug ? { bug: String(bug) } : {}) } }
+}
+
+/** A plan stores the isolation level that its options promise. Other options may promise less. */
+function withoutPromisedLevel(plan: Plan, inline: Inline): Plan {
+  const { system, workload } = plan
+  const { isolation, ...options } = workload.options
+  const promised = isolation && systemNamed(system.name, inline).isolation?.(system.options, system.nodes)?.level
+  return promised === isolation ? { ...plan, workload: { ...workload, options } } : plan
 }
 
 function wrongPlan(file: string | undefined, what: string, cause?: unknown): UsageError {

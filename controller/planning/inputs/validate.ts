@@ -29,6 +29,8 @@ export interface PlanUse {
   readonly inline?: Inline
   /** Kinds of faults that are removed from it. */
   readonly without?: readonly string[]
+  /** Options of the system that replace those in it, as typed. */
+  readonly set?: Readonly<Record<string, unknown>>
   /** The file that holds it, for the command that an error suggests. */
   readonly file?: string | undefined
 }
