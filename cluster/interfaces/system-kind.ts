@@ -74,6 +74,8 @@ export interface SystemKind {
   isolation?(options: Options, nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any settings, if the definition lists them. */
   readonly isolationLevels?: readonly string[]
+  /** A hash of the files that its nodes run with these options. Returns `undefined` if they are unknown, which is the default. */
+  codeDigest?(options: Options): string | undefined
   /** Its definition, for advice on it. */
   readonly written?: Written
   /** Warnings about its definition, such as an unknown field. Each run stores them. */

@@ -11,6 +11,7 @@ import type { Environment } from '../../results/store/run.ts'
 import { withGuardedResults } from '../../workloads/definition/guard.ts'
 import { asUsage, type Parts, partsOf, requireLinux, runtimeOf } from '../planning/inputs/parts.ts'
 import { requireConsent } from '../terminal/consent.ts'
+import { codeFingerprintOf } from './code-fingerprint.ts'
 import { createDirectory, type DirectoryOptions, type RunDirectory } from './directory.ts'
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
@@ -75,6 +76,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     mayAsk: !options.isLibrary,
   })
   const revision = revisionOf(plan.system.name, kind, options.root)
+  const codeFingerprint = codeFingerprintOf(plan.system, 'real', kind)
   const audit = auditOf(plan, kind)
   const recordsMessages = audit !== undefined
   const faults = faultsOf(plan).map(({ fault }) => fault)
@@ -83,6 +85,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
     ...(revision && { revision }),
+    ...(codeFingerprint && { codeFingerprint }),
     ...(kind.fieldHashes && { definition: kind.fieldHashes }),
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(faults, recordsMessages) }),

@@ -1,6 +1,7 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
+import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
 import type { SessionResult } from './judge/session-result.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
@@ -11,6 +12,7 @@ import { type Report, storeRun } from './store-run.ts'
 export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shortened'> {
   readonly dir: string
   readonly systemVersion: string | undefined
+  readonly codeFingerprint: string | undefined
   /** Addresses of the nodes if they are still running. */
   readonly addresses: Readonly<Record<string, string>>
   /** Stops the nodes if they are still running. */
@@ -26,6 +28,8 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
   try {
     const recording = await record(run, options, uncaught.signal)
 
+    const codeAtEnd = codeFingerprintOf(run.plan.system, 'real', run.parts.system)
+
     const isLeftUp = options.keepRunning && recording.mayKeepNodes && nodes.hasAddresses()
     if (!isLeftUp) display?.enter('stop')
     const fileNotes = isLeftUp ? nodes.leaveUp() : await nodes.stopAndCompact()
@@ -38,6 +42,7 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
       ...storeRun(run, recording, outcome),
       dir: run.stored.dir,
       systemVersion: run.environment.systemVersion,
+      codeFingerprint: fingerprintOfRun(run.environment.codeFingerprint, codeAtEnd),
       evidence: recording.result.evidence,
       shortened: recording.result.shortened,
       addresses: isLeftUp ? nodes.system.addresses() : {},

@@ -204,6 +204,8 @@ export interface CampaignRun {
   readonly bug?: string
   /** The version of a third-party system, as its program prints it. */
   readonly systemVersion?: string
+  /** As in its environment. A run during which the code has changed has one that no other run has. */
+  readonly codeFingerprint?: string
   readonly seconds: number
   /** Directory of the run; absent if it was not stored. */
   readonly dir?: string

@@ -47,6 +47,8 @@ export interface Environment {
   readonly systemVersion?: string
   /** The revision of the tested store. Absent if it is unknown. */
   readonly revision?: Revision
+  /** Equal for two runs if the definition and the code of the nodes were. Absent if that code is unknown. */
+  readonly codeFingerprint?: string
   /** A short hash of each field of the definition, if that is a file. */
   readonly definition?: Readonly<Record<string, string>>
   /** How the nodes were connected. Absent if the system has only one way. */

@@ -15,6 +15,7 @@ import {
   type SimulatedSetup,
 } from '../../interfaces/runtime.ts'
 import type { SystemKind } from '../../interfaces/system-kind.ts'
+import { codeDigest } from '../code/commands.ts'
 import { processSystem } from '../local/system.ts'
 import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
 import { fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
@@ -77,6 +78,12 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     options: specs,
     firstNumber: (given) => (given.maelstromNames === true ? 0 : 1),
     definitionWarnings: () => definitionWarnings(definition),
+    codeDigest: (given) =>
+      codeDigest(
+        [{ definition: { ...definition, ports: {} }, options: given }],
+        nodes,
+        definition.directory ?? process.cwd(),
+      ),
     isBlackBox: true,
     reports: [],
     operations: [...new Set(Object.values(operationsByWorkload).flatMap((operations) => Object.keys(operations())))],

@@ -22,7 +22,7 @@ function fieldsOf(value: unknown): [string, unknown][] {
   return isPlain ? Object.entries(value).filter(([, each]) => each !== undefined) : []
 }
 
-function hashOf(value: unknown): string {
+export function hashOf(value: unknown): string {
   return createHash('sha256').update(textOf(value, 8)).digest('hex').slice(0, digits)
 }
 

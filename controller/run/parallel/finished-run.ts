@@ -59,6 +59,7 @@ export async function simulate(
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {
     seconds: run.seconds,
+    ...(run.codeFingerprint && { codeFingerprint: run.codeFingerprint }),
     situations,
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
@@ -102,7 +103,7 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
 export function finishedRun(
   { id, mode, group, plan, repeat, isSteered }: PlannedRun,
   outcome: Outcome,
-  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations' | 'tally'>,
+  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'codeFingerprint' | 'situations' | 'tally'>,
 ): FinishedRun {
   const { name, bug } = plan.system
   const failures = failuresOf(name, outcome)

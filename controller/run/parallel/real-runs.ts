@@ -72,7 +72,7 @@ export async function doReal(planned: PlannedRun, options: RealOptions): Promise
 export async function doRealHere(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {
   const { root, signal, removesInterrupted, consent } = options
   const startMs = performance.now()
-  const { outcome, dir, systemVersion, evidence, shortened } = await runReal(planned.plan, {
+  const { outcome, dir, systemVersion, codeFingerprint, evidence, shortened } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     majorityWaitMs: planned.majorityWaitMs,
     hurriedMs: planned.hurriedMs,
@@ -85,6 +85,7 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
       seconds: (performance.now() - startMs) / 1000,
       dir,
       ...(systemVersion && { systemVersion }),
+      ...(codeFingerprint && { codeFingerprint }),
       ...storedCounts(dir),
     })
     return withFaults(finished, { evidence, shortened })

@@ -37,6 +37,8 @@ export interface SimulatedRun extends SessionResult {
   readonly digest: string
   /** A hash of the run before the last branch of its plan. Absent if the plan has none. */
   readonly branchFingerprint?: string
+  /** The fingerprint of the store's code. Only `runSimulated` adds it. */
+  readonly codeFingerprint?: string
   /** The messages to store, on the history's clock. Absent if they were not recorded. */
   readonly messages?: readonly NodeMessage[]
   /** What each node has printed, if the nodes are the user's programs. */

@@ -1,6 +1,7 @@
 /** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { asSimulationUsage, asUsage, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
+import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
 import { simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
@@ -26,11 +27,15 @@ export function checkSimulable({ system }: Plan): void {
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
   const { name } = plan.system
   const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
-  if (isolation === undefined) return simulateHere(plan, options)
-  checkSimulable(plan)
+  if (isolation) checkSimulable(plan)
+  const atStart = codeFingerprintOf(plan.system, 'sim')
   try {
-    return await simulateIsolated({ plan, flags: isolation.flags }, options)
+    const run = await (isolation
+      ? simulateIsolated({ plan, flags: isolation.flags }, options)
+      : simulateHere(plan, options))
+    const codeFingerprint = fingerprintOfRun(atStart, codeFingerprintOf(plan.system, 'sim'))
+    return { ...run, ...(codeFingerprint && { codeFingerprint }) }
   } catch (error) {
-    throw asSimulationUsage(name, error)
+    throw isolation ? asSimulationUsage(name, error) : error
   }
 }

@@ -34,9 +34,11 @@ export async function storeSimulated(
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
   const definition = oldCode ? oldCode.run.environment.definition : system.fieldHashes
+  const { codeFingerprint } = oldCode?.run.environment ?? run
   const environment = {
     ...describeEnvironment('sim', repeat),
     ...(revision && { revision }),
+    ...(codeFingerprint && { codeFingerprint }),
     ...(definition && { definition }),
     repeatsPlanFile,
     ...(run.frozen && { hasFailedFast: true }),

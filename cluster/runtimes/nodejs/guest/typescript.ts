@@ -19,7 +19,8 @@ interface Compiler {
 }
 
 const compilers = new Map<string, Compiler>()
-const compiled = new Map<string, string>()
+/** Later runs of this process reuse the code, unless its file has changed. */
+const compiled = new Map<string, { readonly source: string; readonly changedMs: number }>()
 /** The original, which `separateModules` replaces later. */
 const { registerHooks } = Module
 let hasHooks = false
@@ -41,8 +42,9 @@ export function compileTypeScript(): void {
         if (compiler === undefined) return next(url, context)
         const path = fileURLToPath(url)
         const format = outside(() => formatOf(path))
-        const source = compiled.get(path) ?? outside(() => compiler.compile(path, format))
-        compiled.set(path, source)
+        const [known, changedMs] = [compiled.get(path), outside(() => statSync(path).ctimeMs)]
+        const source = known?.changedMs === changedMs ? known.source : outside(() => compiler.compile(path, format))
+        compiled.set(path, { source, changedMs })
         if (Process.current) Process.current.hasLoadedCode = true
         Process.current?.machine.files.opened.add(path)
         return { format, source, shortCircuit: true }
@@ -53,7 +55,7 @@ export function compileTypeScript(): void {
 
 /** The code that runs in the place of a file, if a launcher has compiled it. */
 export function compiledCode(path: string): string | undefined {
-  return compiled.get(path)
+  return compiled.get(path)?.source
 }
 
 function currentCompiler(): Compiler | undefined {

@@ -1,0 +1,223 @@
+/**
+ * Finds the code that the commands of a definition run, in any language:
+ *
+ * | the command names                          | its code is                                         |
+ * | a binary or a jar, also on PATH            | that file                                           |
+ * | a script of Node.js or Python              | the script and its imports, see `imports.ts`        |
+ * | a source file of another language          | the sources of its project                          |
+ * | a build tool, as in `go run`               | the sources of its project, without the outputs     |
+ * | a shell, or a script for one               | that of each command in it                          |
+ * | Docker or ssh, or nothing of the above     | unknown                                             |
+ *
+ * Configuration files that a command names count too. Other files may be data or logs, which change without an edit.
+ */
+import { readFileSync } from 'node:fs'
+import { basename, dirname, resolve } from 'node:path'
+import type { Options } from '../../base/settings.ts'
+import type { SystemDefinition } from '../../definitions/definition.ts'
+import { findProgram } from '../../definitions/programs.ts'
+import { type NodeStart, startOf } from '../../definitions/project/node-start.ts'
+import type { InProject } from '../../definitions/project/project-files.ts'
+import { withoutVariables } from '../../definitions/project/project-paths.ts'
+import { simulatedNodes } from '../nodejs/views.ts'
+import { CodeFiles, headOf, UnknownCode } from './code-files.ts'
+import { addJavaScript, addPython, javaScript, type Python } from './imports.ts'
+
+const remote = /^(docker(-compose)?|podman|nerdctl|kubectl|ssh|vagrant|lxc|incus)$/
+const prefix = /^(env|exec|then|else|do|\w+=.*|[-{].*)$/s
+/** These programs only run another one. */
+const wrapper = /^(nice|nohup|numactl|prlimit|runuser|setpriv|setsid|stdbuf|strace|su|sudo|taskset|time(out)?|unshare)$/
+const shell = /^(ba|da|z|k)?sh$/
+const python = /^(python|pypy)[\d.]*$/
+const buildTool =
+  /^(go|cargo|mvnw?|gradlew?|sbt|lein|cl(j|ojure)|mix|rebar3|dotnet|make|just|zig|stack|cabal|p?npm|yarn)$/
+/** These programs are never the store itself. */
+const launcher =
+  /^(node(js)?|npx|tsx|ts-node.*|deno|bunx?|uvx?|poetry|pipenv|java|ruby|bundle|php|perl|lua(jit)?|elixir|erl|escript|bb)$/
+const utility = /^(cat|echo|kill|printf|rm|sleep|tail|tee|true)$/
+
+const sources =
+  /\.(go|rs|[ch](c|pp)?|zig|java|kts?|scala|clj[cs]?|cs|exs?|[eh]rl|hs|rb|php|p[lm]|lua|py|[cm]?[jt]s|proto)$|^(go\.mod|Cargo\.toml|pom\.xml)$/
+const manifests = [
+  'go.mod',
+  'Cargo.toml',
+  'pom.xml',
+  'build.gradle',
+  'build.gradle.kts',
+  'mix.exs',
+  'deps.edn',
+  'Gemfile',
+]
+const outputs = /^(target|_?build|dist|obj|out|zig-out)$/
+const compiled = /\.(jar|class|wasm|dll|so(\.[\d.]+)?)$/
+const configuration = /\.(ya?ml|toml|conf|cfg|ini|properties)$|(^|\.)env(\.|$)|(conf|setting).*\.json$/
+
+type Definition = InProject & Pick<SystemDefinition, 'hostname' | 'hosts' | 'ports'>
+
+/** One version of a store. The fault `upgrade` runs a second one. */
+export interface Version {
+  readonly definition: Definition
+  readonly options: Options
+}
+
+/** The last search for each list of commands. */
+const searches = new Map<string, { readonly files: CodeFiles; readonly digest: string | undefined }>()
+
+/**
+ * A hash of the code of so many nodes, or `undefined` if it cannot be known. Relative paths start in `directory`. A script of
+ * `package.json` is built first, so this may throw a `DefinitionError`.
+ */
+export function codeDigest(versions: readonly Version[], count: number, directory: string): string | undefined {
+  const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
+  const starts = versions.flatMap(({ definition, options }) =>
+    simulatedNodes(definition, { nodes, options }).map((node) => startOf(definition, node)),
+  )
+  const key = JSON.stringify([directory, process.env.PATH, starts.map(({ commands, files }) => [commands, [...files]])])
+  const last = searches.get(key)
+  if (last?.files.isCurrent()) return last.digest
+  const files = new CodeFiles()
+  const digest = digestOf(starts, { files, directory, directories: [directory], env: {} })
+  searches.set(key, { files, digest })
+  return digest
+}
+
+/** Where a command runs. */
+interface Place extends Omit<Python, 'program'> {
+  readonly files: CodeFiles
+  /** A script for a shell may also name files from its own directory. */
+  readonly directories: readonly string[]
+}
+
+function digestOf(starts: readonly NodeStart[], place: Place): string | undefined {
+  try {
+    for (const { commands, files } of starts) {
+      for (const { env = {}, words } of Object.values(commands))
+        if (!addCommand(words, { ...place, env }, { isMain: true })) return undefined
+      for (const path of files.values()) addFile(path, place)
+    }
+    return place.files.digest()
+  } catch (error) {
+    if (error instanceof UnknownCode) return undefined
+    throw error
+  }
+}
+
+/** Returns whether it has found code. A program on PATH counts only in the main command, as the others prepare the node. */
+function addCommand(command: readonly string[], outer: Place, { isMain }: { isMain: boolean }): boolean {
+  const start = command.findIndex((word) => !prefix.test(word.replace(/^\/usr\/bin\//, '')))
+  if (start === -1) return false
+  const [program = '', ...args] = command.slice(start)
+  const place = { ...outer, env: { ...outer.env, ...withoutVariables(command).env } }
+  const name = basename(program)
+  if (remote.test(name)) throw new UnknownCode()
+  const lineAt = shell.test(name) ? args.findIndex((word) => /^-\w*c$/.test(word)) : -1
+  const [line = '', , ...parameters] = args.slice(lineAt + 1)
+  if (lineAt >= 0)
+    return addShellText(
+      line.replaceAll('$@', () => parameters.join(' ')),
+      place,
+    )
+  const named = args.flatMap((word) => pathsOf(word, place))
+  if (buildTool.test(name)) return addProjects(named, place, name === 'go' ? undefined : outputs)
+  const isTool = [shell, python, launcher, utility, wrapper].some((pattern) => pattern.test(name))
+  const onPath = isMain && !program.includes('/') ? findProgram(program) : undefined
+  const own = isTool ? [] : onPath ? [onPath] : pathsOf(program, place)
+  const interpreter = python.test(name) ? program : undefined
+  const modules = interpreter && args.includes('-m') ? args.flatMap((word) => /^[a-z_]\w*/i.exec(word) ?? []) : []
+  // Any installed program may be a wrapper, as in `faketime +1d my-store`.
+  const innerAt = wrapper.test(name) || (onPath && !isTool) ? args.findIndex(isProgram) : -1
+  return [
+    innerAt >= 0 && addCommand(args.slice(innerAt), place, { isMain }),
+    ...[...own, ...named].map((path) => addFile(path, place, interpreter)),
+    modules.length > 0 && addPython(place.files, { scripts: [], modules }, { ...place, program }),
+    addLibraries(args, place),
+  ].includes(true)
+}
+
+function isProgram(word: string): boolean {
+  return shell.test(basename(word)) || (!word.includes('/') && findProgram(word) !== undefined)
+}
+
+/** Splits a line or a script into commands, roughly. A variable before a slash is taken for the script's directory. */
+function addShellText(text: string, outer: Place): boolean {
+  const plain = text
+    .replace(/\\\n|(?<!\S)#.*|\d?>>?&?\s*[^\s;&|]+/g, ' ')
+    .replace(/['"]/g, '')
+    .replace(/\$\(dirname [^)]*\)|\$(\w+|\{[^}]*\})(?=\/)/g, '.')
+  const commands = plain
+    .split(/[;&|\n()]/)
+    .map((command) => command.split(/\s+/).filter(Boolean))
+    .filter((words) => words.length > 0 && !utility.test(words[0] ?? ''))
+  let [place, isFound] = [outer, false]
+  for (const words of commands) {
+    const [first, next = ''] = words
+    const [directory = place.directory] = pathsOf(next, place).filter((path) => place.files.isDirectory(path))
+    if (first === 'cd') place = { ...place, directory, directories: [directory, ...place.directories] }
+    else if (first === 'export') place = { ...place, env: { ...place.env, ...withoutVariables(words.slice(1)).env } }
+    else if (addCommand(words, place, { isMain: words.includes('exec') || words === commands.at(-1) })) isFound = true
+  }
+  return isFound
+}
+
+/** The paths that a word may name, as in `--config=store.toml` or `a.jar:lib/*`. */
+function pathsOf(word: string, { directories }: Place): string[] {
+  const names = word.split(/[=:,]/).filter((name) => /^[^-\d]|\//.test(name))
+  return names.flatMap((name) => directories.map((directory) => resolve(directory, name.replace(/\*$/, ''))))
+}
+
+/** Returns whether the file is code. */
+function addFile(path: string, place: Place, interpreter?: string): boolean {
+  const { files } = place
+  if (!files.isFile(path)) return false
+  const head = headOf(path)
+  const [, runner = ''] = /^#!\s*(?:\S*\/env\s+(?:-S\s+)?)?(\S+)/.exec(head) ?? []
+  if (javaScript.test(path) || basename(runner) === 'node') addJavaScript(files, path)
+  else if (path.endsWith('.py') || python.test(basename(runner)))
+    addPython(files, { scripts: [path], modules: [] }, { ...place, program: interpreter ?? (runner || 'python3') })
+  else if (path.endsWith('.sh') || shell.test(basename(runner))) return addShellScript(path, place)
+  else if (sources.test(basename(path)) || runner !== '') addProjects([path], place, outputs)
+  else if (head.startsWith('\x7fELF') || compiled.test(path)) files.add(path)
+  else {
+    if (configuration.test(basename(path))) files.add(path)
+    return false
+  }
+  return true
+}
+
+/** The scripts that are being read. One may call itself. */
+const openScripts = new Set<string>()
+
+function addShellScript(path: string, place: Place): boolean {
+  if (openScripts.has(path)) return false
+  place.files.add(path)
+  openScripts.add(path)
+  try {
+    return addShellText(readFileSync(path, 'utf8'), { ...place, directories: [dirname(path), ...place.directories] })
+  } finally {
+    openScripts.delete(path)
+  }
+}
+
+/** Adds the sources of the projects of these paths, or else of the present directory. The outermost manifest is a workspace. */
+function addProjects(paths: readonly string[], { directory, files }: Place, skipped: RegExp | undefined): boolean {
+  const named = paths.flatMap((path) => (files.isFile(path) ? dirname(path) : files.isDirectory(path) ? path : []))
+  const projects = named.flatMap((each) => files.above(each, manifests).slice(-1))
+  const ofSources = paths.filter((path) => sources.test(basename(path)) && files.isFile(path)).map(dirname)
+  const usual = [...ofSources, files.above(directory, manifests).at(-1) ?? directory]
+  const roots = new Set(projects.length > 0 ? projects : usual)
+  const scripts = paths.filter((path) => files.isFile(path) && headOf(path).startsWith('#!'))
+  const configured = paths.filter((path) => configuration.test(basename(path)))
+  const found = [...roots].flatMap((root) => files.below(root, sources, skipped))
+  for (const path of [...found, ...scripts, ...configured]) files.add(path)
+  return found.length > 0
+}
+
+/** Adds the class path of Java, and the shared libraries of a binary. */
+function addLibraries(args: readonly string[], place: Place): boolean {
+  const { env, files } = place
+  const lists = args.filter((_word, at) => /^(-cp|-classpath|--(class|module)-path)$/.test(args[at - 1] ?? ''))
+  const paths = [...lists, env.CLASSPATH ?? '', env.LD_LIBRARY_PATH ?? ''].flatMap((list) => pathsOf(list, place))
+  const found = paths.flatMap((path) => (files.isFile(path) ? path : files.below(path, compiled)))
+  for (const path of found) files.add(path)
+  return found.some((path) => /\.(jar|class)$/.test(path))
+}
