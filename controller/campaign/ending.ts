@@ -5,6 +5,7 @@ import { findingTitle, nextSteps } from '../../results/findings/advice.ts'
 import { idOf } from '../../results/findings/finding.ts'
 import { revisionsText } from '../../results/findings/revisions.ts'
 import {
+  backText,
   cluesOf,
   confirmationText,
   detailsOf,
@@ -218,6 +219,7 @@ function detailLines(row: FindingRow, layout: Layout): Line[] {
   const [sentences = ''] = row.outcome === 'harness' ? [detailsOf(row)] : detailsOf(row).split('\n')
   const facts = Object.entries({
     symptoms: others.length > 0 ? '' : symptomsText(row),
+    back: backText(row),
     revision: revisionsText(row),
     simulated: row.confirmation && confirmationText(row.confirmation),
     reproducer: row.dir && `${row.dir}: ${exampleText(row)}`,

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { linesExcusing, readIssues } from '../../results/findings/issues-file.ts'
 import { changesCommand, revisionsText } from '../../results/findings/revisions.ts'
-import { statusText } from '../../results/findings/rows.ts'
+import { backText, statusText } from '../../results/findings/rows.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { CampaignResults } from './results.ts'
@@ -25,7 +25,7 @@ function issuesOf(text: string) {
 }
 
 /** `commits` has the commit at the start, and perhaps another one at the end. */
-function night({ commits = ['aa'], fails = '', issues = '', workload = 'register', system = 'store' }) {
+function night({ commits = ['aa'], fails = '', issues = '', workload = 'register', system = 'store', code = '' }) {
   const dir = join(root, `night-${++nights}`)
   mkdirSync(dir)
   let asked = 0
@@ -34,7 +34,8 @@ function night({ commits = ['aa'], fails = '', issues = '', workload = 'register
   const results = new CampaignResults({ dir, root, system, known, revision, modes: ['sim'], issues: issuesOf(issues) })
   const run = { mode: 'sim', group: workload, workload, cause: '', seconds: 1 } as const
   results.add({ ...run, id: '1', outcome: 'valid' })
-  if (fails) results.add({ ...run, id: '2', outcome: 'illegal', signature: fails })
+  if (fails)
+    results.add({ ...run, id: '2', outcome: 'illegal', signature: fails, ...(code && { codeFingerprint: code }) })
   const summary = results.write({ isCutShort: false })
   record(root, { type: 'failed', campaign: results.soFar() })
   results.recordPass(summary)
@@ -68,6 +69,16 @@ test.each([
   night({})
   const { row } = night({ commits, fails: stale })
   expect([revisionsText(row), changesCommand(row)]).toEqual([text, undefined])
+})
+
+test.each([
+  ['a1', /the same as in the proof of its fix, so that proof was wrong/],
+  ['b2', /has changed since the proof of its fix, so an edit may have/],
+  ['', /was wrong, or an edit/],
+])('a finding that is back with the code %j says what that means for its proof', (code, text) => {
+  expect(backText(night({ fails: stale }).row)).toBe('')
+  record(root, { type: 'fixed', signature: stale, by: { campaign: 'verify', runs: 0, provedCode: 'a1' } })
+  expect(backText(night({ fails: stale, code }).row)).toMatch(text)
 })
 
 test('a line excuses only its finding, without any earlier campaign, and until it is removed', () => {

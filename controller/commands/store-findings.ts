@@ -16,7 +16,7 @@ import { keepingOthers, type Trials } from '../investigate/try-plans.ts'
 import { hasMoved, refutingTry } from '../investigate/verify/next.ts'
 import { isOutdated, measuredIn } from '../investigate/verify/other-failures.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
-import type { Verification } from '../investigate/verify/verify.ts'
+import { provedIn, type Verification } from '../investigate/verify/verify.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { relocated } from '../planning/inputs/relocate.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
@@ -74,14 +74,15 @@ export function storeExample(
 export function storeAnswer(
   root: string,
   reproducers: readonly Reproducer[],
-  { answer, changes }: Pick<Verification, 'answer' | 'changes'>,
+  verification: Pick<Verification, 'answer' | 'changes' | 'codeFingerprint'>,
 ): void {
+  const { answer, changes } = verification
   const [given] = reproducers
   if (answer === 'undecided' || !given || given.isFromFile || Object.keys(changes).length > 0) return
   const { signature } = given.finding
   const plan = findingNamed(readFindings(root), signature)?.example.plan
   if (plan === undefined || !reproducers.some((each) => isDeepStrictEqual(relocated({ plan }).plan, each.plan))) return
-  const by = { campaign: verifyName(), isFromCommand: true, runs: 0 }
+  const by = { campaign: verifyName(), isFromCommand: true, runs: 0, ...provedIn(verification) }
   const definition = systemNamed(given.plan.system.name).fieldHashes
   record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature, definition })
 }

@@ -32,6 +32,10 @@ export function fingerprintOfRun(atStart: string | undefined, atEnd: string | un
   return atStart === atEnd ? atStart : `${atStart ?? ''}-${atEnd ?? ''}`
 }
 
+export function isOfTwoVersions(fingerprint = ''): boolean {
+  return fingerprint.includes('-')
+}
+
 let builtIn: CodeFiles | undefined
 let loadedDigest: string | undefined
 

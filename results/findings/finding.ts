@@ -108,6 +108,10 @@ export interface Sighting {
   readonly traits?: readonly string[]
   /** The revision of the store in these runs. */
   readonly revision?: Revision
+  /** With `gone`: the fingerprint of the code that has passed with the options of the reproducer. */
+  readonly provedCode?: string | undefined
+  /** With `back`: whether these runs had that code. Absent if it is unknown. */
+  readonly hasProvedCode?: boolean
   /** Only a sighting that is `new` or `back` has it. */
   readonly lastPassed?: Pass
   /** The issue that the user's file listed for the finding during this campaign. Read it with `issueOf`. */

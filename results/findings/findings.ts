@@ -78,7 +78,8 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
   const named = namedAfterWorst(group, stored)
   const found = continued(stored, named, { campaign: name, hits })
   if (found === undefined) return undefined
-  const before = statusOf(withoutCampaign(upToCampaign(found, name), name))
+  const { provedCode, status: before } = withoutCampaign(upToCampaign(found, name), name).sightings.at(-1) ?? {}
+  const codes = group.members.flatMap(({ run }) => run.codeFingerprint ?? [])
   const seen: Sighting = {
     campaign: name,
     ...(isFromCommand && { isFromCommand }),
@@ -89,6 +90,7 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
     ...figuresOf(group.members, found),
     ...(named === undefined && { hasOnlyJoined: true }),
     ...(revision && { revision }),
+    ...(provedCode && codes.length > 0 && { hasProvedCode: codes.includes(provedCode) }),
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
   // A fix during this campaign does not outdate the line for its earlier failures.

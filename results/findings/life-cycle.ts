@@ -49,7 +49,7 @@ type Change =
   | { readonly type: 'filed'; readonly issue: string | undefined }
 
 /** The campaign or command that has looked for a finding. */
-export type Observer = Pick<Sighting, 'campaign' | 'isFromCommand' | 'runs' | 'retest'>
+export type Observer = Pick<Sighting, 'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'provedCode'>
 
 export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {
   if (event.type === 'failed') return withFailures(findings, event.campaign)
@@ -95,7 +95,10 @@ function changed(finding: Finding, event: Change & { readonly signature: string 
       return last?.status === 'gone' ? finding : withSighting(finding, withoutHits(event.by, 'not seen'))
     case 'fixed': {
       const own = sightings.filter(({ campaign }) => campaign !== event.disowns && campaign !== event.by.campaign)
-      if (own.at(-1)?.status === 'gone') return { ...finding, sightings: own }
+      const gone = own.at(-1)
+      const { provedCode } = event.by
+      if (gone?.status === 'gone')
+        return { ...finding, sightings: own.with(-1, { ...gone, ...(provedCode && { provedCode }) }) }
       return { ...finding, sightings: [...own, withoutHits(event.by, 'gone')] }
     }
     case 'unfixed': {

@@ -130,6 +130,15 @@ export function statusText(row: FindingRow): string {
   return `${statusWord(status)}${issueText(row)}${since === campaign ? '' : `, first seen in ${since}`}`
 }
 
+/** Says why a finding is back. Empty for any other status. */
+export function backText({ hasProvedCode, status }: FindingRow): string {
+  if (status !== 'back') return ''
+  if (hasProvedCode === undefined) return 'the proof of its fix was wrong, or an edit has brought it back'
+  return hasProvedCode
+    ? 'the code is the same as in the proof of its fix, so that proof was wrong or did not cover these runs'
+    : 'the code has changed since the proof of its fix, so an edit may have brought it back'
+}
+
 export function issueText({ issue, outdatedIssue, unexplained = [] }: FindingRow): string {
   if (issue === undefined) return outdatedIssue === undefined ? '' : `, issue ${outdatedIssue} predates the fix`
   return `, known issue ${issue}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`

@@ -3,6 +3,7 @@ import { findingTitle, nextSteps } from '../findings/advice.ts'
 import type { Confirmation, Sighting } from '../findings/finding.ts'
 import { revisionsText } from '../findings/revisions.ts'
 import {
+  backText,
   confirmationText,
   detailsOf,
   exampleText,
@@ -25,6 +26,7 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
   const [next] = nextSteps(row, root)
   const facts = definitions({
     seen: [seenSince(finding, links), issueText(row)],
+    back: backText(row),
     revision: revisionsText(row),
     reproducer: reproducerText(row, links),
     next: next && [`${next.purpose}:`, commandBox(next.command)],

@@ -4,6 +4,7 @@ import type { CampaignRun } from '../findings/finding.ts'
 import { issuesFile, linesExcusing } from '../findings/issues-file.ts'
 import { changesCommand, revisionsText } from '../findings/revisions.ts'
 import {
+  backText,
   detailsOf,
   type FindingRow,
   isOpen,
@@ -65,6 +66,7 @@ function facts(finding: ShownFinding, links: Links): Html {
   const last = lastSeen(finding) ?? row
   return definitions({
     seen: seenSince(finding, links),
+    back: backText(row),
     revision: revisionsText(row),
     retest:
       retest && status !== 'gone'

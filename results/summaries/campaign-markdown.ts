@@ -4,6 +4,7 @@ import { findingTitle, nextSteps } from '../findings/advice.ts'
 import { issuesFile } from '../findings/issues-file.ts'
 import { revisionsText } from '../findings/revisions.ts'
 import {
+  backText,
   confirmationText,
   detailsOf,
   exampleText,
@@ -79,6 +80,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
         `**${escapeMarkdown(findingTitle(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
         ...otherTexts(row).flatMap((text) => ['', `Also ${escapeMarkdown(text)}.`]),
+        ...(row.status === 'back' ? ['', asSentence(backText(row))] : []),
         ...(row.firstRevision ? ['', escapeMarkdown(asSentence(revisionsText(row)))] : []),
       ]),
     ...nextCommands(findings, root, artifacts),

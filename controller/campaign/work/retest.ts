@@ -6,7 +6,7 @@ import { findingNamed } from '../../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { failuresIn, isOwn } from '../../../results/findings/grouping.ts'
-import { apply, type FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { apply, type FindingEvent, type Observer } from '../../../results/findings/life-cycle.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { visible } from '../../../results/report/wording/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
@@ -18,7 +18,7 @@ import { type Assignments, campaignOptions, runnablePlan } from '../../investiga
 import { lastSeedOf } from '../../investigate/verify/plans.ts'
 import { type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
 import { passesText } from '../../investigate/verify/text.ts'
-import { type Verification, verify } from '../../investigate/verify/verify.ts'
+import { provedIn, type Verification, verify } from '../../investigate/verify/verify.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { asWord } from '../../run/parallel/planned-run.ts'
 import type { Results, Task, Turn } from './task.ts'
@@ -40,10 +40,12 @@ export const retest: Task = {
     withReproducer(finding, turn, async (current) => {
       const { results } = turn
       const { signature } = finding
-      const { answer, failure, others, passes, needed } = await verified(current, turn)
+      const verification = await verified(current, turn)
+      const { answer, failure, others, passes, needed } = verification
+      const proved = answer === 'fixed' ? provedIn(verification) : {}
       if (failure !== undefined) return []
-      if (answer === 'fixed' && others.length > 0) return [fixedBeside(signature, results)]
-      const by = { campaign: results.name, runs: results.finished, retest: { passes, needed } }
+      if (answer === 'fixed' && others.length > 0) return [fixedBeside(signature, results, proved)]
+      const by = { campaign: results.name, runs: results.finished, retest: { passes, needed }, ...proved }
       return [{ type: answer === 'fixed' ? 'fixed' : 'missed', signature, by }]
     }),
 }
@@ -80,11 +82,11 @@ export const recheck: Task = {
 }
 
 /** The failures of this campaign no longer count for the fixed finding. */
-function fixedBeside(signature: string, { name }: Results): FindingEvent {
+function fixedBeside(signature: string, { name }: Results, proved: Partial<Observer> = {}): FindingEvent {
   return {
     type: 'fixed',
     signature,
-    by: { campaign: `retest in ${name}`, isFromCommand: true, runs: 0 },
+    by: { campaign: `retest in ${name}`, isFromCommand: true, runs: 0, ...proved },
     disowns: name,
   }
 }

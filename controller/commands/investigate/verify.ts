@@ -50,7 +50,7 @@ const answers = {
 export function verifyCommand(): Command {
   const command = new Command('verify')
     .description(
-      'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
+      'Repeat a reproducer and plans near it with the current code, until its failure is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count, unless you edit the store. A table compares each kind of failure before and after your edit. For that, it may also simulate the old code, and then says so.',
     )
     .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
     .addOption(setOption())
@@ -102,7 +102,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
       },
     },
     onBegin(evidence) {
-      print(openingText(reproducer, evidence, options.for))
+      openingText(reproducer, evidence, options.for).split('\n').forEach(print)
       const run = yes ? undefined : runOf(reproducer)
       if (run && hasUntrustedCode(run))
         print(

@@ -6,8 +6,9 @@
  * 1. The rate is an estimate, so it is not taken as the truth. The reproducer failed in `hits` of `tries`. If nothing has
  *    changed, earlier and later tries are alike, and the failures may fall on any of them. All of them fall before m later
  *    passes with the chance C(tries, hits) / C(tries + m, hits). This is Fisher's exact test, which needs no true rate.
- * 2. Passes add up over calls. A try that is left out only makes the count longer, and a seed that has failed before is
- *    at least as likely to fail as a new one.
+ * 2. Passes add up over calls, while the fingerprint of the code stays the same. Without one, they count only within their
+ *    call. A try that is left out only makes the count longer, and a seed that has failed before is at least as likely to
+ *    fail as a new one.
  * 3. Each count is another chance of a lucky streak. The nth one gets the risk 5 % / (n (n + 1)), and these sum to 5 %.
  * 4. A call or a campaign that saw the failure ran unfixed code. It ends the count, and its tries belong to the rate.
  * 5. The rate includes the other forms of the bug, until one of them occurs again. From then on it has only the named
@@ -18,6 +19,17 @@
  * 8. A failing try may take longer than a pass, so a time limit could leave only the passes. An unfinished try that may
  *    have been about to fail therefore ends the count, although it is no failure.
  * 9. The tries of a stall may have been hurried. `../stalls.ts` says which of them count.
+ * 10. An edit sets the passes to zero, but is no new count in the sense of 3. Any failure ends a count, so a wrong answer
+ *     still needs the first m tries of unfixed code in that count to pass, however many edits lie between them.
+ * 11. When a count ends in a failure, its passes of other code belong to the rate too. That code may have had the bug, and
+ *     leaving out only passes would overstate the rate.
+ *
+ * An example on real processes, with a reproducer that has failed in 3 of 5 tries:
+ *
+ *     call   code   tries        passes     why
+ *     1      A      9 passes     9 of 10    the first count has the risk 2.5 %, and C(5, 3) / C(15, 3) is 2.2 %
+ *     2      B      1 pass       1 of 10    B may have the bug again, and would pass one try in 40 % of cases
+ *     3      B      1 failure    0 of 34    the rate is now 4 of 16, and the second count has the risk 0.83 %
  *
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */
@@ -44,15 +56,19 @@ export interface Question {
   readonly tries: readonly Try[]
   /** The name of this call among the tries. */
   readonly call: string
+  /** The fingerprint of the current code. Absent if that code is unknown. */
+  readonly codeFingerprint?: string | undefined
 }
 
 export interface Comparison extends Question {
   /** The tries of the old code, and of each earlier call up to the last one that saw the failure. */
   readonly before: readonly Try[]
-  /** The tries of this call with the current code. */
+  /** The tries of this call with the current code. Those before an edit are left out, unless the call has had a failure. */
   readonly now: readonly Try[]
-  /** The open count: those tries, after the ones of earlier calls. */
+  /** The open count: the tries since the last edit, also those of earlier calls. */
   readonly count: readonly Try[]
+  /** The tries of that count before the edit. Their passes say nothing about the current code. */
+  readonly outdated: readonly Try[]
   /** The number of that count, from 1. */
   readonly attempt: number
   /** The failures of this call that the unfixed code is not known to have had. */
@@ -86,13 +102,27 @@ export function compare(question: Question): Comparison {
       count = []
     } else if (own.some(({ isProof }) => isProof)) count = []
   }
-  const now = current.filter((each) => each.call === call)
-  return { ...question, before, now, count: [...count, ...now], attempt, newer: newerIn(now, before, question) }
+  const own = current.filter((each) => each.call === call)
+  const newer = newerIn(own, before, question)
+  const all = [...count, ...own]
+  const start = all.findLastIndex((each) => !hasSameCode(each, question)) + 1
+  const now =
+    own.some(isFailed) || own.some(isUnfinished) || newer.length > 0 ? own : all.slice(Math.max(start, count.length))
+  return { ...question, before, now, count: all.slice(start), outdated: all.slice(0, start), attempt, newer }
+}
+
+function hasSameCode(tried: Try, { call, codeFingerprint }: Question): boolean {
+  return tried.codeFingerprint === codeFingerprint && (codeFingerprint !== undefined || tried.call === call)
+}
+
+/** Whether another form of the bug has occurred in the open count. An edit does not undo that, see 5. */
+export function hasOtherForm({ count, outdated }: Comparison): boolean {
+  return [...outdated, ...count].some(({ isRelated }) => isRelated)
 }
 
 export function standingOf(comparison: Comparison, reproducer: string): Standing {
   const { attempt, before, count, isFromFile, mode, now } = comparison
-  const isNarrowed = count.some(({ isRelated }) => isRelated)
+  const isNarrowed = hasOtherForm(comparison)
   const servedMs = longestServedMs(comparison.tries)
   const drawn = ratedTries(before, reproducer, mode).filter((each) => !isTooShort(each, servedMs))
   const isHit = (each: Try): boolean => isFailed(each) || (!isNarrowed && each.isRelated === true)

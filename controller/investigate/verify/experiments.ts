@@ -6,6 +6,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import { failuresIn } from '../../../results/findings/grouping.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
+import { codeFingerprintOf, isOfTwoVersions } from '../../run/code-fingerprint.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
@@ -18,7 +19,7 @@ import { isFailed, kindsIn, longestServedMs } from './comparison.ts'
 import { isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
 import { isNearby, nearbyPlan, nearbySeed, nearbySeedOf } from './nearby.ts'
 import { type Evidence, type Experiment, type Refutation, type Runs, refutingTry, type Search } from './next.ts'
-import { type Assignments, changesOf } from './options.ts'
+import { type Assignments, changesOf, currentSystem } from './options.ts'
 import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
 import { distinct, idOf, needsOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
 import { type BetterSearch, betterThan, knownBetter } from './search.ts'
@@ -88,6 +89,7 @@ export class Experiments {
       runsPerFailure: sum('runs') / Math.max(1, sum('hits')),
       call: randomUUID().slice(0, 13),
       candidates: [candidateOf(given)],
+      failedCode: Object.keys(this.changes).length === 0 ? given.codeFingerprint : undefined,
       tries: [...storedTries(given), ...readTries(trials.root, { given, reproducers: all, changes: this.changes })],
       old: run && hasOldCode(run, keptCode) ? 'kept code' : this.#oldOptions(),
       searches: search && [],
@@ -97,6 +99,11 @@ export class Experiments {
     }
     this.#reproducers.set(idOf(given), given)
     for (const other of others) if (!this.#reproducers.has(idOf(other))) this.#offer(other)
+  }
+
+  /** Notes which code the first try will run. This may build it. */
+  readCode(): void {
+    this.evidence = { ...this.evidence, codeFingerprint: this.#codeOnDisk() }
   }
 
   reproducer(id: string): Reproducer {
@@ -122,9 +129,15 @@ export class Experiments {
     const { code, firstTurn, isExact, reproducer, seed: asked = '' } = runs
     const own = this.reproducer(reproducer)
     const isOfNearby = firstTurn !== undefined || isNearby({ seed: asked })
+    const judgement = isOfNearby ? judgedNearby(own, finished) : judged(own, finished, this.#besideFailure())
+    const isEdited = isOfTwoVersions(finished.run.codeFingerprint) && judgement.result !== 'failed'
+    const { codeFingerprint } = isEdited ? this.evidence : code === 'old' ? finished.run : this.#codeIn(finished)
+    if (code === 'current') this.evidence = { ...this.evidence, codeFingerprint }
     const tried: Try = {
-      ...(isOfNearby ? judgedNearby(own, finished) : judged(own, finished, this.#besideFailure())),
+      ...judgement,
+      ...(isEdited && { result: 'neither', reason: 'The code changed during the try' }),
       code,
+      codeFingerprint,
       reproducer,
       seed: isOfNearby ? nearbySeedOf(finished.plan) : lastSeedOf(finished.plan),
       ...(finished.effects && { effects: finished.effects }),
@@ -144,7 +157,8 @@ export class Experiments {
 
   /** Records that the answer was `fixed`. The next call then counts its passes from zero. */
   storeProof(): void {
-    const names = { reproducer: idOf(this.given), seed: '', call: this.evidence.call }
+    const { call, codeFingerprint } = this.evidence
+    const names = { reproducer: idOf(this.given), seed: '', call, codeFingerprint }
     this.#store({
       ...names,
       code: 'current',
@@ -154,6 +168,18 @@ export class Experiments {
       isExact: true,
       isProof: true,
     })
+  }
+
+  /** The options of another plan may select other files. Its try still tests the same version of the store. */
+  #codeIn({ plan, run: { codeFingerprint } }: FinishedRun): Pick<Try, 'codeFingerprint'> {
+    const differs = codeFingerprint !== this.evidence.codeFingerprint
+    const isOnDisk = differs && codeFingerprint === codeFingerprintOf(plan.system, this.given.mode)
+    return { codeFingerprint: isOnDisk ? this.#codeOnDisk() : codeFingerprint }
+  }
+
+  #codeOnDisk(): string | undefined {
+    const { mode, plan } = this.given
+    return codeFingerprintOf(currentSystem(plan, mode, this.changes), mode)
   }
 
   /** The signatures of the failures that have occurred in one try with the named one. */
@@ -197,8 +223,8 @@ export class Experiments {
   }
 
   #addUnfinished({ reproducer }: Runs): void {
-    const { call, tries } = this.evidence
-    const judgement = { result: 'neither', failures: [], isUnfinished: true } as const
+    const { call, codeFingerprint, tries } = this.evidence
+    const judgement = { result: 'neither', failures: [], isUnfinished: true, codeFingerprint } as const
     const tried: Try = { ...judgement, code: 'current', reproducer, seed: '', call, purpose: 'test', isExact: true }
     this.#store(tried)
     this.evidence = { ...this.evidence, tries: [...tries, tried] }

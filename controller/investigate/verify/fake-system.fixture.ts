@@ -2,10 +2,15 @@
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { validRun } from '../../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import type { RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 
-export type FakeOutcome = Partial<Outcome> & Partial<Pick<FinishedRun, 'effects' | 'mainMs' | 'branchFingerprint'>>
+export type FakeOutcome = Partial<Outcome> &
+  Partial<Pick<FinishedRun, 'effects' | 'mainMs' | 'branchFingerprint'>> & {
+    /** Default: that of the plan's system. */
+    readonly codeFingerprint?: string
+  }
 
 export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
   const { outcome: valid } = validRun()
@@ -17,9 +22,15 @@ export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
     async doRuns({ next, onFinished }: RunsOptions): Promise<void> {
       for (let run = next(); run !== undefined; run = next()) {
         plans.push(run.plan)
-        const { effects = ['kill'], mainMs, branchFingerprint, ...changed } = outcomeOf(run.plan)
+        const {
+          effects = ['kill'],
+          mainMs,
+          branchFingerprint,
+          codeFingerprint = codeFingerprintOf(run.plan.system, run.mode),
+          ...changed
+        } = outcomeOf(run.plan)
         await onFinished({
-          ...finishedRun(run, { ...valid, ...changed }, { seconds: 10 }),
+          ...finishedRun(run, { ...valid, ...changed }, { seconds: 10, ...(codeFingerprint && { codeFingerprint }) }),
           effects,
           ...(mainMs && { mainMs }),
           ...(branchFingerprint && { branchFingerprint }),

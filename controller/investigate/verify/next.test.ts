@@ -46,6 +46,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
       result: hasFailed ? 'failed' : 'passed',
       failures: found.map((signature) => ({ signature })),
       ...(!hasFailed && found.includes(related) && { isRelated: true }),
+      codeFingerprint: 'edited',
       ...more,
     }
   }
@@ -76,6 +77,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
       named,
       runsPerFailure: 1,
       call,
+      codeFingerprint: 'edited',
       candidates,
       tries,
       ...(world.maySearch && { searches }),

@@ -13,6 +13,7 @@ import {
   compare,
   drawnFrom,
   hasKind,
+  hasOtherForm,
   isFailed,
   kindsIn,
   type Question,
@@ -29,6 +30,8 @@ export type Answer = 'fixed' | 'still failing' | 'undecided'
 export interface Evidence extends Question {
   /** The given reproducer comes first. */
   readonly candidates: readonly [Candidate, ...Candidate[]]
+  /** The fingerprint of the code in the run of that reproducer, if this call has its options. */
+  readonly failedCode?: string | undefined
   /** What can run as the old code. */
   readonly old?: 'kept code' | 'options' | undefined
   /** The searches of this call. Absent if it may not search. */
@@ -158,7 +161,7 @@ export function stateOf(evidence: Evidence, leftMs = 0): State {
   return branch && best.needed > mostPassesWithoutBranch ? branch : best
 }
 
-/** Whether the count is complete. Passes of earlier calls alone may be those of another edit. */
+/** Whether the count is complete. It needs a pass of this call, because a fingerprint can miss an edit. */
 export function isGone(state: State): boolean {
   const hasPassed = drawnFrom(state.now, state.plan.id).some(({ result }) => result === 'passed')
   return missing(state) <= 0 && hasPassed && !state.isHidden
@@ -279,10 +282,10 @@ function searchOfCurrentCode(state: State): Search | undefined {
 
 /** A search is repeated only if another form of the bug has turned out to remain. */
 function search(state: State, code: Try['code']): Search | undefined {
-  const { count, leftMs, named, now, passes, plan, searches } = state
+  const { leftMs, named, now, passes, plan, searches } = state
   const { share, ...least } = searching[code]
   const others = kindsIn(now, ({ signature }) => signature !== named).map(({ signature }) => signature)
-  const isNarrowed = count.some(({ isRelated }) => isRelated)
+  const isNarrowed = hasOtherForm(state)
   // A count that has begun goes on if it can end in time.
   const mostMs = code === 'old' && passes > 0 ? Math.max(least.ms, leftMs) : least.ms
   const isLong = missing(state) >= least.passes && missing(state) * plan.passMs > mostMs

@@ -27,7 +27,8 @@ export function runnablePlan(plan: Plan, mode: Mode, changes: Assignments, file?
   return validPlan({ ...plan, system: currentSystem(plan, mode, changes) }, { mode, file })
 }
 
-function currentSystem(plan: Plan, mode: Mode, set: Assignments): Plan['system'] {
+/** The same for its system alone. */
+export function currentSystem(plan: Plan, mode: Mode, set: Assignments): Plan['system'] {
   const specs = withUpgradeSpecs(systemNamed(plan.system.name).options, plan.system.options)
   const options = Object.fromEntries(Object.entries(plan.system.options).filter(([name]) => name in specs))
   const {

@@ -54,6 +54,8 @@ export interface Reproducer extends Needs {
   readonly seenAt?: string | undefined
   /** The definition with which it occurred last. */
   readonly definition?: FieldHashes | undefined
+  /** The fingerprint of the code in its run. */
+  readonly codeFingerprint?: string | undefined
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
   /** The plans of other runs: the one from which it was made, and those of the other failures of its finding. */
@@ -228,7 +230,7 @@ function askedAbout({ failure, finding }: Sought, named: Wanted | undefined): Wa
 function factsOf(
   run: RunWithoutHistory,
   sought: Sought,
-): Needs & Pick<Reproducer, 'aimsAtRule' | 'planFile' | 'passMs'> {
+): Needs & Pick<Reproducer, 'aimsAtRule' | 'codeFingerprint' | 'planFile' | 'passMs'> {
   const { plan, outcome, evidence } = run
   // A node that ran wild has taken most of the run's time, and a pass has no such node.
   const speed = sought.failure.outcome === 'runaway' ? undefined : run.environment.speed
@@ -237,6 +239,7 @@ function factsOf(
     outcome && focusedOn(plan.system.name, outcome, ({ signature }) => signature === sought.failure.signature)
   return {
     planFile: join(run.dir, files.plan),
+    codeFingerprint: run.environment.codeFingerprint,
     ...(speed && { passMs: (lengthMs + usualOverheadMs) / speed }),
     aimsAtRule: aimsAtRule(run, sought),
     shownMs: planTimeUs(shownMs(run, sought) * 1000, outcome?.examinations) / 1000,

@@ -105,6 +105,8 @@ test('the table has each failure before and after the fix', async () => {
       lost write             4 of 4     5 of 5     remains: raft-kv/illegal/missing-write
 
       passes       5 in a row; 5 are needed
+      code         the same as in the failure, and so are the options
+    No edit was detected. Unless your fix is elsewhere, these passes were luck.
     The old code had this failure too: Anomaly. Every answer fits into one order of all ops that respects real time."
   `)
 })

@@ -7,6 +7,7 @@ import { count, plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { changedFields, hidingFields } from './changes.ts'
+import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
 import { compare, drawnFrom, isFailed, isRarer, rateOf, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem, remainingGrowth } from './judged.ts'
@@ -32,11 +33,11 @@ const usualRuns = 25
 const longestProofMs = 30 * 60_000
 const wayToRate = 'run this command or shrink on the code that has the bug'
 
-/** The first line of a call: the finding, and how long its proof may take. */
+/** The first lines of a call: the finding, and how long its proof may take. */
 export function openingText({ finding, title }: Reproducer, evidence: Evidence, forMs: number): string {
   const state = stateOf(evidence, forMs)
   const then = state.refutation && !state.isFromFile ? ' Nearby plans then try to refute the fix.' : ''
-  return `${finding.signature}: ${title}. ${estimateOf(state)}.${then}`
+  return `${codeWarning(state)}\n${finding.signature}: ${title}. ${estimateOf(state)}.${then}`.trimStart()
 }
 
 function estimateOf(state: State): string {
@@ -127,6 +128,7 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
   const rows: readonly Row[] = [
     ['passes', failure && reproducer.isFromFile ? '' : standingText(verification)],
     ...[...useless].map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
+    ['code', codeText(verification)],
     ['options', setFlags(changes)],
     ['reproducer', reproducerText(reproducer, verification)],
     ['branch', branchText(verification)],
@@ -210,6 +212,9 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
   if (answer === 'still failing') return failingAdvice(reproducer, verification)
   if (answer === 'undecided') return undecidedAdvice(reproducer, verification)
   return [
+    ...(isUnedited(verification)
+      ? ['No edit was detected. Unless your fix is elsewhere, these passes were luck.']
+      : []),
     ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
     ...others
       .slice(0, 1)
@@ -234,6 +239,7 @@ function failingAdvice({ plan: { system } }: Reproducer, verification: Verificat
     rate,
   )
   return [
+    returnedText(verification),
     failure?.outcome.expectedCrashes &&
       'The definition lists a crash in expectedCrashes, which excuses it but is no fix.',
     occurrences.length === 0 && 'The failure is another one, but a saved reproducer must pass in every way.',
@@ -270,7 +276,10 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     ]
   const ofWaits = stallAdvice(reproducer, verification)
   if (ofWaits) return ofWaits
-  if (verification.isInterrupted) return ['The call was interrupted. The next one continues its count.']
+  const addsUp = verification.codeFingerprint !== undefined
+  const again = addsUp ? 'Repeat the command, or give it more time with --for.' : 'Give it more time with --for.'
+  if (verification.isInterrupted)
+    return [`The call was interrupted.${addsUp ? ' The next one continues its count.' : ''}`]
   const last = now.at(-1)
   if (last === undefined) {
     const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`
@@ -285,9 +294,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     ]
   }
   if (verification.isGone)
-    return [
-      `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too. Repeat the command, or give it more time with --for.`,
-    ]
+    return [`The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too. ${again}`]
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
   const known =
     rate.tries === 0
@@ -296,11 +303,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   return [
     ...(isOutOfReach(verification) && !isFromFile
       ? []
-      : [
-          isFromFile
-            ? 'It needs more time.'
-            : 'Repeat the command, or give it more time with --for. The passes add up.',
-        ]),
+      : [isFromFile ? 'It needs more time.' : `${again}${addsUp ? ' The passes add up.' : ''}`]),
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
     ...(rate.hits < 2 ? [`The reproducer ${known}. To measure it, ${way}.`] : []),
   ]

@@ -16,6 +16,7 @@ function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
   return calls.split(' ').flatMap((call, at) =>
     [...call].map((letter) => ({
       ...({ code: 'current', reproducer: 'abc', seed: '', call: String(at), purpose: 'test' } as const),
+      codeFingerprint: 'a',
       ...(letter === 'P' && { isProof: true }),
       ...more,
       result: letter === 'F' ? 'failed' : letter === '-' ? 'neither' : 'passed',
@@ -26,7 +27,7 @@ function triesOf(calls: string, more: Partial<Try> = {}): Try[] {
 
 /** What the next call starts with. */
 function tallyOf(tries: readonly Try[], reproducer = 'abc') {
-  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, tries, call: 'next' })
+  const comparison = compare({ named, mode: 'real', runsPerFailure: 1, tries, call: 'next', codeFingerprint: 'a' })
   const { passes, rate } = standingOf(comparison, reproducer)
   return { rate, passes, attempt: comparison.attempt }
 }
@@ -173,14 +174,14 @@ test('the half line of a killed process loses no other try', () => {
   expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
 })
 
-test('the tries of 0.4.0 keep their rate, their open count and their other failures', () => {
+test('the tries of 0.4.0 keep their rate and their other failures, but their passes may be those of other code', () => {
   const [root, given] = [withRoot(), reproducerSeenIn()]
   const line = (call: string, result: string, more = {}) =>
     JSON.stringify({ reproducer: idOf(given), finding: named, call, purpose: 'test', seed: '', result, ...more })
   const crash = { others: ['raft-kv/node-crash'] }
   const lines = [line('a', 'failed', { hasOwnCause: true }), line('a', 'passed', crash), line('b', 'passed', crash)]
   appendFileSync(join(root, triesFile), lines.join('\n'))
-  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 1, attempt: 2 })
+  expect(tallyIn(root, given)).toEqual({ rate: { hits: 1, tries: 2 }, passes: 0, attempt: 2 })
 })
 
 test('the failure ends the count even if it occurs in a try of another finding', () => {

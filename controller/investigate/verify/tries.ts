@@ -42,6 +42,8 @@ export interface Judgement {
 export interface Try extends Judgement {
   /** `old`: the kept code, or the options from before a fix by option. `current`: the code at the time of the call. */
   readonly code: 'old' | 'current'
+  /** The fingerprint of that code. Absent if it is unknown, and in the tries of releases up to 0.5.0. */
+  readonly codeFingerprint?: string | undefined
   /** The result of `idOf`, which is equal for all seeds of a plan. */
   readonly reproducer: string
   readonly seed: string

@@ -61,6 +61,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   const { forMs, onBegin, onExperiment, trials } = options
   const endMs = nowOf(trials) + forMs
   const experiments = new Experiments(reproducer, options)
+  experiments.readCode()
   let hasTime = true
   const leftMs = (): number => (hasTime && !trials.signal.aborted ? endMs - nowOf(trials) : 0)
   const decide = (): Experiment | Answer => next(experiments.evidence, leftMs())
@@ -73,6 +74,12 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
     announced.add(nameOf(step))
     hasTime = await experiments.run(step, { forMs: leftMs(), isOver })
   }
+}
+
+/** What a finding keeps of the answer `fixed`. Code that has passed only with other options is not proved. */
+export function provedIn(verification: Pick<Verification, 'changes' | 'codeFingerprint'>): { provedCode?: string } {
+  const { changes, codeFingerprint } = verification
+  return codeFingerprint === undefined || Object.keys(changes).length > 0 ? {} : { provedCode: codeFingerprint }
 }
 
 function nameOf(step: Experiment | Answer): string {

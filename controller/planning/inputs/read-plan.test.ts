@@ -52,11 +52,11 @@ test('given options change the expected isolation level, unless the plan has ask
   const stored = planOf({ seed: '7', system: 'postgresql', workload: 'transactions' })
   const levelAfter = (options: object) => {
     const workload = { ...stored.workload, options: { ...stored.workload.options, ...options } }
-    const use = { mode: 'real', set: { isolation: 'read-committed' } } as const
+    const use = { mode: 'real', set: { isolation: 'read committed' } } as const
     return checkedPlan({ ...stored, faults: [], scenarios: undefined, workload }, use).workload.options.isolation
   }
   expect(stored.workload.options.isolation).toMatch(/serializable/)
-  expect(levelAfter({})).toMatch(/read-committed|monotonic-atomic-view/)
+  expect(levelAfter({})).toBe('read-committed')
   expect(levelAfter({ isolation: 'snapshot-isolation' })).toBe('snapshot-isolation')
 })
 
