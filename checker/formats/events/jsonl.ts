@@ -100,8 +100,15 @@ export function readJsonl(text: Text, { otherModels = [] }: ReadOptions = {}): H
     throw new FormatError(`no model is called ${JSON.stringify(model)}; ${advice}`, 1, 1)
   }
   const unchecked = new Unchecked()
+  /** The last known name at each place. Comparing names is faster than looking them up. */
+  const usual: string[] = []
   for (const event of events) {
-    if (event.type === 'ok') for (const name in event) if (!eventFields.has(name)) unchecked.add(name, event.f)
+    if (event.type !== 'ok') continue
+    let place = 0
+    for (const name in event) {
+      if (name === usual[place] || eventFields.has(name)) usual[place++] = name
+      else unchecked.add(name, event.f)
+    }
   }
   return { events, model, initial: header.initial ?? null, notes: [...notes, ...unchecked.notes()], header }
 }

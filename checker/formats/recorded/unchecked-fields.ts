@@ -30,9 +30,8 @@ export function addUnchecked(
   // A response such as false does not prove that a write had no effect.
   if (event.type === 'info' && value === false) unchecked.add(undefined, f)
   if (event.type !== 'ok') return
-  for (const role of factRoles) {
-    if (answer[role] !== undefined && !isKept(role, answer[role], event)) unchecked.addRole(role, f)
-  }
+  let role: keyof typeof answer
+  for (role in answer) if (!isKept(role, answer[role], event)) unchecked.addRole(role, f)
   if (!isTakenApart) return
   if (!isFields(value)) {
     if (f === 'cas' && typeof value !== 'boolean' && !saysNothing(value, argument)) unchecked.add(undefined, f)
@@ -56,8 +55,6 @@ export function addAllAnswers(ops: readonly Op[], unchecked: Unchecked): void {
     }
   }
 }
-
-const factRoles = ['version', 'revision', 'exists', 'done', 'error'] as const
 
 /** Whether the event has this fact, or the fact follows from it. */
 function isKept(role: string, fact: Json | undefined, { f, output }: HistoryEvent): boolean {
