@@ -60,17 +60,18 @@ export function decideConditional(
     let found = inSegments(initial, operations, { ...segments, maxBack: 8 })
     if (found.stuck === undefined) return { verdict: 'valid', order: found.order, explored: searches.explored }
     const first = found.stuck
-    for (let restarts = 0; !found.isRefuted && restarts < maxRestarts && !limits.isOver(); restarts++) {
-      const time = operations[found.stuck ?? -1]?.return ?? Number.POSITIVE_INFINITY
-      const write = operations.find((each) => each.call > time && isWrite(each))
-      if (write === undefined) break
-      found = inSegments(initial, windowOf(operations, write), { ...segments, maxBack: 0 })
-    }
-    if (found.isRefuted) return illegal(found.stuck ?? first)
+    if (found.isRefuted) return illegal(first)
     const maxConfigurations = limits.isOver() ? 0 : Math.ceil(searches.left / 2)
     const { partitions, explored } = check(plainModel(model), withoutConditions(operations), { maxConfigurations })
     searches.explored += explored
     if (partitions[0]?.verdict === 'illegal') return illegal(partitions[0].stuck?.id ?? first)
+    for (let restarts = 0; !found.isRefuted && restarts < maxRestarts; restarts++) {
+      const time = operations[found.stuck ?? -1]?.return ?? Number.POSITIVE_INFINITY
+      const write = operations.find((each) => each.call > time && isWrite(each))
+      if (write === undefined || searches.left === 0 || limits.isOver()) break
+      found = inSegments(initial, windowOf(operations, write), { ...segments, maxBack: 0 })
+    }
+    if (found.isRefuted) return illegal(found.stuck ?? first)
   }
   const { stuck, ...found } = searches.run(initial, operations, 3 / 4)
   if (stuck === undefined) return { ...found, explored: searches.explored }
