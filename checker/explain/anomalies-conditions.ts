@@ -220,12 +220,13 @@ function anomalyOfValues(
   const recorded = (some: readonly Op[]) => some.map((each) => ({ ...each, completedAt: undefined }))
   const history = recorded(withoutConditions(operations))
   const plain = plainModel(model)
+  const { value: initial } = model.init()
   const ids = new Set(core.map(({ id }) => id))
   const found = history.length <= longHistory ? coreOfValues(plain, history) : undefined
   const refused = recorded(operations.filter(({ output }) => output?.applied === false))
   const among = found?.core ?? (history.length <= longHistory ? [] : history.filter(({ id }) => ids.has(id)))
   if (among.length === 0) return undefined
-  const explained = explain(among, { history, failed: refused, initial: model.init().value })
+  const explained = explain(among, { history, failed: refused, initial, isInitialAssumed: initial === null })
   if (explained.kind === 'no order' && found === undefined) return undefined
   const proof = found?.start === 'given' &&
     isIllegalByBruteForce(plain, found.core) && { proof: { model: plain, operations: found.core } }

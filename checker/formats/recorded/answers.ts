@@ -79,7 +79,7 @@ export function endingOf(
   }
   const [is, was] = [value, argument ?? null].map((each) => JSON.stringify(each))
   return fail(
-    `the response of this ${f} has the value ${is}, but the invocation ${was}; pass --fields error=NAME if it is an error`,
+    `the response of this ${f} has the value ${is}, but the invocation ${was}; pass --fields error=NAME if it is an error, or version=NAME if it is the new version`,
   )
 }
 

@@ -35,14 +35,21 @@ export class Responses {
   /** For each group, the flag that is true wherever it appears. */
   readonly #neverFalse = new Map<string, string>()
 
+  /** The functions that return the previous value, as `putIfAbsent` and `remove` do in Java. */
+  readonly #returnPrevious = new Set<string>()
+
   constructor(exchanges: readonly Exchange[], context: Context) {
     this.#context = context
+    const written = new Set(exchanges.map(({ f, invocation }) => (f === 'write' ? invocation.value : null)))
     for (const each of exchanges) {
       const group = groupOf(each)
       const { completion, invocation, tag, f } = each
       const flags = flagsOf(each)
       for (const [name, flag] of flags) this.#seen.add(`${group} ${name} ${flag}`)
       if (flags.length > 0) this.#seen.add(`${group} has flags`)
+      const value = completion?.type === 'ok' ? completion.value : null
+      const isPrevious = f !== 'read' && value !== null && value !== invocation.value && written.has(value)
+      if (isPrevious && flagIn(value) === undefined && statusIn(value) === undefined) this.#returnPrevious.add(group)
       const said = statusOf(each)
       if (said === 'ok' || said === 'missing') this.#seen.add(`${group} ${status} ${said === 'ok'}`)
       if (said === 'ok' && each.response.status !== undefined) this.#seen.add(`${f} has statuses`)
@@ -77,6 +84,14 @@ export class Responses {
       return ended('info')
     }
     if (f === 'read') return this.#ofRead(exchange, op, said)
+    const group = groupOf(exchange)
+    if (
+      (said ?? 'ok') === 'ok' &&
+      (group === 'delete' || group === 'write-absent') &&
+      this.#returnPrevious.has(group)
+    ) {
+      return this.#withPrevious(exchange, op)
+    }
     if (said === undefined || said === 'ok')
       return f === 'delete' ? this.#ofDelete(exchange, op) : this.#ofWrite(exchange, op)
     if (said === 'missing' && f === 'delete') return this.#notFound(exchange, op)
@@ -202,6 +217,15 @@ export class Responses {
     if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
     const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure)
     return mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
+  }
+
+  /** Only whether there was a previous value is checked. */
+  #withPrevious(exchange: Exchange, op: Op): Op {
+    const { f, invocation, tag } = exchange
+    this.#context.unchecked.add(undefined, f)
+    if (op.value === null) return this.#ok(exchange, op, [], tag === undefined || f === 'delete' ? undefined : { tag })
+    if (f === 'delete') return this.#ok(exchange, op, [], { existed: true })
+    return op.value === invocation.value ? endedAs('info', exchange, op) : this.#refused(exchange, op, 'refused')
   }
 
   #notFound(exchange: Exchange, op: Op, used: readonly (string | undefined)[] = []): Op {

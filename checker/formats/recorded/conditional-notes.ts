@@ -11,6 +11,8 @@ const sentences = {
     `the refusal of ${count} was not checked, as no condition explains it; pass --fields replaces=NAME if a field holds the expected tag`,
   noCondition: (count: string) =>
     `the condition of ${count} was not checked, as it is empty or of an unknown kind; write 0 for create-if-absent`,
+  zero: (count: string) =>
+    `the expected version 0 of ${count} was read as an unused field, as conditional writes have their own function`,
   tombstone: (count: string) =>
     `the condition of ${count} was not checked, as it may name the version of a deleted key`,
   weak: (count: string) => `the refusal of ${count} was not checked, as a weak ETag need not match`,

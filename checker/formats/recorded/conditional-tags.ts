@@ -138,6 +138,7 @@ export class Tags {
     if (isCreate)
       return { condition: { ifExists: false }, ...(isZero && this.#expectsTombstones && { doubt: 'tombstone' }) }
     if (flags.some(([, kind, flag]) => kind === 'ifExists' && flag)) return { condition: { ifExists: true } }
+    if (isZero && f === 'write') remarks.add('zero')
     const hasOther = request.ifnonematch !== undefined && flagIn(request.ifnonematch) === undefined
     if (hasOther || variant === 'match' || (f === 'cas' && !Array.isArray(invocation.value))) remarks.add('noCondition')
     return {}

@@ -36,6 +36,11 @@ const rows: readonly Row[] = [
   ['deletes that always say true', /^valid; whether 2 operations found a value was not checked/, lines(put('a'), del({ result: true }), del({ result: true }))],
   ['deletes that always say deleted', /^valid; whether .* "deleted"/, lines(put('a'), del({ deleted: true }), del({ deleted: true }))],
   ['results of both kinds', /^double delete; the result of a delete was read/, lines(del({ result: 0 }), put('a'), del({ result: 1 }), del({ result: 1 }))],
+  ...[{ status: 'not_found' }, { error: 'not found' }, { result: 'not_found' }].map(
+    (more): Row => [`a delete with ${JSON.stringify(more)}`, 'stale read', lines(put('a'), del(more))],
+  ),
+  ['two deletes returned the value', /^double delete; not checked: the response of delete/, lines(put('a'), del({ result: 'a' }), del({ result: 'a' }))],
+  ['a create that returns the previous value', /^valid; not checked/, lines({ op: 'putIfAbsent', value: 'a', result: null }, { op: 'putIfAbsent', value: 'b', result: 'a' }, get('a'))],
   ['an unused field of Go', /^valid; not checked: "found"/, lines(put('a', { found: false }), del({ found: false }))],
   ['the 204 of S3', /^valid; whether .* the status/, lines(put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
   ['204 where others say 404', /^double delete; the status of a delete/, lines(del({ status: 404 }), put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],

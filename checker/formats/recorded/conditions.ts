@@ -11,7 +11,7 @@ import { functionIn, isCondition, isCount, kindOf } from './condition-names.ts'
 import { type Exchange, Responses } from './conditional-answers.ts'
 import { Remarks } from './conditional-notes.ts'
 import { type Recorded, Tags } from './conditional-tags.ts'
-import { codeIn, statusIn } from './statuses.ts'
+import { codeIn, errorIn, statusIn } from './statuses.ts'
 
 export interface ConditionContext {
   readonly taken: ConditionFields
@@ -40,10 +40,11 @@ export function withConditions(ops: readonly Op[], context: ConditionContext): r
 function hasHints(ops: readonly Op[], functionOf: typeof functionIn): boolean {
   const swaps = new Set<Json | undefined>()
   let hasHint = false
-  for (const { type, f, value, answer } of ops) {
+  for (const { type, f, value, answer, error } of ops) {
     const [known] = functionOf(f) ?? []
     if (known === undefined) return false
     hasHint ||= known !== f || (f === 'delete' && type === 'ok' && (value !== null || answer.exists !== undefined))
+    hasHint ||= f === 'delete' && errorIn(error ?? answer.outcome) === 'missing'
     if (f === 'cas' && type === 'ok') swaps.add(answer.done)
     if (!isFields(value)) continue
     for (const name in value) {
