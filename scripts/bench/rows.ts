@@ -5,8 +5,8 @@ import { writeMixedReport, writePlainReport } from './etcd-reports.ts'
 import { generate, type Shape, writeEvents, writeOperations } from './histories.ts'
 import { writeKafkaLog, writeLog } from './log-histories.ts'
 import { randomHistory } from './random-history.ts'
-import { writeRecords } from './user-records.ts'
 import { appendTransactions, registerTransactions } from './transactions.ts'
+import { writeRecords } from './user-records.ts'
 
 export interface Row {
   readonly name: string
