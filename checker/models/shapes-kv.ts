@@ -1,6 +1,5 @@
 /** The signatures of the key-value models. */
 import type { KvInput, KvOutput } from '../register/kv-operations.ts'
-import type { ConditionalInput, ConditionalOutput } from './conditional-step.ts'
 import {
   fieldOf,
   flag,
@@ -95,6 +94,10 @@ export function wholeKvSignatures(each: Signatures): Signatures {
   }
   return { by: 'f', functions: { ...each.functions, txn } }
 }
+
+/** The conditional model builds on `kv.ts`, which imports this file. So its types cannot be imported here. */
+type ConditionalInput = KvInput & { readonly ifMatch?: unknown; readonly ifExists?: unknown }
+type ConditionalOutput = KvOutput & { readonly tag?: unknown; readonly existed?: unknown; readonly applied?: unknown }
 
 const tag = optional(shape('a string or a whole number', (value) => text.accepts(value) || whole.accepts(value)))
 
