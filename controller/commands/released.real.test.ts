@@ -305,9 +305,9 @@ describe('the project that cef6248 has left', { tags: ['slow'] }, () => {
     expect(await command('replay', dir)).toMatchObject({ code: 1, out: expect.stringMatching(/^identical: /m) })
   })
 
-  test('has an open count of passes, which verify continues', async () => {
+  test('has an open count of passes, which verify reads but cannot attribute to the current code', async () => {
     const { code, out } = await command('verify', crash, '--set', 'flaw=none', '--for', '0s')
-    expect([code, out]).toEqual([2, expect.stringContaining('2 in a row, 2 of them in earlier calls; 4 are needed')])
+    expect([code, out]).toEqual([2, expect.stringMatching(/0 in a row; 4 are needed\n +code +perhaps edited after 2 /)])
   })
 
   test('has a saved reproducer, which save writes again and verify accepts', async () => {
