@@ -1,8 +1,9 @@
 /** The model of a key-value store with conditional writes. `conditional-step.ts` has its rules. */
-import { explainConditional } from '../explain/anomalies-conditions.ts'
+
 import { type Fields, isFields, type Json } from '../json.ts'
 import { isItem, keyOf, type ObjectModel, type RecordedOp, throwUnexpected } from '../object-model.ts'
 import type { KvValue } from '../register/kv-operations.ts'
+import { explainConditional } from './conditional-anomalies.ts'
 import { decideConditional } from './conditional-search.ts'
 import {
   type ConditionalInput,

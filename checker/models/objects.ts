@@ -15,7 +15,8 @@ import { itemSet } from './item-set.ts'
 import { list } from './list.ts'
 import { fencedLock, mutex } from './locks.ts'
 import { declareSignatures, type Signatures } from './shape.ts'
-import { conditionalKvSignatures, versionedKvSignatures } from './shapes-kv.ts'
+import { conditionalKvSignatures } from './shapes-conditional.ts'
+import { versionedKvSignatures } from './shapes-kv.ts'
 import {
   bankSignatures,
   counterSignatures,

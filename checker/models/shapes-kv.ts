@@ -34,7 +34,7 @@ const valueRead = record({ value: optional(itemOrNull), ...counts })
 const withoutFound = record({ swapped: optional(flag), ...counts })
 const refused = record({ swapped: flag, found: optional(itemOrNull), ...counts })
 
-const all: Readonly<Record<KvInput['f'], Signature<KvInput, KvOutput>>> = {
+export const kvFunctions: Readonly<Record<KvInput['f'], Signature<KvInput, KvOutput>>> = {
   read: {
     input: inputWith(),
     output: () => valueRead,
@@ -64,7 +64,7 @@ const all: Readonly<Record<KvInput['f'], Signature<KvInput, KvOutput>>> = {
 }
 
 export function kvSignatures(functions: readonly KvInput['f'][]): Signatures {
-  return { by: 'f', functions: Object.fromEntries(functions.map((f) => [f, all[f]])) }
+  return { by: 'f', functions: Object.fromEntries(functions.map((f) => [f, kvFunctions[f]])) }
 }
 
 /** Adds `txn`, whose value is a list of inputs, and whose `results` are their outputs. */
@@ -88,50 +88,13 @@ export function wholeKvSignatures(each: Signatures): Signatures {
       return { ...(isRecord(result) && result), results }
     },
     normalOutput(output) {
-      const results = output.results.map((result) => (isRecord(result) ? all.read.normalOutput?.(result) : result))
+      const results = output.results.map((result) =>
+        isRecord(result) ? kvFunctions.read.normalOutput?.(result) : result,
+      )
       return results.every((result, index) => result === output.results[index]) ? output : { ...output, results }
     },
   }
   return { by: 'f', functions: { ...each.functions, txn } }
-}
-
-/** The conditional model builds on `kv.ts`, which imports this file. So its types cannot be imported here. */
-type ConditionalInput = KvInput & { readonly ifMatch?: unknown; readonly ifExists?: unknown }
-type ConditionalOutput = KvOutput & { readonly tag?: unknown; readonly existed?: unknown; readonly applied?: unknown }
-
-const tag = optional(shape('a string or a whole number', (value) => text.accepts(value) || whole.accepts(value)))
-
-/** Adds conditions and tags to a function of the key-value model. */
-function conditional(f: KvInput['f']): Signature<ConditionalInput, ConditionalOutput> {
-  const plain = all[f]
-  const hasCondition = (input: ConditionalInput) => (input.ifMatch ?? input.ifExists) !== undefined
-  return {
-    ...plain,
-    input: record({ ...plain.input.fields, ifMatch: tag, ifExists: optional(flag) }),
-    output(input, output) {
-      const facts = { applied: optional(flag), existed: optional(flag) }
-      if (fieldOf(output, 'applied') === false) return record(facts)
-      return record({ ...plain.output(input, output).fields, ...facts, ...(f !== 'delete' && { tag }) })
-    },
-    isBlind(output, input) {
-      if (output === undefined) return f === 'read' || f === 'cas' || hasCondition(input)
-      return (output.tag ?? output.existed ?? output.applied) === undefined && plain.isBlind?.(output, input) === true
-    },
-    outputOf(result, input) {
-      // Redis resolves a refused write to `null`, and other stores an applied one. So `null` stays, and is refused.
-      if (result === null && hasCondition(input) && f !== 'read') return result
-      if (typeof result !== 'boolean' || f === 'read' || f === 'cas') return plain.outputOf(result, input)
-      // `Map.delete` says whether it found the key.
-      return hasCondition(input) ? { applied: result } : f === 'delete' ? { existed: result } : result ? {} : result
-    },
-  }
-}
-
-export const conditionalKvSignatures: Signatures = {
-  by: 'f',
-  functions: Object.fromEntries(
-    (['read', 'write', 'delete', 'cas', 'append'] as const).map((f) => [f, conditional(f)]),
-  ),
 }
 
 const versionRead = record({ f: oneOf('get'), value: text, version: whole })

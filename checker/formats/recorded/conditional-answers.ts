@@ -4,11 +4,12 @@
  */
 import type { Json } from '../../json.ts'
 import type { Tag } from '../../models/conditional-step.ts'
+import type { Unchecked } from '../events/unchecked.ts'
 import { isError, type Op } from './answers.ts'
+import type { ConditionFields } from './condition-fields.ts'
 import { isCount, kindOf } from './condition-names.ts'
 import type { Remarks } from './conditional-notes.ts'
 import { type Condition, flagIn, type Recorded } from './conditional-tags.ts'
-import type { ConditionContext } from './conditions.ts'
 import { codeIn, errorIn, type Status, statusIn } from './statuses.ts'
 
 export interface Exchange extends Recorded, Condition {
@@ -17,6 +18,14 @@ export interface Exchange extends Recorded, Condition {
   readonly tagField: string | undefined
   /** The tag that a read named in `If-None-Match`. */
   readonly cached: Tag | undefined
+}
+
+export interface ConditionContext {
+  readonly taken: ConditionFields
+  readonly isLog: boolean
+  readonly notes: string[]
+  readonly unchecked: Unchecked
+  readonly fail: (message: string, at: number) => never
 }
 
 interface Context extends ConditionContext {

@@ -176,7 +176,7 @@ describe.each(tagKinds)('a simulated store with tags of the kind %s', (tags) => 
     return simulatedStore(() => chance(1000) / 1000, { size: 150, clients: 3, tags, timeouts: 0.03, ...more })
   }
 
-  test.each(Object.entries(notations))('keeps its verdict as %s records', (_, write) => {
+  test.each(Object.entries(notations))('keeps its verdict as %s records', { tags: ['slow'] }, (_, write) => {
     expect(checkHistory(readHistory(write(simulated()))).verdict).toBe('valid')
     expect(
       checkHistory(readHistory(write(simulated({ bug: 'refuses wrongly', size: 400, timeouts: 0 }))), { isBrief: true })
@@ -184,7 +184,7 @@ describe.each(tagKinds)('a simulated store with tags of the kind %s', (tags) => 
     ).toBe('illegal')
   })
 
-  test.each(Object.entries(writers))('loses nothing in the format %s', (_, write) => {
+  test.each(Object.entries(writers))('loses nothing in the format %s', { tags: ['slow'] }, (_, write) => {
     const history = readHistory(notations.flat?.(simulated()) ?? '')
     expect(seenByModel(readHistory(write(history)))).toEqual(seenByModel(history))
   })

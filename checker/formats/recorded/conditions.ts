@@ -4,22 +4,12 @@
  */
 import { type Fields, isFields, type Json } from '../../json.ts'
 import { plainName, remembered } from '../events/functions.ts'
-import type { Unchecked } from '../events/unchecked.ts'
 import type { Op } from './answers.ts'
-import type { ConditionFields } from './condition-fields.ts'
 import { functionIn, isCondition, isCount, kindOf } from './condition-names.ts'
-import { type Exchange, Responses } from './conditional-answers.ts'
+import { type ConditionContext, type Exchange, Responses } from './conditional-answers.ts'
 import { Remarks } from './conditional-notes.ts'
 import { type Recorded, Tags } from './conditional-tags.ts'
 import { codeIn, errorIn, statusIn } from './statuses.ts'
-
-export interface ConditionContext {
-  readonly taken: ConditionFields
-  readonly isLog: boolean
-  readonly notes: string[]
-  readonly unchecked: Unchecked
-  readonly fail: (message: string, at: number) => never
-}
 
 /** Returns one op for each op. Conditions, and the other facts that the key-value models lack, are in `Op.facts`. */
 export function withConditions(ops: readonly Op[], context: ConditionContext): readonly Op[] {

@@ -4,7 +4,12 @@
  * earlier one left the key in a state that contradicts the claim, and no change that fulfils it can lie between them.
  */
 import { check } from '../check/check.ts'
-import { plainModel, tagsIn, windowsBefore, withoutConditions } from '../models/conditional-parts.ts'
+import { explain } from '../explain/explain.ts'
+import { longHistory, smallestCore } from '../explain/minimize.ts'
+import { defaultBudget, isIllegalByBruteForce } from '../explain/trial.ts'
+import type { CoreExplanation, PartitionContext, Proof } from '../object-model.ts'
+import { isPending } from '../operation.ts'
+import { plainModel, tagsIn, windowsBefore, withoutConditions } from './conditional-parts.ts'
 import {
   type ConditionalInput,
   type ConditionalModel,
@@ -17,12 +22,7 @@ import {
   type TagValues,
   tagText,
   valueAfter,
-} from '../models/conditional-step.ts'
-import type { CoreExplanation, PartitionContext, Proof } from '../object-model.ts'
-import { isPending } from '../operation.ts'
-import { explain } from './explain.ts'
-import { longHistory, smallestCore } from './minimize.ts'
-import { defaultBudget, isIllegalByBruteForce } from './trial.ts'
+} from './conditional-step.ts'
 
 /** What a response says about the key right before its operation. */
 interface Claim {
