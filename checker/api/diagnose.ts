@@ -52,6 +52,11 @@ export interface DiagnoseOptions extends Pick<CheckOptions, 'timeLimitMs' | 'now
 /** What all diagnoses of one history share. */
 export interface Explaining {
   readonly deadline: Deadline
+  /**
+   * A key with more operations gets only its first anomaly. Further anomalies and the weaker kinds of consistency take
+   * several times as long as reading and checking it. Default: no limit.
+   */
+  readonly longestExaminedKey?: number | undefined
   readonly nameOf?: NameOf | undefined
 }
 
@@ -67,11 +72,8 @@ const windowSize = 200
 const prefixLimits = { maxConfigurations: 1_000_000 }
 /** A search for a core takes hundreds of checks, so it gets at most this many operations. */
 const maxSearched = 5000
-/**
- * A longer partition only gets its first anomaly. Further anomalies and the weaker kinds of consistency would take several
- * times as long as reading and checking it.
- */
-export const longPartition = 20_000
+/** With more operations, the search for weaker kinds of consistency would take minutes. */
+const maxOperationsForWeaker = 200_000
 
 export function diagnose<S, I, O, Op extends Operation<I, O>>(
   input: CheckInput<S, I, O, Op>,
@@ -84,7 +86,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
 export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
   input: CheckInput<S, I, O, Op>,
   illegal: PartitionResult<Op>,
-  { deadline, nameOf = ({ id }) => `event ${id}` }: Explaining,
+  { deadline, longestExaminedKey = Number.POSITIVE_INFINITY, nameOf = ({ id }) => `event ${id}` }: Explaining,
 ): Diagnosis<Op> {
   const timeText = timeFormatOf(input.operations)
   const at = (time: number) => `at ${timeText(time)}`
@@ -100,7 +102,8 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
   const explained = named?.explained ?? (shownBy && input.explain?.(shownBy, illegal, at))
   const deadEnd = explained ? undefined : watched((model) => deadEndOf(model, illegal, scope, deadline))
   const smallest = core ?? unconfirmed(explained?.operations ?? listOf(deadEnd?.stuck ?? scope.stuck))
-  const hasWeaker = illegal.operations.length <= longPartition && !deadline.isOver()
+  const hasWeaker =
+    illegal.operations.length <= Math.min(longestExaminedKey, maxOperationsForWeaker) && !deadline.isOver()
   const { operations, proof, key, example, extent, others } = explained ?? {}
   const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {

@@ -4,8 +4,10 @@ import { checkHistory } from '../cli/check-history.ts'
 import { opsPerBatch } from '../formats/events/batches.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { matched } from '../formats/events/pairs.ts'
+import { readHistory } from '../formats/index.ts'
 import type { Json } from '../json.ts'
 import { traitsOf } from '../models/index.ts'
+import type { Examination } from './examine.ts'
 import { examine } from './examine.ts'
 import { lostAppends } from './final-reads.ts'
 
@@ -117,4 +119,19 @@ test.each([
   ['log', { hasIndependentKeys: false, needsFinalReads: true, monitor: 'log' }],
 ])('the traits of %s', (name, traits) => {
   expect(traitsOf(name)).toMatchObject(traits)
+})
+
+test('only a limit on long keys leaves out their further anomalies and the weaker kinds of consistency', () => {
+  const history = readHistory(
+    ['write 1', 'write 2', 'read 1', 'write 3', 'read 9']
+      .map((each) => `[0 :invoke :${each.replace(/read \d/, 'read nil')}] [0 :ok :${each}]`)
+      .join('\n'),
+  )
+  const summaryOf = ({ anomalies, unexamined }: Examination) => [
+    anomalies.length,
+    anomalies[0]?.weaker !== undefined,
+    unexamined.partlyExaminedKeys,
+  ]
+  expect(summaryOf(examine(history))).toEqual([2, true, 0])
+  expect(summaryOf(examine(history, { longestExaminedKey: 4 }))).toEqual([1, false, 1])
 })

@@ -15,10 +15,11 @@ import type { PartitionResult, Verdict } from '../result.ts'
 import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
 import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput } from './check-input.ts'
+import type { Explaining } from './diagnose.ts'
 import { rankedAnomalies } from './ranking.ts'
 import { type Survey, survey, type Unexamined } from './survey.ts'
 
-export interface ExamineOptions {
+export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   /** The user's own model. It replaces the named one. */
   readonly customModel?: CustomModel | undefined
   /** The initial value of every key. Default: that of the history for a key-value store, else the model's own. */
@@ -88,7 +89,8 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
   if (illegal === undefined || options.isBrief) return brief
   options.onIllegal?.(brief)
   const startMs = performance.now()
-  const explaining = { limits, deadline: deadlineOf(limits), nameOf: options.nameOf, validKeys }
+  const { longestExaminedKey, nameOf } = options
+  const explaining = { limits, deadline: deadlineOf(limits), longestExaminedKey, nameOf, validKeys }
   const { anomalyAt, model, name } = illegal.input
   const ranked = isModelName(name)
     ? rankedAnomalies(illegal, { ...explaining, recorded: options.recorded ?? matched(history.events), inputOf })

@@ -15,7 +15,7 @@ import type { CoreExplanation } from '../object-model.ts'
 import { byCall } from '../operation.ts'
 import type { PartitionResult } from '../result.ts'
 import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal, timeOf } from './anomaly.ts'
-import { type Explaining, longPartition } from './diagnose.ts'
+import type { Explaining } from './diagnose.ts'
 
 export interface Survey {
   /** The given anomalies with all their occurrences, then the first occurrence of each further kind. */
@@ -65,7 +65,7 @@ interface Occurrence {
 export function survey(
   ranked: readonly Anomaly[],
   batches: readonly (() => AnyInput)[],
-  { limits = {}, budget = defaultBudget, validKeys, deadline = noDeadline, nameOf }: SurveyOptions = {},
+  { limits = {}, budget = defaultBudget, validKeys, deadline = noDeadline, ...explaining }: SurveyOptions = {},
 ): Survey {
   const illegal: KeySurvey[] = []
   let steps = 0
@@ -77,11 +77,11 @@ export function survey(
     for (const [name, operations] of groupBy(input.operations, (each) => input.model.key?.(each.input))) {
       if (validKeys?.has(name)) continue
       const isKnown = ranked.some(({ partition }) => partition.key === name)
-      if (isKnown && (operations.length > longPartition || deadline.isOver())) {
+      if (isKnown && (isLong(operations, explaining) || deadline.isOver())) {
         skipped++
         continue
       }
-      const key = new KeySurvey(input, operations, limits, { deadline, nameOf })
+      const key = new KeySurvey(input, operations, limits, { ...explaining, deadline })
       if (steps < budget.first) key.findNext()
       steps += key.steps
       if (key.found.length > 0) illegal.push(key)
@@ -104,6 +104,10 @@ export function unexaminedNote({ keys, partlyExaminedKeys }: Unexamined): string
   ]
   if (parts.length === 0) return undefined
   return `the search for further anomalies ${parts.join(' and ')}, so there may be more, also earlier ones and other kinds`
+}
+
+function isLong({ length }: readonly AnyOperation[], { longestExaminedKey = length }: Partial<Explaining>): boolean {
+  return length > longestExaminedKey
 }
 
 function byKind(ranked: readonly Anomaly[], found: readonly Occurrence[]): readonly Anomaly[] {
@@ -156,7 +160,7 @@ class KeySurvey {
    */
   findFurther(budget: number): number {
     const start = this.steps
-    if (this.#input.anomalyAt === undefined || this.#recorded.length > longPartition) return 0
+    if (this.#input.anomalyAt === undefined || isLong(this.#recorded, this.#explaining)) return 0
     while (this.verdict === 'illegal' && this.steps - start < budget / 2) this.findNext()
     this.isComplete = this.verdict === 'valid'
     if (this.isComplete || budget <= 0) return this.steps - start
@@ -177,7 +181,7 @@ class KeySurvey {
     this.steps += this.#left.length + explored
     this.verdict = verdict
     if (verdict !== 'illegal' || partition === undefined) return
-    if (this.#input.anomalyAt === undefined || this.#recorded.length > longPartition) {
+    if (this.#input.anomalyAt === undefined || isLong(this.#recorded, this.#explaining)) {
       const [anomaly] = anomaliesOf({ input: this.#input, partition }, this.#explaining)
       this.found.push({ key: anomaly.key, kind: anomaly.kind, time: anomaly.time, diagnose: () => anomaly })
       this.steps += stepsPerDiagnosis

@@ -19,7 +19,7 @@ import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult, Verdict } from '../result.ts'
 import { visualize } from '../visualize/index.ts'
 
-export interface CheckHistoryOptions {
+export interface CheckHistoryOptions extends Pick<ExamineOptions, 'longestExaminedKey'> {
   /** The name of a model in `models` or `objects`. Default: the model of the history. */
   readonly model?: string | undefined
   /** The user's own model. It replaces the named one. */

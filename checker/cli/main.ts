@@ -114,6 +114,9 @@ async function printedReportOn(file: string, args: Arguments, harness: Harness, 
   return report
 }
 
+/** With this limit, an explanation takes at most about as long as reading and checking the file. */
+const longestExaminedKey = 20_000
+
 async function reportOn(
   file: string,
   args: Arguments,
@@ -129,7 +132,11 @@ async function reportOn(
       keepsAllFields: args.checking.customModel !== undefined,
       otherModels: harness.models,
     })
-    const options = { ...args.checking, onIllegal: (checked: Headline) => onIllegal?.({ ...checked, format }) }
+    const options = {
+      ...args.checking,
+      longestExaminedKey,
+      onIllegal: (checked: Headline) => onIllegal?.({ ...checked, format }),
+    }
     const { page, ...facts } = withSuccessRequired(harness.check(file, history, options), history, args.checking)
     const shown = args.page === undefined ? {} : written(args.page, () => page(file))
     return { file, checked: { ...facts, format }, ...shown }

@@ -326,7 +326,7 @@ test('failed operations are left out, those with info are pending, and the defau
   ]
   const input = { f: 'acquire', owner: 2 }
   expect(decodedOperations(events, mutex.codec)).toEqual([
-    { id: 2, process: 4, input, output: undefined, call: 2, return: Number.POSITIVE_INFINITY },
+    { id: 2, process: 4, client: 2, input, output: undefined, call: 2, return: Number.POSITIVE_INFINITY },
   ])
 })
 

@@ -110,15 +110,20 @@ function chainsOf({ roots, tokens, reads }: Texts): Chains | 'illegal' | undefin
   }
   const places = new Map<KvValue, number>()
   const before = new Map<number, number>()
-  const parsed = Array.from(starts, ([text, root]) => ({ text, root, place: roots.get(root) ?? 0 }))
+  const startLengths = [...new Set(Array.from(starts.keys(), ({ length }) => length))]
+  /** For the text of each root, the texts that begin with it and are parsed already. */
+  const parsed = new Map(
+    Array.from(starts, ([text, root]) => [text, { root, texts: [{ text, place: roots.get(root) ?? 0 }] }]),
+  )
   // A text is parsed from the end of a shorter one with the same root, if it begins with that.
   for (const value of [...reads].sort((a, b) => textOf(a).length - textOf(b).length)) {
     const text = textOf(value)
-    const chains = [...starts].flatMap(([start, root]) => {
-      if (!text.startsWith(start)) return []
-      const from = parsed.findLast((each) => each.root === root && text.startsWith(each.text))
+    const chains = startLengths.flatMap((length) => {
+      const start = length <= text.length ? parsed.get(text.slice(0, length)) : undefined
+      if (start === undefined) return []
+      const from = start.texts.findLast((each) => text.startsWith(each.text))
       const rest = from && appendsIn(text, from.text.length)
-      return rest === undefined ? [] : { root, place: from?.place ?? 0, rest }
+      return rest === undefined ? [] : { ...start, place: from?.place ?? 0, rest }
     })
     const [chain] = chains
     if (chains.length > 1) return undefined
@@ -132,7 +137,7 @@ function chainsOf({ roots, tokens, reads }: Texts): Chains | 'illegal' | undefin
     // The text may be right, but not its type: '5' instead of 5.
     if (value !== (place < roots.size ? chain.root : text)) return 'illegal'
     places.set(value, place)
-    parsed.push({ text, root: chain.root, place })
+    chain.texts.push({ text, place })
   }
   return { places, before }
 }
