@@ -76,7 +76,10 @@ export interface ReadOptions {
   readonly separateOperations?: boolean
   /** The field that holds the key of an operation. Default: `key`. */
   readonly keyField?: string
-  /** Keeps every recorded field for a model of your own, and refuses none as unknown. */
+  /**
+   * `true` keeps every recorded field for your own model, and refuses none as unknown. `false` reads the file for a built-in
+   * model, so names such as `putIfAbsent` become writes. By default, that needs a field such as `if_match` or a status.
+   */
   readonly keepsAllFields?: boolean
   /** Fields to skip. */
   readonly ignoredFields?: readonly string[]

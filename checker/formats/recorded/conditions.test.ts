@@ -20,7 +20,7 @@ const get = (value: string | null, more: Fields = {}) => ({ op: 'get', ...(value
 const del = (more: Fields = {}) => ({ op: 'delete', ...more })
 
 function checked(text: string, options: ReadOptions = {}) {
-  const { verdict, cause, notes } = checkHistory(readHistory(text, undefined, options))
+  const { verdict, cause, notes } = checkHistory(readHistory(text, undefined, { keepsAllFields: false, ...options }))
   return `${cause?.kind ?? verdict}${notes.map((note) => `; ${note}`).join('')}`
 }
 

@@ -4,6 +4,7 @@
  */
 import { type Fields, isFields, type Json } from '../../json.ts'
 import { plainName, remembered } from '../events/functions.ts'
+import type { ReadOptions } from '../events/history.ts'
 import type { Op } from './answers.ts'
 import { functionIn, isCondition, isCount, kindOf } from './condition-names.ts'
 import { type ConditionContext, type Exchange, Responses } from './conditional-answers.ts'
@@ -12,9 +13,9 @@ import { type Recorded, Tags } from './conditional-tags.ts'
 import { codeIn, errorIn, statusIn } from './statuses.ts'
 
 /** Returns one op for each op. Conditions, and the other facts that the key-value models lack, are in `Op.facts`. */
-export function withConditions(ops: readonly Op[], context: ConditionContext): readonly Op[] {
+export function withConditions(ops: readonly Op[], context: ConditionContext, options: ReadOptions): readonly Op[] {
   const functionOf = remembered(functionIn)
-  if (context.taken.byOffset.size === 0 && !hasHints(ops, functionOf)) return ops
+  if (context.taken.byOffset.size === 0 && !hasHints(ops, functionOf, options)) return ops
   const remarks = new Remarks()
   const names = [...new Set(ops.map(({ f }) => f))]
   // A set also has remove, and a priority queue insert.
@@ -27,13 +28,15 @@ export function withConditions(ops: readonly Op[], context: ConditionContext): r
 }
 
 /** Whether anything but the taken fields is of interest here. Most histories pass only through this loop. */
-function hasHints(ops: readonly Op[], functionOf: typeof functionIn): boolean {
+function hasHints(ops: readonly Op[], functionOf: typeof functionIn, { keepsAllFields }: ReadOptions): boolean {
   const swaps = new Set<Json | undefined>()
   let hasHint = false
   for (const { type, f, value, answer, error } of ops) {
     const [known] = functionOf(f) ?? []
     if (known === undefined) return false
-    hasHint ||= known !== f || (f === 'delete' && type === 'ok' && (value !== null || answer.exists !== undefined))
+    // A program that does not say so may have its own model, which expects the recorded names.
+    hasHint ||= known !== f && keepsAllFields === false
+    hasHint ||= f === 'delete' && type === 'ok' && (value !== null || answer.exists !== undefined)
     hasHint ||= f === 'delete' && errorIn(error ?? answer.outcome) === 'missing'
     if (f === 'cas' && type === 'ok') swaps.add(answer.done)
     if (!isFields(value)) continue

@@ -49,7 +49,9 @@ export function meaningOf(
   const { notes, fail, taken } = context
   const unkeyed = withoutKeys(withOutcomes(given), options, fail)
   const ops = withWrites(
-    withoutVersions(taken === undefined ? unkeyed : withConditions(unkeyed, { ...context, taken })).map(asTransaction),
+    withoutVersions(taken === undefined ? unkeyed : withConditions(unkeyed, { ...context, taken }, options)).map(
+      asTransaction,
+    ),
     notes,
     fail,
   )

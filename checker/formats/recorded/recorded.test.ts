@@ -99,3 +99,12 @@ function fixtures(): string[] {
   const path = join(import.meta.dirname, '../../fixtures')
   return readdirSync(path).flatMap((name) => (name.endsWith('.jsonl') ? [join(path, name)] : []))
 }
+
+test('a program gets the recorded names of functions, unless it reads the file for a built-in model', () => {
+  const text = ['create', 'update', 'remove']
+    .map((op, at) => JSON.stringify({ client: 1, op, key: 'k', value: 1, start: 2 * at, end: 2 * at + 1 }))
+    .join('\n')
+  const namesIn = ({ events }: ReturnType<typeof readHistory>) => [...new Set(events.map(({ f }) => f))]
+  expect(namesIn(readHistory(text))).toEqual(['create', 'update', 'remove'])
+  expect(namesIn(readHistory(text, undefined, { keepsAllFields: false }))).toEqual(['write', 'delete'])
+})
