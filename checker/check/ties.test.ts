@@ -114,6 +114,16 @@ test('a client that overlaps its operations on another key is not taken to wait 
   expect(checkHistory(fileOf(history), { key: 'k' }).verdict).toBe('valid')
 })
 
+test('operations within one tick get the note also if each has its own process', () => {
+  const history = historyOf([1, 'write', 1, 5, 5], [2, 'read', null, 5, 5])
+  expect(check(register, history).notes).toEqual([expect.stringContaining('too coarse: operations 0 and 1 count')])
+})
+
+test('operations that touch stay concurrent in a file without clients', () => {
+  const text = '{"op":"put","value":1,"start":1,"end":2}\n{"op":"get","value":null,"start":2,"end":3}'
+  expect(checkHistory(readHistory(text)).verdict).toBe('valid')
+})
+
 test('times that leave no room between ticks get the note', () => {
   const rows = shifted(staleRead, 2 ** 52)
   expect(check(register, historyOf(...rows))).toMatchObject({ verdict: 'valid', notes: [expect.any(String)] })

@@ -158,23 +158,26 @@ function merged<Op extends Timed>(result: CheckResult<Op>, rechecked: CheckResul
   return { ...result, partitions, explored }
 }
 
-/** Two operations of one client that both begin and return in the same tick. */
+/** Two operations of one client or one partition that both begin and return in the same tick. */
 function tieWithinTick(partitions: readonly PartitionResult<Timed>[]): Tie | undefined {
-  const instants = new Map<number, Map<number, Timed>>()
+  const ofClients = new Map<string, Timed>()
   for (const { operations } of partitions) {
+    let ofPartition: Map<number, Timed> | undefined
     for (const operation of operations) {
       if (operation.call !== operation.return) continue
-      const own = instants.get(clientOf(operation)) ?? new Map<number, Timed>()
-      const other = own.get(operation.call)
+      const clientAndTick = `${clientOf(operation)} ${operation.call}`
+      const other = ofClients.get(clientAndTick) ?? ofPartition?.get(operation.call)
       if (other !== undefined) return [other, operation]
-      instants.set(clientOf(operation), own.set(operation.call, operation))
+      ofClients.set(clientAndTick, operation)
+      ofPartition = (ofPartition ?? new Map()).set(operation.call, operation)
     }
   }
   return undefined
 }
 
 function coarseClockNote([first, second]: Tie): string {
-  const example = `operations ${first.id} and ${second.id} of client ${clientOf(first)} count as concurrent`
+  const client = clientOf(first) === clientOf(second) ? ` of client ${clientOf(first)}` : ''
+  const example = `operations ${first.id} and ${second.id}${client} count as concurrent`
   return `the clock is too coarse: ${example}, so anomalies can be missed. Record the times with a finer clock, or with a counter`
 }
 

@@ -527,3 +527,14 @@ test('the report folder of an etcd robustness test is one history, and its watch
   writeFileSync(join(report, 'client-1', 'watch.json'), JSON.stringify(watch))
   expect(await run(report)).toMatchObject({ code: 1, out: expect.stringContaining("skipped entry: c1's watch of a") })
 })
+
+test("a conversion says if it loses the order of a client's operations that touch", async () => {
+  const lineOf = (op: string, value: unknown, start: number) =>
+    JSON.stringify({ client: 1, op, value, start, end: start + 1 })
+  const [touching, apart] = [2, 3].map((start) =>
+    file(`${start}.jsonl`, `${lineOf('put', 1, 1)}\n${lineOf('get', null, start)}`),
+  )
+  expect((await run('--convert', 'jepsen', `${touching}`)).err).toContain('touch in time became concurrent')
+  expect((await run('--convert', 'faultline', `${touching}`)).err).toBe('')
+  expect((await run('--convert', 'jepsen', `${apart}`)).err).toBe('')
+})

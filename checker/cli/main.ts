@@ -181,6 +181,10 @@ async function convert({ files, format, reading }: Arguments, convertTo: WriterN
     if (history.model === 'transactions') {
       for (const loss of readable(() => lossesOf(history, reread())) ?? []) output.err(`note: ${loss}\n`)
     }
+    if (convertTo !== 'faultline' && history.model !== 'transactions' && hasTies(history.events)) {
+      const loss = 'operations of one client that touch in time became concurrent, which can hide an anomaly'
+      output.err(`note: ${loss}; check the original history, or pass --convert faultline\n`)
+    }
     output.out(text)
     return 0
   } catch (error) {
@@ -216,6 +220,17 @@ function lossesOf(history: History, converted: History): readonly string[] {
     ...(sessionsIn(history) === sessionsIn(converted) ? [] : [sessions]),
     ...(hasFailures(history) === hasFailures(converted) ? [] : [failures]),
   ]
+}
+
+/** Whether a client that waits for each response begins an operation in the tick in which another one returns. */
+function hasTies(events: History['events']): boolean {
+  const begun = new Map<number | undefined, History['events'][number]>()
+  // Within a tick, the readers put invocations first.
+  return events.some((event) => {
+    const latest = begun.get(event.client)
+    if (event.type === 'invoke' && event.client !== undefined && !event.isPipelined) begun.set(event.client, event)
+    return event.type === 'ok' && latest?.timeUs === event.timeUs && latest.process !== event.process
+  })
 }
 
 /** What the model sees of a history, apart from the times. */

@@ -92,7 +92,7 @@ function fieldOf(value: unknown, name: string): unknown {
 }
 
 function changesFor(operations: readonly AnyOperation[], reason = ''): readonly string[] {
-  const limit = reason.startsWith('time is up')
+  const limit = /^time (?:is|was) up/.test(reason)
     ? 'give it more time (--time-limit)'
     : 'check it with a larger budget (--budget)'
 

@@ -46,7 +46,7 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 
 /** `whole` reads the same records with all their fields, if the events need these. */
 function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOptions, whole?: () => Records): History {
-  const { ops, taken, unchecked, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(
+  const { ops, taken, unchecked, hasClients, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(
     text,
     notation,
     options,
@@ -68,6 +68,10 @@ function readByRoles(text: Text, notation: Notation | 'csv', options: ReadOption
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
   if (ops[0]?.client !== undefined) {
     for (const [place, event] of drafts.entries()) event.client = ops[place]?.client ?? event.process
+  }
+  // Operations without a client may come from any number of clients. Transactions and logs have their own rules.
+  if (!hasClients && !isLog && facts.model !== 'transactions' && facts.model !== 'log') {
+    for (const event of drafts) if (event.type === 'invoke') event.isPipelined = true
   }
   const part = isLog || options.separateOperations ? undefined : withSharedTimes(events)
   if (part !== undefined) fail(sharedTimes, ops[drafts.indexOf(part)]?.at ?? 0)
@@ -114,6 +118,7 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions, rea
     ops,
     taken,
     unchecked: fields.unchecked,
+    hasClients: fields.has('client'),
     isLog,
     isFirstExample,
     kafka,
