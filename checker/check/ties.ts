@@ -50,7 +50,8 @@ export function checkInClientOrder<S, I, O, Op extends Operation<I, O>>(
     if (result.verdict === 'illegal') return result
     reversed = result.partitions.map(reversedIn)
   }
-  const open = reversed.find((ties) => ties.length > 0)?.[0] ?? tieWithinTick(recorded)
+  const isRead = ({ input, output }: Op) => model.readOnly?.(input, output) === true
+  const open = reversed.find((ties) => ties.length > 0)?.[0] ?? tieWithinTick(recorded, isRead)
   return open === undefined ? result : { ...result, notes: [...(result.notes ?? []), coarseClockNote(open)] }
 }
 
@@ -88,6 +89,7 @@ function isCertainTie(first: Timed | undefined, second: Timed): boolean {
 
 /** The pairs that this linearization places against the certain order of their client. */
 function reversedTies(linearization: readonly Timed[], pipelined: () => ReadonlySet<number>): readonly Tie[] {
+  if (!hasReturnAtEarlierCall(linearization)) return []
   const ties: Tie[] = []
   const calledLast = new Map<number, Timed>()
   for (const operation of linearization) {
@@ -103,6 +105,16 @@ function reversedTies(linearization: readonly Timed[], pipelined: () => Readonly
     }
   }
   return ties
+}
+
+/** A linearization keeps the order of the times, so a reversed tie returns exactly at the latest call before it. */
+function hasReturnAtEarlierCall(linearization: readonly Timed[]): boolean {
+  let latestCall = Number.NEGATIVE_INFINITY
+  for (const { call, return: end } of linearization) {
+    if (end === latestCall) return true
+    if (call > latestCall) latestCall = call
+  }
+  return false
 }
 
 /** Moves the events of each tick to their phases, for the client whose order was reversed, or else any with a tie. */
@@ -158,15 +170,19 @@ function merged<Op extends Timed>(result: CheckResult<Op>, rechecked: CheckResul
   return { ...result, partitions, explored }
 }
 
-/** Two operations of one client or one partition that both begin and return in the same tick. */
-function tieWithinTick(partitions: readonly PartitionResult<Timed>[]): Tie | undefined {
-  const ofClients = new Map<string, Timed>()
+/** Two operations of one client or one partition that both begin and return in the same tick. One of them is a change. */
+function tieWithinTick<Op extends Timed>(
+  partitions: readonly PartitionResult<Op>[],
+  isRead: (operation: Op) => boolean,
+): Tie | undefined {
+  const ofClients = new Map<string, Op>()
   for (const { operations } of partitions) {
-    let ofPartition: Map<number, Timed> | undefined
+    let ofPartition: Map<number, Op> | undefined
     for (const operation of operations) {
       if (operation.call !== operation.return) continue
       const clientAndTick = `${clientOf(operation)} ${operation.call}`
-      const other = ofClients.get(clientAndTick) ?? ofPartition?.get(operation.call)
+      const others = [ofClients.get(clientAndTick), ofPartition?.get(operation.call)]
+      const other = others.find((each) => each !== undefined && !(isRead(each) && isRead(operation)))
       if (other !== undefined) return [other, operation]
       ofClients.set(clientAndTick, operation)
       ofPartition = (ofPartition ?? new Map()).set(operation.call, operation)

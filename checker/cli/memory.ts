@@ -2,7 +2,8 @@
  * Saves memory, and reports that it ran out. Node.js cannot catch that: V8 prints a native stack trace and aborts, or the kernel kills
  * the process. So if memory may run out, the command starts itself again as a child process, and watches how that ends.
  */
-import { fstatSync, readFileSync, statSync } from 'node:fs'
+import { fstatSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** The exit code of a file that was not checked. */
 const notChecked = 254
@@ -13,6 +14,9 @@ const bytesPerByte = 25
 const searchBytes = 2 ** 30
 /** The default heap of Node.js on a machine with 8 GB. */
 const smallHeapBytes = 2 ** 31
+
+/** A report of etcd has a folder for each client. */
+const reportDepth = 2
 
 export const outOfMemory =
   'memory ran out, so raise the limit (of Node.js with NODE_OPTIONS=--max-old-space-size=16000, or else of ulimit or the container) or split the history by key'
@@ -93,9 +97,11 @@ async function mayRunOut(words: readonly string[]): Promise<boolean> {
 }
 
 /** The size of the history that an argument names: 0 if there is no such file, and infinite if its size says nothing. */
-function bytesIn(word: string): number {
+function bytesIn(word: string, depth = reportDepth): number {
   try {
     const stats = word === '-' ? fstatSync(0) : statSync(word)
+    if (stats.isDirectory() && depth > 0)
+      return readdirSync(word).reduce((sum, name) => sum + bytesIn(join(word, name), depth - 1), 0)
     return stats.isFile() && !word.endsWith('.gz') ? stats.size : Number.POSITIVE_INFINITY
   } catch {
     return 0

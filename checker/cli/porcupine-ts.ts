@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 /** The executable `porcupine-ts`. */
 import { escapeWorkflowCommands } from '../workflow-commands.ts'
-import { main } from './main.ts'
 import { runWatched } from './memory.ts'
 
 const [illegal, damaged, crashed] = [1, 254, 255]
@@ -16,7 +15,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 try {
   const words = process.argv.slice(2)
   process.exitCode = await runWatched(words, 'porcupine-ts')
-  process.exitCode ??= await main(words, {
+  process.exitCode ??= await (await import('./main.ts')).main(words, {
     out: (text) => process.stdout.write(escapeWorkflowCommands(text)),
     err: (text) => process.stderr.write(escapeWorkflowCommands(text)),
     hasColour: process.env.NO_COLOR === undefined && process.stdout.isTTY,

@@ -16,7 +16,8 @@ export function batchesOf<Op>(
 ): readonly (readonly Op[])[] {
   if (operations.length <= size) return [operations]
   const counts = new Map<string | undefined, number>()
-  for (const operation of operations) counts.set(keyOf(operation), (counts.get(keyOf(operation)) ?? 0) + 1)
+  const keys = operations.map(keyOf)
+  for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1)
   const batches: Op[][] = []
   const batchOf = new Map<string | undefined, Op[] | undefined>()
   let room = 0
@@ -28,13 +29,16 @@ export function batchesOf<Op>(
     batchOf.set(key, batches.at(-1))
     room -= count
   }
-  for (const operation of operations) batchOf.get(keyOf(operation))?.push(operation)
+  for (const [place, operation] of operations.entries()) batchOf.get(keys[place])?.push(operation)
   return batches
 }
 
 /** The events of these operations, in the order of the history. */
 export function eventsOf(operations: readonly Matched[]): readonly HistoryEvent[] {
-  return operations
-    .flatMap(({ invocation, completion }) => (completion === undefined ? [invocation] : [invocation, completion]))
-    .sort((a, b) => a.index - b.index)
+  const events: HistoryEvent[] = []
+  for (const { invocation, completion } of operations) {
+    events.push(invocation)
+    if (completion !== undefined) events.push(completion)
+  }
+  return events.sort((a, b) => a.index - b.index)
 }

@@ -77,7 +77,9 @@ export interface Timed {
 
 /** If a client begins an operation while another one of its operations is open, the new one gets another process. */
 export function inOrder(operations: readonly Timed[]): readonly HistoryEvent[] {
-  const toUs = clockFor(operations.flatMap(({ call, return: end }) => [call, end]))
+  const times: (bigint | undefined)[] = []
+  for (const { call, return: end } of operations) times.push(call, end)
+  const toUs = clockFor(times)
   const events: Draft[] = []
   for (const { client, call, return: end, invocation, completion } of operations) {
     events.push(Object.assign(invocation, { process: client, timeUs: toUs(call) }))

@@ -271,16 +271,18 @@ export function decodedOperations<I, O>(
     const end = completion?.type === 'info' ? undefined : completion
     const output =
       end?.type === 'ok' ? reading(end.index, () => codec.output(input, end.output ?? null)) : end && codec.failed
-    operations.push({
+    const returnUs = end?.timeUs ?? Number.POSITIVE_INFINITY
+    const operation: Mutable<Operation<I, O> & Pick<HistoryEvent, 'client'>> = {
       id: index,
       process,
       input,
       call: timeUs,
       output,
-      return: end?.timeUs ?? Number.POSITIVE_INFINITY,
-      ...(client !== undefined && { client }),
-      ...(isPipelined && { isPipelined }),
-    })
+      return: returnUs,
+    }
+    if (client !== undefined) operation.client = client
+    if (isPipelined) operation.isPipelined = true
+    operations.push(operation)
   }
   return operations
 }
