@@ -1,6 +1,7 @@
 /** Plants hidden bugs in a copy of a store. This file reveals no bug, and its errors give only a bug's number. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { applyEdits } from '../edits.ts'
 import { bugs, definitions, type Store } from './bugs.ts'
 
 export type { Store }
@@ -21,15 +22,7 @@ export function plant(store: Store, names: readonly string[], parentDir: string)
     cpSync(join(import.meta.dirname, '..', store, part), join(copy, part), { recursive: true })
   writeFileSync(join(copy, 'package.json'), '{ "type": "module" }\n')
   for (const [number, { name, edits }] of bugs.entries()) {
-    if (!names.includes(name)) continue
-    for (const { file, from, to } of edits) {
-      const parts = readFileSync(join(copy, file), 'utf8').split(from)
-      if (parts.length !== 2)
-        throw new Error(
-          `an edit of hidden bug ${number} matches ${store}/${file} ${parts.length - 1} times; expected once`,
-        )
-      writeFileSync(join(copy, file), parts.join(to))
-    }
+    if (names.includes(name)) applyEdits(copy, edits, `hidden bug ${number}`)
   }
   return join(copy, definitions[store])
 }

@@ -1,7 +1,7 @@
 /** Measures how often `verify` calls an unfixed bug fixed, and a true fix: `npm run bench:verify -- --help`. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
 import { focusedPlans } from '../../controller/investigate/shrink/focus.ts'
@@ -28,6 +28,7 @@ import type { Rate } from '../../results/findings/finding.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
 import { editsTable } from './verify-edits.ts'
+import { falseFixesTable } from './verify-false-fixes.ts'
 import { lateTable } from './verify-late.ts'
 import { manyTable } from './verify-many.ts'
 
@@ -74,29 +75,45 @@ interface Case {
   readonly needed: number
 }
 
+interface Options {
+  readonly cases: number
+  readonly only?: string
+  readonly real: boolean
+  readonly release?: string
+  readonly projects?: string
+  readonly shrinkFor?: string
+}
+
 const program = new Command('npm run bench:verify --')
   .description('Verifies simulated reproducers of ten bugs, with the bug and after it was removed from the code.')
   .option('--cases <n>', 'cases for each bug and kind of reproducer', wholeNumber, 5)
   .addOption(
     new Option(
       '--only <part>',
-      'the ten bugs, the edits of a Node.js store, fixes before any shrinking, or stores with many bugs',
-    ).choices(['bugs', 'edits', 'late', 'many']),
+      'the ten bugs, the edits of a Node.js store, fixes before any shrinking, stores with many bugs, or false fixes that people write',
+    ).choices(['bugs', 'edits', 'late', 'many', 'false-fixes']),
   )
+  .option('--real', 'for `false-fixes`: use real processes, and only the bugs that they show soon', false)
+  .option('--release <dir>', 'for `false-fixes`: the checkout whose command line is measured (default: this one)')
+  .option('--projects <dir>', 'for `false-fixes`: keep the shrunk projects and all output there, and reuse them')
+  .option('--shrink-for <duration>', 'for `false-fixes`: the limit of `shrink` (default: its own)')
   .argument(
     '[bugs...]',
-    'the bugs of the part `late`, or its sets `tuned` and `others`, or the numbers of the stores of `many` (default: all)',
+    'the bugs of the part `late`, or its sets `tuned` and `others`, or the numbers of the stores of `many`, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
   )
   .parse()
-const { cases: casesEach, only } = program.opts<{ cases: number; only?: string }>()
+const { cases: casesEach, only, real, release, projects, shrinkFor } = program.opts<Options>()
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
 try {
   const isChosen = (part: string): boolean => only === undefined || only === part
+  // The parts `late` and `many` change the current directory.
+  const dirs = { release: resolve(release ?? join(import.meta.dirname, '../..')), projects: resolve(projects ?? root) }
   if (isChosen('bugs')) console.log(`${tableOf(await casesOfBugs())}\n`)
   if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
   if (isChosen('late')) console.log(`${await lateTable(root, program.args)}\n`)
-  if (isChosen('many')) console.log(await manyTable(root, program.args))
+  if (isChosen('many')) console.log(`${await manyTable(root, program.args)}\n`)
+  if (isChosen('false-fixes')) console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor }))
 } finally {
   rmSync(root, { recursive: true })
 }

@@ -1,0 +1,124 @@
+/** The steps of a user, through the command line of any checkout: find a failure, shrink it, edit the store, and verify. */
+import assert from 'node:assert/strict'
+import { appendFileSync, cpSync, existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
+import { cpuSecondsOfTree } from './cpu-time.ts'
+
+export interface User {
+  /** The checkout whose command line runs. */
+  readonly release: string
+  /** The folder of the prepared projects, and of the output of each command. */
+  readonly projects: string
+  readonly isReal: boolean
+  /** Replaces the default limit of `shrink`. */
+  readonly shrinkFor?: string | undefined
+}
+
+export interface Cost {
+  readonly wallS: number
+  readonly cpuS: number
+}
+
+/** A project with a shrunk finding, before any edit. */
+export interface Prepared extends Cost {
+  /** The argument of `verify`: the one that the output has advised, or else that of `shrink`. */
+  readonly finding: string
+  readonly release: string
+}
+
+export interface Verified extends Cost {
+  readonly answer: Answer
+}
+
+export const answers = ['fixed', 'still failing', 'undecided'] as const
+export type Answer = (typeof answers)[number]
+
+interface Finished extends Cost {
+  readonly exitCode: number | undefined
+  readonly output: string
+}
+
+const mostRealRuns = 10
+
+/** Finds and shrinks the failure, unless an earlier call has left the project in the folder. */
+export async function prepared(bug: Bug, user: User): Promise<Prepared> {
+  const project = projectOf(bug, user)
+  const record = `${project}.json`
+  if (existsSync(record)) return JSON.parse(readFileSync(record, 'utf8'))
+  for (const path of [project, `${project}.log`]) rmSync(path, { recursive: true, force: true })
+  writeProject(bug, project)
+  const steps = await untilFailure(bug, user)
+  const limit = user.shrinkFor === undefined ? [] : ['--for', user.shrinkFor]
+  const target = advised('shrink', steps, project)
+  assert(target, `the output does not advise \`shrink\`; see ${project}.log`)
+  steps.push(await faultline(['shrink', target, '--jobs', '1', ...limit], project, user))
+  const sum = (field: keyof Cost): number => steps.reduce((total, step) => total + step[field], 0)
+  const finding = advised('verify', steps, project) ?? target
+  const result = { finding, release: user.release, wallS: sum('wallS'), cpuS: sum('cpuS') }
+  writeFileSync(record, JSON.stringify(result))
+  return result
+}
+
+/** Edits a copy of the prepared project, so that no case sees the tries of another. */
+export async function verifiedAfter(
+  edit: (directory: string) => void,
+  { bug, label }: { readonly bug: Bug; readonly label: string },
+  user: User,
+): Promise<Verified> {
+  const { finding } = await prepared(bug, user)
+  const copy = `${projectOf(bug, user)}.${label}`
+  for (const path of [copy, `${copy}.log`]) rmSync(path, { recursive: true, force: true })
+  cpSync(projectOf(bug, user), copy, { recursive: true, verbatimSymlinks: true })
+  try {
+    edit(copy)
+    const { exitCode = -1, output, ...cost } = await faultline(['verify', finding, '--jobs', '1'], copy, user)
+    const answer = answers[exitCode]
+    assert(answer && output.includes(`${answer}: `), `verify gave no answer; see ${copy}.log`)
+    return { answer, ...cost }
+  } finally {
+    rmSync(copy, { recursive: true })
+  }
+}
+
+function projectOf({ name }: Bug, { projects, isReal }: User): string {
+  return join(projects, isReal ? 'real' : 'simulated', name)
+}
+
+async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
+  const project = projectOf(bug, user)
+  const system = ['--system', definition, '--set', `bug=${bug.name}`]
+  const commands = user.isReal
+    ? Array.from({ length: mostRealRuns }, (_, at) => `run --seed v5-plain-${at + 1} ${bug.realFlags}`)
+    : [`simulate --first-seed ${bug.firstSeed} --jobs 1`]
+  const steps: Finished[] = []
+  for (const command of commands) {
+    steps.push(await faultline([...command.trim().split(' '), ...system], project, user))
+    if (steps.at(-1)?.exitCode === 1) return steps
+  }
+  assert.fail(`no run shows ${bug.name}; see ${project}.log`)
+}
+
+/** The argument in the latest advice to run this command. A path becomes relative, so that it also fits a copy. */
+function advised(command: string, steps: readonly Finished[], project: string): string | undefined {
+  const output = steps.map((step) => step.output).join('\n')
+  const argument = [...output.matchAll(new RegExp(`npx faultline ${command} (\\S+)`, 'g'))].at(-1)?.[1]
+  return argument?.replace(`${realpathSync(project)}/`, '')
+}
+
+/** The cache of kept code is in the folder of the projects, so that it lasts as long as they do. */
+async function faultline(words: readonly string[], cwd: string, { release, projects }: User): Promise<Finished> {
+  const child = execa(process.execPath, [join(release, 'controller/launch.js'), ...words], {
+    cwd,
+    env: { XDG_CACHE_HOME: join(projects, 'cache'), NO_COLOR: '1' },
+    stdin: 'ignore',
+    all: true,
+    reject: false,
+  })
+  assert(child.pid, 'Node.js did not start')
+  const cpuS = await cpuSecondsOfTree(child.pid, child)
+  const { exitCode, all: output, durationMs } = await child
+  appendFileSync(`${cwd}.log`, `$ faultline ${words.join(' ')}\n${output}\n`)
+  return { exitCode, output, cpuS, wallS: durationMs / 1000 }
+}
