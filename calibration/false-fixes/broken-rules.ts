@@ -15,7 +15,6 @@ export const brokenRules: readonly Bug[] = [
     store: 'beginner',
     name: 'term-not-restored',
     layer: 'broken rule',
-    firstSeed: 'v5-1',
     realFlags: '--nodes 3 --time 15',
     falseFixes: [
       {
@@ -50,7 +49,6 @@ export const brokenRules: readonly Bug[] = [
     store: 'beginner',
     name: 'vote-compares-lengths',
     layer: 'broken rule',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'wrong condition',
@@ -93,7 +91,6 @@ export const brokenRules: readonly Bug[] = [
     store: 'streaming',
     name: 'new-segment-lacks-state',
     layer: 'broken rule',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'one of two places',

@@ -12,7 +12,6 @@ export const crashes: readonly Bug[] = [
     store: 'pipelined',
     name: 'snapshots-sorted-as-strings',
     layer: 'crash',
-    firstSeed: 'v5-1',
     realFlags: '--nodes 3 --time 15 --faults kill:follower --set snapshotEvery=10 --set trailingLogs=5',
     falseFixes: [
       {
@@ -39,7 +38,6 @@ export const crashes: readonly Bug[] = [
     store: 'pipelined',
     name: 'empty-segment-fatal',
     layer: 'crash',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'wrong condition',

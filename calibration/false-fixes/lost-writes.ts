@@ -28,7 +28,6 @@ export const lostWrites: readonly Bug[] = [
     store: 'beginner',
     name: 'no-sync',
     layer: 'lost write',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'one role',
@@ -69,7 +68,6 @@ export const lostWrites: readonly Bug[] = [
     store: 'library',
     name: 'stepdown-says-refused',
     layer: 'lost write',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'wrong condition',
@@ -116,7 +114,6 @@ export const lostWrites: readonly Bug[] = [
     store: 'library',
     name: 'sessions-not-in-snapshot',
     layer: 'lost write',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'one role',

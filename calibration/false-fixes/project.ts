@@ -9,8 +9,6 @@ export interface Bug {
   /** Its name in the store's `bugs.ts`. */
   readonly name: string
   readonly layer: 'wrong read' | 'lost write' | 'broken rule' | 'crash' | 'stall'
-  /** The first seed from `v5-1` on whose simulation fails. Starting there only saves time. */
-  readonly firstSeed: string
   /** The flags of `run` that find it on real processes within about a minute. */
   readonly realFlags?: string
   readonly falseFixes: readonly FalseFix[]

@@ -12,7 +12,6 @@ export const stalls: readonly Bug[] = [
     store: 'streaming',
     name: 'window-slots-leak',
     layer: 'stall',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'larger limit',
@@ -43,7 +42,6 @@ export const stalls: readonly Bug[] = [
     store: 'pipelined',
     name: 'pre-candidate-keeps-leader',
     layer: 'stall',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'one fault',
@@ -84,7 +82,6 @@ export const stalls: readonly Bug[] = [
     store: 'library',
     name: 'failed-snapshot-pauses-follower',
     layer: 'stall',
-    firstSeed: 'v5-1',
     falseFixes: [
       {
         kind: 'larger limit',

@@ -30,7 +30,6 @@ export const wrongReads: readonly Bug[] = [
     store: 'beginner',
     name: 'reads-at-any-leader',
     layer: 'wrong read',
-    firstSeed: 'v5-1',
     realFlags: '--nodes 3 --time 20 --faults partition,kill,pause',
     falseFixes: [
       {
@@ -123,7 +122,6 @@ export const wrongReads: readonly Bug[] = [
     store: 'library',
     name: 'read-before-apply',
     layer: 'wrong read',
-    firstSeed: 'v5-2',
     falseFixes: [
       {
         kind: 'wait instead of check',

@@ -91,10 +91,10 @@ async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
   const system = ['--system', definition, '--set', `bug=${bug.name}`]
   const commands = user.isReal
     ? Array.from({ length: mostRealRuns }, (_, at) => `run --seed v5-plain-${at + 1} ${bug.realFlags}`)
-    : [`simulate --first-seed ${bug.firstSeed} --jobs 1`]
+    : ['simulate --first-seed v5-1 --jobs 1']
   const steps: Finished[] = []
   for (const command of commands) {
-    steps.push(await faultline([...command.trim().split(' '), ...system], project, user))
+    steps.push(await faultline([...command.split(' '), ...system], project, user))
     if (steps.at(-1)?.exitCode === 1) return steps
   }
   assert.fail(`no run shows ${bug.name}; see ${project}.log`)
