@@ -5,7 +5,7 @@ import { adviseUnknown } from '../explain/unknown.ts'
 import type { RecordedOperation } from '../formats/events/pairs.ts'
 import type { Model } from '../model.ts'
 import { register } from '../models/kv.ts'
-import { signatureOf, signaturesOf } from '../models/shape.ts'
+import { fieldOf, isRecord, signatureOf, signaturesOf } from '../models/shape.ts'
 import type { ObjectModel } from '../object-model.ts'
 import { isPending } from '../operation.ts'
 import { plural } from '../plural.ts'
@@ -13,7 +13,7 @@ import type { KvState } from '../register/kv-operations.ts'
 import type { AnyInput, AnyOperation } from './anomaly.ts'
 import { describeCore, diagnose } from './diagnose.ts'
 import { check } from './guarded-check.ts'
-import { shown } from './inspect.ts'
+import { nameOf, shown } from './inspect.ts'
 
 /** A call as the recorder saw it. Its times are the values of a counter. */
 export interface Call {
@@ -52,12 +52,13 @@ export function assertRecorded(
 ): CheckResult<AnyOperation> {
   const { operations, failed } = operationsOf(model, calls)
   const result = check(model, operations, options)
-  const { verdict, partitions, notes = [] } = result
+  const { verdict, partitions } = result
+  const notes = [...(result.notes ?? []), ...valuelessNotes(model, operations)]
   const worst = partitions.find((each) => each.verdict === verdict)
   const lines =
     verdict === 'illegal' && worst !== undefined
       ? [...illegalLines(inputOf(model, operations, failed), worst, options), ...voidHint(model, calls)]
-      : (vacuousLines(model, calls) ?? undecidedLines(worst, notes))
+      : (vacuousLines(model, calls) ?? unwrittenLines(model, calls, options) ?? undecidedLines(worst, notes))
   if (lines.length === 0) return result
   const message = [...lines, ...notes.map((note) => `note: ${note}`)].join('\n  ')
   throw Object.assign(new Error(message), { name: 'AssertionError' })
@@ -97,17 +98,64 @@ function vacuousLines(model: AnyModel, calls: readonly Call[]): readonly string[
     ({ input }) => signatures && signatureOf(signatures, input)?.isBlind?.(undefined, input),
   )
   const needed = observers.length > 0 ? observers : calls
-  if (needed.some(({ end }) => end !== undefined && 'output' in end)) return undefined
+  if (needed.some(hasOutput)) return undefined
+  return noSuccessLines(needed.length < calls.length ? 'call that observes the state' : 'call', needed)
+}
+
+/** Says why the calls prove nothing, if no write succeeded and the other calls show no effect of one. */
+function unwrittenLines(model: AnyModel, calls: readonly Call[], options: CheckOptions | undefined) {
+  const isOwn = signaturesOf(model) === undefined
+  const writes = ({ input }: Call) => (isOwn && model.readOnly ? !model.readOnly(input, undefined) : isWrite(input))
+  const needed = calls.filter(writes)
+  if (needed.length === 0 || needed.some(hasOutput)) return undefined
+  const { operations } = operationsOf(
+    model,
+    calls.filter((each) => !writes(each)),
+  )
+  return check(model, operations, options).verdict === 'valid' ? noSuccessLines('write', needed) : undefined
+}
+
+const writeName = /^(write|w|put|set|cas|append|add|increment|decrement|enqueue|push|insert|transfer|send)$/
+
+/** Whether an input or a part of it stores something. A delete also succeeds in a store that stores nothing. */
+function isWrite(input: unknown): boolean {
+  const parts = fieldOf(input, 'parts') ?? fieldOf(input, 'onSuccess') ?? fieldOf(input, 'value')
+  const f = fieldOf(input, 'f') ?? fieldOf(input, 'type')
+  return (typeof f === 'string' && writeName.test(f)) || (Array.isArray(parts) && parts.some(isWrite))
+}
+
+function hasOutput({ end }: Call): boolean {
+  return end !== undefined && 'output' in end
+}
+
+function noSuccessLines(subject: string, needed: readonly Call[]): readonly string[] {
   const errors = needed.flatMap(({ end }) => (end !== undefined && 'error' in end ? [end.error] : []))
   const open = needed.length - errors.length
   const [first] = errors
   return [
-    `no call ${needed.length < calls.length ? 'that observes the state ' : ''}succeeded, so the history proves nothing`,
+    `no ${subject} succeeded, so the history proves nothing`,
     ...(errors.length === 0
       ? []
       : [`${plural(errors.length, 'call')} threw, the first with ${first instanceof Error ? first : shown(first)}`]),
     ...(open === 0 ? [] : [`${plural(open, 'call')} had no response yet. Await each call before the assertion`]),
   ]
+}
+
+/** `check` accepts a read that shows only a version or a tag. But a call that resolves to one may have lost its value. */
+function valuelessNotes(model: AnyModel, operations: readonly AnyOperation[]): readonly string[] {
+  const signatures = signaturesOf(model)
+  if (signatures === undefined) return []
+  const first = operations.find(({ input, output }) => {
+    const signature = isRecord(output) ? signatureOf(signatures, input) : undefined
+    return signature?.isBlind?.(output, input) === false && signature.isBlind(withoutVersions(output), input)
+  })
+  return first === undefined ? [] : [`${nameOf(first)} resolved to ${shown(first.output)}, which lacks its result`]
+}
+
+function withoutVersions(output: unknown): unknown {
+  if (!isRecord(output)) return output
+  const { version: _version, revision: _revision, tag: _tag, ...rest } = output
+  return Array.isArray(rest.results) ? { ...rest, results: rest.results.map(withoutVersions) } : rest
 }
 
 /** Empty if the partition is valid and there are no notes. */

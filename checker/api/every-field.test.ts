@@ -7,6 +7,7 @@ import { expect, test } from 'vitest'
 import type { Model } from '../model.ts'
 import { casRegister, objects } from '../models/index.ts'
 import { declareSignatures, signaturesOf } from '../models/shape.ts'
+import { isSameData } from '../plain-data.ts'
 import type { AnyOperation } from './anomaly.ts'
 import { check } from './guarded-check.ts'
 import { nextStates, type Reference, references } from './references.fixture.ts'
@@ -84,8 +85,10 @@ function isLegal(reference: Reference, left: readonly AnyOperation[], state = re
   const canBeNext = (each: AnyOperation) => left.every((other) => other.return >= each.call)
   const fits = (each: AnyOperation) => {
     const [changed] = reference.respond(state, each.input)
-    // A change that has nothing to say may have no output.
-    const isVoid = each.output === undefined && !isObserver(each.input)
+    // A change that has nothing to say may have no output, an acknowledgement or its own value.
+    const { value, ifMatch, ifExists } = Object(each.input)
+    const bare = (ifMatch ?? ifExists) === undefined ? [undefined, null, true, {}, value] : [undefined]
+    const isVoid = bare.some((output) => isSameData(output, each.output)) && !isObserver(each.input)
     const states = isVoid ? [changed] : nextStates(reference, state, each.input, each.output)
     return states.some((next) =>
       isLegal(

@@ -3,7 +3,7 @@ import type { CheckOptions, CheckResult } from '../check/check.ts'
 import { type CallOrReturn, isSequence, pairCalls, type SequencedOperation } from '../check/events.ts'
 import type { Model } from '../model.ts'
 import type { BuiltInModel, InputOf, NotBuiltIn, OutputOf } from '../models/objects.ts'
-import { type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
+import { fieldOf, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
 import type { Operation } from '../operation.ts'
 import { check as checkWithCore } from './check.ts'
 import { inspect, nameOf, shown } from './inspect.ts'
@@ -27,6 +27,12 @@ export function check<S, I, O>(
   history: readonly CallOrReturn<I, O>[],
   options?: CheckOptions,
 ): CheckResult<SequencedOperation<I, O>>
+// Only for explicit type arguments, which a model of `objects` may have too. Without them, no model fits.
+export function check<S = never, I = never, O = never, Op extends Operation<I, O> = never>(
+  model: NoInfer<Model<S, I, O>>,
+  history: readonly NoInfer<Op>[],
+  options?: CheckOptions,
+): CheckResult<NoInfer<Op>>
 export function check<M extends BuiltInModel, const Op extends AnyOperation>(
   model: M,
   history: readonly Op[] & Fitting<Op, M>,
@@ -48,7 +54,7 @@ export function guarded<Op extends AnyOperation>(
   decide: (operations: readonly Op[]) => CheckResult<Op>,
 ): CheckResult<Op> {
   const signatures = signaturesOf(model)
-  const { operations, notes, allBlind } = inspect(given, signatures)
+  const { operations, notes, allBlind } = inspect(given, signatures, signatures && fieldOf(model.init(), 'value'))
   const result = decide(operations)
   const [blind] = allBlind
   if (result.verdict === 'valid' && signatures !== undefined && blind !== undefined) {

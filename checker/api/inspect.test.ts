@@ -35,7 +35,7 @@ test.each<[object, string]>([
   [{ return: undefined }, 'return is undefined; expected a number, or Infinity if there was no response'],
   [{ return: null }, 'return is null; expected a number, or Infinity if there was no response'],
   [{ return: 1 }, 'it returns at 1, before its call at 2'],
-  [{ id: 0 }, 'an earlier operation has the same id'],
+  [{ call: new Date(Number.NaN) }, 'call is NaN; expected a number'],
 ])('an operation with %o is refused for every model', (rest, problem) => {
   for (const model of [own, register])
     expect(() => checked(model, wrote, [read, { value: 8 }, rest])).toThrow(`({ f: 'read' }): ${problem}`)
@@ -43,14 +43,15 @@ test.each<[object, string]>([
 
 test.each<[AnyModel, unknown, unknown, string]>([
   [register, read, null, 'output is null; expected an object like { value, version, revision }'],
-  [casRegister, { f: 'delete' }, true, "whether a delete found its key, use objects['conditional-kv']"],
+  [register, wrote[0], false, 'output is false; expected an object like'],
+  [register, read, { value: new URL('a:b') }, 'expected plain data, or the same instances as in an input'],
   [register, read, 8, 'output is 8; expected an object like'],
   [register, read, Promise.resolve(), 'output is an instance of Promise; expected an object like'],
   [
-    register,
-    { f: 'write', value: { a: 1 } },
-    {},
-    'input.value is { a: 1 }; expected a string, a number, a boolean or null. Record objects as JSON strings',
+    objects.set,
+    { f: 'add', value: { a: 1 } },
+    null,
+    'input.value is { a: 1 }; expected a string, a number or a boolean. Record objects as JSON strings',
   ],
   [register, { f: 'write', value: Number.NaN }, {}, 'input.value is NaN'],
   [register, { f: 'write' }, {}, 'input.value is undefined'],
@@ -75,6 +76,54 @@ test.each<[AnyModel, unknown, unknown, string]>([
 ])('a wrong shape is an error that names the operation (%#)', (model, input, output, problem) => {
   expect(() => checked(model, [input, output])).toThrow(/^operation 0 \(/)
   expect(() => checked(model, [input, output])).toThrow(problem)
+})
+
+test.each<[AnyModel, Row, string | undefined]>([
+  [register, [wrote[0], 'ok'], undefined],
+  [register, [wrote[0], true], undefined],
+  [register, [wrote[0], 8], undefined],
+  [register, [wrote[0], 1], 'output of write was not checked'],
+  [casRegister, [{ f: 'delete' }, true], "whether a delete found its key, use objects['conditional-kv']"],
+  [objects.queue, [{ f: 'enqueue', value: 8 }, 8], undefined],
+  [objects.queue, [{ f: 'enqueue', value: 8 }, 1], 'output of enqueue was not checked'],
+])('a bare result of a change is an acknowledgement, or gets a note (%#)', (model, row, note) => {
+  const { verdict, notes } = checked(model, row)
+  expect([verdict, notes]).toEqual(['valid', note && [expect.stringContaining(note)]])
+})
+
+test('times may be dates, and ids may repeat', () => {
+  for (const rest of [{ call: new Date(2), return: new Date(3) }, { id: 0 }]) {
+    const verdicts = [8, null].map((value) => checked(register, wrote, [read, { value }, rest]).verdict)
+    expect(verdicts).toEqual(['valid', 'illegal'])
+  }
+  expect(checked(register, wrote, [read, { value: 8 }, { id: 0 }]).notes).toEqual([expect.stringContaining('repeats')])
+})
+
+const instance = new URL('a:b')
+
+test.each<[unknown, unknown, unknown]>([
+  [1n, 1n, '1n'],
+  [
+    { a: 1, b: [2] },
+    { b: [2], a: 1, c: undefined },
+    { a: 1, b: ['2'] },
+  ],
+  [{ a: 1 }, { a: 1 }, '{"a":1}'],
+  [[Number.NaN], [Number.NaN], [null]],
+  [new Map([[1, new Date(1)]]), new Map([[1, new Date(1)]]), new Map([[1, new Date(2)]])],
+  [Buffer.of(1), Uint8Array.of(1), [1]],
+  [{ instance }, { instance }, { instance: {} }],
+])('values are compared by their data (%#)', (value, equal, other) => {
+  const verdicts = (seen: unknown) =>
+    [
+      checked(register, [{ f: 'write', value }, {}], [read, { value: seen }]),
+      checked(objects['conditional-kv'], [{ f: 'write', value }, {}], [read, { value: seen }]),
+      checked(withInitial(casRegister, value as string), [{ f: 'cas', value: [seen, 1] }, { swapped: true }]),
+      checked(objects.queue, [{ f: 'enqueue', value }, null], [{ f: 'dequeue' }, seen]),
+      checked(objects['unordered-queue'], [{ f: 'enqueue', value }, null], [{ f: 'dequeue' }, seen]),
+      checked(objects.stack, [{ f: 'push', value }, null], [{ f: 'pop' }, seen]),
+    ].map(({ verdict }) => verdict)
+  expect([new Set(verdicts(equal)), new Set(verdicts(other))]).toEqual([new Set(['valid']), new Set(['illegal'])])
 })
 
 test('a read of { value: undefined } found nothing', () => {
@@ -151,6 +200,8 @@ test('the compiler knows the inputs and outputs of the built-in models, and acce
   expect(() => check(objects.queue, [{ ...times, input: { f: 'enqueue' }, output: null }])).toThrow()
   // @ts-expect-error The same holds for the recorder.
   void recorder(objects.queue).record({ f: 'enqueue' }, () => {})
+  // @ts-expect-error A register has no compare-and-set.
+  void recorder(register).record({ f: 'cas', value: [1, 2] }, () => true)
   const widened = [{ ...times, input: { f: 'dequeue' }, output: null }]
   const opaque: readonly Operation<unknown, unknown>[] = widened
   const other: typeof objects.stack = objects.queue
@@ -162,6 +213,7 @@ test('the compiler knows the inputs and outputs of the built-in models, and acce
     check(objects['queue' as ObjectName], widened),
     check({ ...objects.queue, step: own.step }, [{ ...times, input: { f: 'peek' } as const, output: 1 }]),
     byName('queue'),
+    check<unknown, unknown, unknown, Operation<unknown, unknown>>(objects.queue, opaque),
     check(other, opaque),
   ]
   expect(results.map(({ verdict }) => verdict)).toEqual(results.map(() => 'valid'))

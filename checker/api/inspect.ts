@@ -2,7 +2,19 @@
  * Inspects the operations that a program passes to `check`. Each fact in them is then checked, refused or named in a
  * note. Ids and times are inspected for every model, inputs and outputs for the built-in ones.
  */
-import { fieldOf, functionOf, isClean, isRecord, oneOf, record, type Shape, type Signatures } from '../models/shape.ts'
+import {
+  fieldOf,
+  functionOf,
+  isAcknowledgement,
+  isClean,
+  isLiteral,
+  isRecord,
+  oneOf,
+  record,
+  type Shape,
+  type Signatures,
+} from '../models/shape.ts'
+import { DataValues, isData, isEqualValue } from '../models/shape-data.ts'
 import { isPending, type Operation } from '../operation.ts'
 import { plural } from '../plural.ts'
 
@@ -16,13 +28,16 @@ export interface Inspection<Op> {
   readonly allBlind: readonly Op[]
 }
 
-/** Throws a `TypeError` that names the first operation of a wrong shape. */
+/** Throws a `TypeError` that names the first operation of a wrong shape. `initial` is a register's first value. */
 export function inspect<Op extends AnyOperation>(
   given: readonly Op[],
   signatures: Signatures | undefined,
+  initial?: unknown,
 ): Inspection<Op> {
-  const operations = withIds(given)
-  return signatures === undefined ? { operations, notes: [], allBlind: [] } : withShapes(operations, signatures)
+  const { operations, notes } = withIds(given)
+  if (signatures === undefined) return { operations, notes, allBlind: [] }
+  const shaped = withShapes(operations, signatures, initial)
+  return { ...shaped, notes: [...notes, ...shaped.notes] }
 }
 
 /** `operation 3 ({ f: 'read' })`. */
@@ -30,8 +45,8 @@ export function nameOf({ id, input }: AnyOperation): string {
   return `operation ${id} (${shown(input)})`
 }
 
-/** Also refuses times that are not an interval. JavaScript programs may leave out ids, which are then the indexes. */
-function withIds<Op extends AnyOperation>(given: readonly Op[]): readonly Op[] {
+/** Also refuses times that are not an interval. JavaScript programs may use dates, and leave out or repeat ids. */
+function withIds<Op extends AnyOperation>(given: readonly Op[]): Omit<Inspection<Op>, 'allBlind'> {
   let isAscending = true
   let latest = Number.NEGATIVE_INFINITY
   for (let index = 0; index < given.length; index++) {
@@ -39,19 +54,33 @@ function withIds<Op extends AnyOperation>(given: readonly Op[]): readonly Op[] {
     if (typeof each !== 'object' || each === null)
       throw new TypeError(`item ${index} of the history is ${shown(each)}; expected an operation`)
     const { id, call, return: end } = each
-    if (typeof call !== 'number' || typeof end !== 'number' || !(call <= end && call < Number.POSITIVE_INFINITY))
+    if (typeof call !== 'number' || typeof end !== 'number' || !(call <= end && call < Number.POSITIVE_INFINITY)) {
+      if (isDate(call) || isDate(end)) return withIds(given.map(withoutDates))
       throw new TypeError(`${nameOf({ ...each, id: id ?? index })}: ${problemOfTimes(call, end)}`)
+    }
     isAscending &&= id > latest
     latest = id
   }
-  if (isAscending) return given
+  if (isAscending) return { operations: given, notes: [] }
   const operations = given.map((each, index) => (each.id === undefined ? { ...each, id: index } : each))
   const ids = new Set<number>()
   for (const each of operations) {
-    if (ids.has(each.id)) throw new TypeError(`${nameOf(each)}: an earlier operation has the same id`)
+    if (ids.has(each.id)) {
+      const note = `the id ${each.id} repeats, so all operations were taken as distinct, with their indexes as ids`
+      return { operations: given.map((other, id) => ({ ...other, id })), notes: [note] }
+    }
     ids.add(each.id)
   }
-  return operations
+  return { operations, notes: [] }
+}
+
+function isDate(time: unknown): boolean {
+  return time instanceof Date
+}
+
+function withoutDates<Op extends AnyOperation>(each: Op): Op {
+  const inMs = (time: number) => (isDate(time) ? Number(time) : time)
+  return isRecord(each) ? { ...each, call: inMs(each.call), return: inMs(each.return) } : each
 }
 
 function problemOfTimes(call: unknown, end: unknown): string {
@@ -63,9 +92,13 @@ function problemOfTimes(call: unknown, end: unknown): string {
   return `it returns at ${end}, before its call at ${call}`
 }
 
-function withShapes<Op extends AnyOperation>(given: readonly Op[], signatures: Signatures): Inspection<Op> {
+function withShapes<Op extends AnyOperation>(
+  given: readonly Op[],
+  signatures: Signatures,
+  initial: unknown,
+): Inspection<Op> {
   let copy: Op[] | undefined
-  const walk = new Walk()
+  const walk = new Walk(given, initial)
   const blind: Op[] = []
   let isAnyShown = false
   for (let index = 0; index < given.length; index++) {
@@ -73,12 +106,14 @@ function withShapes<Op extends AnyOperation>(given: readonly Op[], signatures: S
     const f = functionOf(signatures, each.input) ?? ''
     const signature = signatures.functions[f]
     walk.begin(each, f)
-    walk.visit('input', each.input, signature?.input ?? unknownFunction(signatures))
+    const visited = walk.visit('input', each.input, signature?.input ?? unknownFunction(signatures))
     if (signature === undefined) continue
-    const input = signature.normalInput?.(each.input) ?? each.input
+    const input = signature.normalInput?.(visited) ?? visited
     let { output } = each
     if (output !== undefined) {
-      walk.visit('output', output, signature.output(input, output))
+      // An output is compared with the input as it was given, because a representative may be a stand-in.
+      const wanted = signature.output(each.input, output)
+      if (!isClean(wanted, output)) output = walk.visitOutput(output, wanted, signature.done)
       if (!isPending(each)) output = signature.normalOutput?.(output) ?? output
       else if (saysSomething(output)) walk.ignore('output', ', because return: Infinity means that there was none')
     }
@@ -122,27 +157,76 @@ class Walk {
   /** The path to the value that is being visited. It is only joined for a message. */
   readonly #path: (string | number)[] = []
   readonly #ignored = new Map<string, { count: number; readonly first: number | undefined }>()
+  readonly #values = new DataValues()
+  /** Adds the values of all inputs. It runs once, before the first object in an output. */
+  #addInputs: (() => void) | undefined
+
+  constructor(operations: readonly AnyOperation[], initial: unknown) {
+    this.#values.keep(initial)
+    this.#addInputs = () => {
+      // This only registers the instances within the values.
+      for (const { input } of operations) this.#values.has(fieldOf(input, 'value'))
+    }
+  }
 
   begin(operation: AnyOperation, f: string): void {
     this.#operation = operation
     this.#f = f
   }
 
-  visit(name: string | number, value: unknown, shape: Shape): void {
-    if (isClean(shape, value)) return
+  /** Returns the value, or a copy in which equal data is identical. */
+  visit(name: string | number, value: unknown, shape: Shape): unknown {
+    if (isClean(shape, value)) return value
     if (!shape.accepts(value)) throw this.#misfit(name, value, shape)
     if (shape.ignores?.(value)) this.ignore(name)
-    if (typeof value !== 'object' || value === null) return
+    if (!isData(value)) return value
+    if (shape.holdsData) return this.#representativeOf(name, value)
+    return typeof value === 'bigint' ? value : this.#visitParts(name, value, shape)
+  }
+
+  #visitParts(name: string | number, value: object, shape: Shape): object {
+    let copy: object | undefined
+    const visitPart = (part: string | number, given: unknown, wanted: Shape) => {
+      const visited = this.visit(part, given, wanted)
+      if (Object.is(visited, given)) return
+      copy ??= Array.isArray(value) ? [...value] : { ...value }
+      Reflect.set(copy, part, visited)
+    }
     const { fields } = shape
     this.#path.push(name)
     if (fields !== undefined) {
-      for (const field in fields) this.visit(field, fieldOf(value, field), fields[field] as Shape)
+      for (const field in fields) visitPart(field, fieldOf(value, field), fields[field] as Shape)
       for (const field in value)
         if (!Object.hasOwn(fields, field) && fieldOf(value, field) !== undefined) this.ignore(field)
     } else if (shape.itemAt !== undefined && Array.isArray(value)) {
-      for (let i = 0; i < value.length; i++) this.visit(i, value[i], shape.itemAt(i, value[i]))
+      for (let i = 0; i < value.length; i++) visitPart(i, value[i], shape.itemAt(i, value[i]))
     }
     this.#path.pop()
+    return copy ?? value
+  }
+
+  /** A change, which has `done`, may also have a bare result. One that may mean a failure, such as `false`, is refused. */
+  visitOutput(output: unknown, shape: Shape, done: unknown): unknown {
+    if (done === undefined || shape.accepts(output)) return this.visit('output', output, shape)
+    const advice = shape.adviceFor?.(output)
+    const isEcho = isEqualValue(output, fieldOf(this.#operation?.input, 'value'))
+    const isEmpty = isLiteral(output) && !saysSomething(output)
+    if (advice === undefined && (isEcho || isEmpty || isAcknowledgement(output))) return done
+    const mayBeFailure = !output || output instanceof Error || fieldOf(output, 'ok') === false
+    if (advice === undefined && mayBeFailure) throw this.#misfit('output', output, shape)
+    this.ignore('output', advice === undefined ? '' : `. ${advice}`)
+    return done
+  }
+
+  /** An instance that no input has may be a correct copy of one, so it is refused. */
+  #representativeOf(name: string | number, value: unknown): unknown {
+    if ((this.#path[0] ?? name) === 'input') return this.#values.representativeOf(value)
+    this.#addInputs?.()
+    this.#addInputs = undefined
+    const known = this.#values.instanceCount
+    const representative = this.#values.representativeOf(value)
+    if (this.#values.instanceCount === known) return representative
+    throw this.#misfit(name, value, { expected: 'plain data, or the same instances as in an input' })
   }
 
   ignore(name: string | number, reason = ''): void {
@@ -166,7 +250,7 @@ class Walk {
     return steps.join('').slice(1)
   }
 
-  #misfit(name: string | number, value: unknown, { expected, adviceFor }: Shape): TypeError {
+  #misfit(name: string | number, value: unknown, { expected, adviceFor }: Omit<Shape, 'accepts'>): TypeError {
     const advice = adviceFor?.(value)
     const about = this.#operation === undefined ? '' : `${nameOf(this.#operation)}: `
     return new TypeError(

@@ -47,6 +47,7 @@ test.each([
 ])('a call that %s is indeterminate, unless it surely failed', async (_how, fail) => {
   const run = async (seen: number | undefined, isSure: boolean) => {
     const { record, assertLinearizable } = recorder(register, { isFailure: (error) => isSure && error === refusal })
+    await record({ ...write(0), key: 'other' }, () => {})
     await expect(record(write(1), fail)).rejects.toBe(refusal)
     await record(read, () => undefined)
     await record(read, () => seen)
@@ -99,13 +100,71 @@ test('a history that proves nothing fails', async () => {
 test.each<[unknown, RegExp]>([
   [{ evicted: true }, /^a part of the history was not checked\n.*output.evicted of write/],
   [false, /^operation 0 .* output is false/],
-  [2, /^operation 0 .* output is 2/],
+  [2, /^a part of the history was not checked\n.*output of write/],
   [refusal, /^operation 0 .* output is an instance of Error/],
 ])('a write that resolves to %o does not pass', async (result, message) => {
   const { record, assertLinearizable } = recorder(register)
   expect(await record(write(1), () => result)).toBe(result)
   expect(assertLinearizable).toThrow(message)
 })
+
+class Deletion {
+  readonly deletedCount = 1
+}
+
+test.each<[string, Model<unknown, unknown, unknown>, Calls, RegExp]>([
+  [
+    'a delete that resolves to a report',
+    objects['conditional-kv'],
+    [[{ f: 'delete' }, new Deletion()]],
+    /output.deletedCount of delete was not checked/,
+  ],
+  [
+    'a store whose writes all throw',
+    casRegister,
+    [
+      [write(1), refusal],
+      [{ f: 'delete' }, undefined],
+      [read, undefined],
+    ],
+    /^no write succeeded.*\n.*Error: refused/,
+  ],
+  [
+    'a read without a value',
+    register,
+    [
+      [write(1), undefined],
+      [read, { version: 1 }],
+    ],
+    /resolved to { version: 1 }, which lacks its result/,
+  ],
+  [
+    'a transaction without parts',
+    objects.transactions,
+    [[{ f: 'txn', value: [] }, undefined]],
+    /input.parts is undefined/,
+  ],
+])('%s does not pass', async (_name, model, calls, message) => {
+  const { record, assertLinearizable } = recorder(model)
+  for (const [input, result] of calls)
+    await record(input, () => (result === refusal ? Promise.reject(result) : result)).catch(() => {})
+  expect(assertLinearizable).toThrow(message)
+})
+
+test.each([(n: number) => ({ n }), (n: number) => ({ value: n }), BigInt])(
+  'a cache may hold objects (%#)',
+  async (make) => {
+    const { record, assertLinearizable } = recorder(register)
+    for (const n of [1, 2]) {
+      await record({ f: 'write', value: make(n) }, () => make(n))
+      await record({ f: 'read' }, () => make(n))
+      await record({ f: 'read' }, () => ({ value: make(n), version: n }))
+    }
+    assertLinearizable()
+    await record({ f: 'read' }, () => make(1))
+    expect(assertLinearizable).toThrow('not linearizable')
+  },
+)
 
 test('two deletes cannot both remove one value, and a conditional write says whether it was applied', async () => {
   const { record, assertLinearizable } = recorder(objects['conditional-kv'])

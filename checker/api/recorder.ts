@@ -2,9 +2,10 @@
 import type { CheckOptions, CheckResult } from '../check/check.ts'
 import type { Model } from '../model.ts'
 import type { BuiltInModel, InputOf, OutputOf } from '../models/objects.ts'
-import { isLiteral, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
+import { fieldOf, fits, isLiteral, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
+import { DataValues } from '../models/shape-data.ts'
 import type { Operation } from '../operation.ts'
-import type { KvModel } from '../register/kv-operations.ts'
+import type { KvInput, KvValue } from '../register/kv-operations.ts'
 import { assertRecorded, type Call, operationsOf } from './assertion.ts'
 import { shown } from './inspect.ts'
 
@@ -22,12 +23,12 @@ export interface RecorderOptions<I> {
 }
 
 /** `R` is what a call may resolve to. The functions need no `this`. */
-export interface Recorder<I, O, R = unknown> {
+export interface Recorder<I, O, R = unknown, Given = I> {
   /**
    * Calls `run` at once, and records it as an operation with this input. Resolves or rejects as `run` does. Calls with
    * the same `process` have one name in explanations, and form a session of transactions.
    */
-  record<T extends R>(input: I, run: () => T | PromiseLike<T>, options?: { readonly process?: number }): Promise<T>
+  record<T extends R>(input: Given, run: () => T | PromiseLike<T>, options?: { readonly process?: number }): Promise<T>
   /**
    * Throws an error with the explanation unless the history so far is linearizable. Also throws if the verdict is
    * unknown, if the history proves nothing, or if a part of it was not checked. Open calls are indeterminate.
@@ -36,6 +37,15 @@ export interface Recorder<I, O, R = unknown> {
   /** The history so far, for `check`. Its times count the calls and responses. */
   operations(): readonly Operation<I, O>[]
 }
+
+/** Also allows objects and bigints as the values of registers, queues and stacks. */
+type WithData<I> =
+  | I
+  | (I extends { readonly f: 'write' | 'enqueue' | 'push' }
+      ? Omit<I, 'value'> & { readonly value: object | bigint }
+      : I extends { readonly f: 'cas' }
+        ? Omit<I, 'value'> & { readonly value: readonly [KvValue | object | bigint, KvValue | object | bigint] }
+        : never)
 
 /**
  * Returns a recorder for one history.
@@ -49,11 +59,11 @@ export interface Recorder<I, O, R = unknown> {
 export function recorder<M extends BuiltInModel>(
   model: M,
   options?: RecorderOptions<InputOf<M>>,
-): Recorder<InputOf<M>, OutputOf<M>>
-export function recorder<S, I, O>(
-  model: Model<S, I, O> & Pick<KvModel, 'functions'>,
+): Recorder<InputOf<M>, OutputOf<M>, unknown, WithData<InputOf<M>>>
+export function recorder<S, I, O, F extends KvInput['f']>(
+  model: Model<S, I, O> & { readonly functions: readonly F[] },
   options?: RecorderOptions<I>,
-): Recorder<I, O>
+): Recorder<I, O, unknown, WithData<Exclude<I, { readonly f: Exclude<KvInput['f'], F> }>>>
 export function recorder<S, I, O>(
   model: Model<S, I, O>,
   options?: RecorderOptions<I>,
@@ -68,6 +78,10 @@ export function recorder(
   const signatures = signaturesOf(model)
   const calls: Call[] = []
   let clock = 0
+  const written = new DataValues()
+  if (signatures !== undefined) written.keep(fieldOf(model.init(), 'value'))
+  // `{ value: 1 }` is a whole output, unless such an object was written.
+  const isValue = (result: object) => !written.isEmpty && (!('value' in result) || written.has(result))
 
   async function recorded<T>(call: Call, run: () => T | PromiseLike<T>): Promise<T> {
     let result: T
@@ -80,7 +94,8 @@ export function recorder(
       call.end = { ...call.end, isFailure: isFailure?.(error, call.input) === true }
       throw error
     }
-    call.end = { time: clock++, output: copyOf(outputOf(signatures, result, call.input)), isVoid: result === undefined }
+    const output = copyOf(outputOf(signatures, result, call.input, isValue))
+    call.end = { time: clock++, output, isVoid: result === undefined }
     return result
   }
 
@@ -90,6 +105,7 @@ export function recorder(
       if (typeof run !== 'function')
         throw new TypeError(`record(${shown(input)}) needs a function that makes the call, not ${shown(run)}`)
       calls.push(call)
+      if (signatures !== undefined) keepValues(written, call.input)
       const response = recorded(call, run)
       return timeoutMs === undefined || timeoutMs > longestTimerMs ? response : within(timeoutMs, response, input)
     },
@@ -115,9 +131,21 @@ function within<T>(timeoutMs: number, response: Promise<T>, input: unknown): Pro
 }
 
 /** Never returns `undefined`, which would mean that the output is unknown. */
-function outputOf(signatures: Signatures | undefined, result: unknown, input: unknown): unknown {
+function outputOf(
+  signatures: Signatures | undefined,
+  result: unknown,
+  input: unknown,
+  isValue: (result: object) => boolean,
+): unknown {
   const signature = signatures && signatureOf(signatures, input)
-  return (signature === undefined ? result : signature.outputOf(result, input)) ?? null
+  // The assertion refuses an input of the wrong shape.
+  return (signature && fits(signature.input, input) ? signature.outputOf(result, input, isValue) : result) ?? null
+}
+
+function keepValues(written: DataValues, input: unknown): void {
+  const [f, value] = [fieldOf(input, 'f'), fieldOf(input, 'value')]
+  if (f === 'txn' && Array.isArray(value)) for (const part of value) keepValues(written, part)
+  else for (const each of f === 'cas' && Array.isArray(value) ? value : [value]) if (isLiteral(each)) written.keep(each)
 }
 
 function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {

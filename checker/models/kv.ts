@@ -24,9 +24,12 @@ import { kvSignatures } from './shapes-kv.ts'
 const refused: readonly KvState[] = []
 
 /** Creates a model with these functions. Keys are absent at first. */
-export function kvModel(functions: readonly KvInput['f'][]): KvModel {
+export function kvModel<F extends KvInput['f']>(
+  functions: readonly F[],
+): KvModel & { readonly functions: readonly F[] } {
+  const known: readonly string[] = functions
   const ownStep: KvModel['step'] = (state, input, output) => {
-    if (!functions.includes(input.f)) throw new Error(`the model knows ${functions.join(', ')}, but not ${input.f}`)
+    if (!known.includes(input.f)) throw new Error(`the model knows ${functions.join(', ')}, but not ${input.f}`)
     return step(state, input, output)
   }
   declareSignatures(ownStep, kvSignatures(functions))

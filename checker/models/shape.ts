@@ -13,7 +13,9 @@ export interface Shape {
   itemAt?(index: number, item: unknown): Shape
   /** Whether the model ignores this value, although it says something. */
   ignores?(value: unknown): boolean
-  /** What to do instead, for an error message about this value. */
+  /** Whether an object or a bigint in this place is one value, which is compared by its data. */
+  readonly holdsData?: boolean
+  /** What to do instead, for a message about this value. */
   adviceFor?(value: unknown): string | undefined
   /** A fast test of an object or a list with all its contents. `true` means that nothing is refused or ignored. */
   readonly isClean?: (value: object) => boolean
@@ -26,8 +28,13 @@ export interface Signature<I = unknown, O = unknown> {
   output(input: I, output: unknown): Shape
   /** Whether a completed operation shows nothing, although this function observes the state. Default: false. */
   isBlind?(output: O | undefined, input: I): boolean
-  /** The output of a call that resolved to `result`. A result that it does not understand stays as it is. */
-  outputOf(result: unknown, input: I): unknown
+  /** For a change: the output that says only that it was made. It replaces an acknowledgement such as `'ok'`. */
+  readonly done?: O | undefined
+  /**
+   * The output of a call that resolved to `result`. A result that it does not understand stays as it is. `isValue` tells
+   * a stored object from a whole output.
+   */
+  outputOf(result: unknown, input: I, isValue?: (result: object) => boolean): unknown
   /** Convert other spellings to the ones that the model's step expects. They return their argument if it is fine. */
   normalInput?(input: I): I
   normalOutput?(output: O): O
@@ -80,18 +87,43 @@ export function isLiteral(value: unknown): value is Readonly<Record<string, unkn
 
 /**
  * Whether the result of a change says only that it was made: nothing, `true`, `'OK'`, or a handle such as the store
- * itself or a function that releases a lock. An error or an HTTP response with `ok: false` is no such handle.
+ * itself or a function that releases a lock. An error, an HTTP response with `ok: false` or a report is no such handle.
  */
 export function isAcknowledgement(result: unknown): boolean {
   if (result === undefined || result === null || result === true || typeof result === 'function') return true
   if (typeof result !== 'object') return result === 'OK' || result === 'ok'
-  return !isLiteral(result) && !Array.isArray(result) && !(result instanceof Error) && fieldOf(result, 'ok') !== false
+  if (isLiteral(result) || Array.isArray(result) || result instanceof Error || result instanceof Promise) return false
+  return fieldOf(result, 'ok') !== false && !isReport(result)
+}
+
+const outcomeName = /deleted|removed|affected|rowCount|found|existed|matched|modified|applied|acquired|succe/i
+
+/** Whether an instance carries facts: it has fields and no methods, or a number or a boolean that names an outcome. */
+function isReport(instance: object): boolean {
+  let hasMethod = false
+  for (let owner = instance; Object.getPrototypeOf(owner) !== null; owner = Object.getPrototypeOf(owner)) {
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(owner))) {
+      if (typeof value === 'function') hasMethod ||= !['constructor', 'toString', 'toJSON'].includes(name)
+      else if (outcomeName.test(name) && ['number', 'bigint', 'boolean'].includes(typeof fieldOf(instance, name)))
+        return true
+    }
+  }
+  return !hasMethod && Object.keys(instance).length > 0
+}
+
+/** Whether a value and all its contents are accepted. */
+export function fits(shape: Shape, value: unknown): boolean {
+  if (isClean(shape, value)) return true
+  if (!shape.accepts(value)) return false
+  if (Array.isArray(value)) return value.every((each, i) => fits(shape.itemAt?.(i, each) ?? anything, each))
+  return Object.entries(shape.fields ?? {}).every(([name, field]) => fits(field, fieldOf(value, name)))
 }
 
 /** Whether a value surely has this shape, and nothing in it is ignored. Most values need no other test. */
 export function isClean(shape: Shape, value: unknown): boolean {
   if (shape.ignores?.(value)) return false
-  return typeof value === 'object' && value !== null ? shape.isClean?.(value) === true : shape.accepts(value)
+  if (typeof value === 'object' && value !== null) return shape.isClean?.(value) === true
+  return typeof value !== 'bigint' && shape.accepts(value)
 }
 
 export function shape(expected: string, accepts: (value: unknown) => boolean): Shape {
@@ -176,3 +208,17 @@ export const item: Shape = {
   adviceFor: (value) => (typeof value === 'object' && value !== null ? 'Record objects as JSON strings' : undefined),
 }
 export const itemOrNull = { ...or(item, null), expected: 'a string, a number, a boolean or null' }
+/** The value of a register. A promise or an error is a mistake of the recording. */
+export const stored: Shape = {
+  expected: 'a string, a number, a boolean, null or an object with data',
+  accepts: (value) =>
+    typeof value === 'object'
+      ? !(value instanceof Error || value instanceof Promise)
+      : item.accepts(value) || typeof value === 'bigint',
+  holdsData: true,
+}
+export const storedItem: Shape = {
+  ...stored,
+  expected: 'a string, a number, a boolean or an object with data',
+  accepts: (value) => value !== null && stored.accepts(value),
+}

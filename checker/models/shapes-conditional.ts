@@ -12,6 +12,8 @@ function conditional(f: KvInput['f']): Signature<ConditionalInput, ConditionalOu
   const hasCondition = (input: ConditionalInput) => (input.ifMatch ?? input.ifExists) !== undefined
   return {
     ...plain,
+    // A bare result may say whether the condition held.
+    done: undefined,
     input: record({ ...plain.input.fields, ifMatch: tag, ifExists: optional(flag) }),
     output(input, output) {
       const facts = { applied: optional(flag), existed: optional(flag) }
@@ -22,10 +24,10 @@ function conditional(f: KvInput['f']): Signature<ConditionalInput, ConditionalOu
       if (output === undefined) return f === 'read' || f === 'cas' || hasCondition(input)
       return (output.tag ?? output.existed ?? output.applied) === undefined && plain.isBlind?.(output, input) === true
     },
-    outputOf(result, input) {
+    outputOf(result, input, isValue) {
       // Redis resolves a refused write to `null`, and other stores an applied one. So `null` stays, and is refused.
       if (result === null && hasCondition(input) && f !== 'read') return result
-      if (typeof result !== 'boolean' || f === 'read' || f === 'cas') return plain.outputOf(result, input)
+      if (typeof result !== 'boolean' || f === 'read' || f === 'cas') return plain.outputOf(result, input, isValue)
       // `Map.delete` says whether it found the key.
       return hasCondition(input) ? { applied: result } : f === 'delete' ? { existed: result } : result ? {} : result
     },

@@ -8,7 +8,6 @@ import {
   isLiteral,
   isRecord,
   item,
-  itemOrNull,
   listOf,
   oneOf,
   optional,
@@ -18,45 +17,52 @@ import {
   type Signatures,
   shape,
   signatureOf,
+  stored,
   text,
   tuple,
   whole,
 } from './shape.ts'
+import { isEqualValue } from './shape-data.ts'
 
 const counts = { version: optional(whole), revision: optional(whole) }
 const changed = record(counts)
 const deleted: Shape = {
   ...changed,
   adviceFor: (output) =>
-    typeof output === 'boolean' ? "To check whether a delete found its key, use objects['conditional-kv']" : undefined,
+    flag.accepts(output) || whole.accepts(output)
+      ? "To check whether a delete found its key, use objects['conditional-kv']"
+      : undefined,
 }
-const valueRead = record({ value: optional(itemOrNull), ...counts })
+const valueRead = record({ value: optional(stored), ...counts })
 const withoutFound = record({ swapped: optional(flag), ...counts })
-const refused = record({ swapped: flag, found: optional(itemOrNull), ...counts })
+const refused = record({ swapped: flag, found: optional(stored), ...counts })
 
 export const kvFunctions: Readonly<Record<KvInput['f'], Signature<KvInput, KvOutput>>> = {
   read: {
     input: inputWith(),
     output: () => valueRead,
     isBlind: (output) => output?.value === undefined && !hasCount(output),
-    outputOf: (result) => (isLiteral(result) ? result : { value: result ?? null }),
+    outputOf: (result, _input, isValue) =>
+      isLiteral(result) && !isValue?.(result) ? result : { value: result ?? null },
     // `{ value: map.get(key) }` is the response of a read that found nothing.
     normalOutput: (output) => (output.value === undefined && 'value' in output ? { ...output, value: null } : output),
   },
-  write: change({ value: itemOrNull }),
+  write: change({ value: stored }),
   append: change({ value: item }),
   delete: {
     input: inputWith(),
     output: () => deleted,
+    done: {},
     outputOf: (result) => (result !== true && isAcknowledgement(result) ? {} : result),
   },
   cas: {
-    input: inputWith({ value: tuple(itemOrNull, itemOrNull) }),
+    input: inputWith({ value: tuple(stored, stored) }),
     output(input, output) {
       if (fieldOf(output, 'swapped') !== true) return fieldOf(output, 'swapped') === false ? refused : withoutFound
       if (fieldOf(output, 'found') === undefined || input.f !== 'cas') return withoutFound
       // A compare-and-set that succeeded has found the value that it expected.
-      return record({ ...refused.fields, found: oneOf(input.value[0]) })
+      const found = shape('the expected value', (value) => isEqualValue(value, input.value[0]))
+      return record({ ...refused.fields, found: { ...found, holdsData: true } })
     },
     isBlind: (output) => output?.swapped === undefined && !hasCount(output),
     outputOf: (result) => (typeof result === 'boolean' ? { swapped: result } : (result ?? {})),
@@ -81,10 +87,10 @@ export function wholeKvSignatures(each: Signatures): Signatures {
     },
     isBlind: (output, { value: parts }) =>
       parts.some((part, index) => signatureOf(each, part)?.isBlind?.(output?.results[index], part)),
-    outputOf(result, { value: parts }) {
+    outputOf(result, { value: parts }, isValue) {
       const given = fieldOf(result, 'results') ?? result ?? parts.map(() => undefined)
       if (!Array.isArray(given) || given.length !== parts.length) return result
-      const results = parts.map((part, index) => signatureOf(each, part)?.outputOf(given[index], part))
+      const results = parts.map((part, index) => signatureOf(each, part)?.outputOf(given[index], part, isValue))
       return { ...(isRecord(result) && result), results }
     },
     normalOutput(output) {
@@ -133,7 +139,9 @@ function change(fields: Readonly<Record<string, Shape>>): Signature<KvInput, KvO
   return {
     input: inputWith(fields),
     output: () => changed,
+    done: {},
     // Some stores return the value that they wrote.
-    outputOf: (result, input) => (isAcknowledgement(result) || result === fieldOf(input, 'value') ? {} : result),
+    outputOf: (result, input) =>
+      isAcknowledgement(result) || isEqualValue(result, fieldOf(input, 'value')) ? {} : result,
   }
 }

@@ -21,6 +21,8 @@ import {
   type Signature,
   type Signatures,
   shape,
+  stored,
+  storedItem,
   text,
   whole,
 } from './shape.ts'
@@ -59,14 +61,15 @@ export const setSignatures = byFunction({
 
 export const listSignatures = byFunction({ append: change(ofItem), read: itemsRead })
 
-const take = observer({}, itemOrNull, null)
+const put = change({ value: storedItem })
+const take = observer({}, stored, null)
 
-export const queueSignatures = byFunction({ enqueue: change(ofItem), dequeue: take })
-export const unorderedQueueSignatures = byFunction({ ...queueSignatures.functions, drain: change(ofItem) })
-export const stackSignatures = byFunction({ push: change(ofItem), pop: take })
+export const queueSignatures = byFunction({ enqueue: put, dequeue: take })
+export const unorderedQueueSignatures = byFunction({ ...queueSignatures.functions, drain: put })
+export const stackSignatures = byFunction({ push: put, pop: take })
 export const priorityQueueSignatures = byFunction({
   insert: change({ value: or(finite, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY) }),
-  'remove-min': take,
+  'remove-min': observer({}, itemOrNull, null),
 })
 
 const attempt: Signature = {
@@ -126,6 +129,7 @@ function change(fields: Fields, output = nothing): Signature {
   return {
     input: inputWith(fields),
     output: () => output,
+    done: output === nothing ? null : undefined,
     outputOf: (result) => (isAcknowledgement(result) ? null : result),
   }
 }

@@ -16,8 +16,12 @@ const send = (report: Report) => parentPort?.postMessage(report)
 try {
   const model = await load(source)
   const watching = hasProgress ? { onProgress: (progress: Progress) => send({ kind: 'progress', progress }) } : {}
-  const places = new Map(operations.map((operation, index) => [operation.id ?? index, index]))
-  const result = guarded(model, operations, (each) => checkInClientOrder(model, each, { ...options, ...watching }))
+  const places = new Map<number, number>()
+  const result = guarded(model, operations, (inspected) => {
+    // The inspection replaces missing and repeated ids.
+    for (const [index, { id }] of inspected.entries()) places.set(id, index)
+    return checkInClientOrder(model, inspected, { ...options, ...watching })
+  })
   send({ kind: 'result', result: withOperations(result, (operation) => places.get(operation.id) ?? -1) })
 } catch (error) {
   report(error)
