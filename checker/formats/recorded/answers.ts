@@ -3,6 +3,7 @@ import { type Fields, isFields, type Json, unknownFields } from '../../json.ts'
 import { plainName } from '../events/functions.ts'
 import type { HistoryEvent } from '../events/history.ts'
 import { type AnswerRole, answerRoleOf, outcomeIn } from './roles.ts'
+import { errorIn } from './statuses.ts'
 
 /** An event as it was recorded. */
 export interface Op {
@@ -48,8 +49,7 @@ export function endingOf(
 ): Ending {
   const answer = withFields(given, fail)
   const { value, version, revision, done, exists, outcome, error } = answer
-  const isAbsent =
-    f === 'read' && (exists === false || absent.test(plainName(String((isError(error) ? error : outcome) ?? ''))))
+  const isAbsent = f === 'read' && (exists === false || saysAbsent(isError(error) ? error : outcome))
   const type = endOf(isAbsent ? { ...answer, outcome: 'ok' } : answer, fail)
   if (type !== 'ok') return { type }
   const hasCounts = version !== undefined || revision !== undefined
@@ -108,6 +108,10 @@ export function isOpaque(value: Json): boolean {
 
 export function isError(error: Json | undefined): boolean {
   return !noError.test(String(error ?? ''))
+}
+
+function saysAbsent(word: Json | undefined): boolean {
+  return typeof word === 'string' && word !== 'ok' && (absent.test(plainName(word)) || errorIn(word) === 'missing')
 }
 
 /** If the value is an object, its fields are part of the answer. */

@@ -10,7 +10,7 @@ import type { ConditionFields } from './condition-fields.ts'
 import { isCount, kindOf } from './condition-names.ts'
 import type { Remarks } from './conditional-notes.ts'
 import { type Condition, flagIn, type Recorded } from './conditional-tags.ts'
-import { codeIn, errorIn, type Status, statusIn } from './statuses.ts'
+import { codeIn, errorIn, isInconclusive, type Status, statusIn } from './statuses.ts'
 
 export interface Exchange extends Recorded, Condition {
   readonly f: string
@@ -55,6 +55,8 @@ export class Responses {
       const { completion, invocation, tag, f } = each
       const flags = flagsOf(each)
       for (const [name, flag] of flags) this.#seen.add(`${group} ${name} ${flag}`)
+      if (flags.some(([name]) => name === result)) this.#seen.add(`${group} returns ${typeof completion?.value}`)
+      if (flags.some(([name, flag]) => flag && kindOf(name) !== 'done')) this.#seen.add(`${group} has findings`)
       if (flags.length > 0) this.#seen.add(`${group} has flags`)
       const value = completion?.type === 'ok' ? completion.value : null
       const isPrevious = f !== 'read' && value !== null && value !== invocation.value && written.has(value)
@@ -83,7 +85,7 @@ export class Responses {
     const ended = (type: 'fail' | 'info') => endedAs(type, exchange, op)
     if (said === 'conflict') remarks.add('conflict')
     if (said === 'info' && statusIn(response.status ?? 0) === undefined) remarks.add('noStatus')
-    if (codeIn(response.status) === 202) remarks.add('accepted')
+    if (isInconclusive(response.status)) remarks.add('inconclusive', String(codeIn(response.status)))
     if (said === 'info' || said === 'conflict') return ended('info')
     if (said === 'fail' || ((said ?? 'ok') === 'ok' && op.type === 'fail')) return ended('fail')
     if (said === undefined && (isError(op.answer.error) || op.answer.failed === true)) return op
@@ -121,6 +123,12 @@ export class Responses {
     if (isAbsent && exchange.condition !== undefined)
       return this.#ok(exchange, op, used, { value: undefined, applied: false, existed: false })
     if (isAbsent) return this.#ok(exchange, op, used)
+    // A server may ignore `If-None-Match`, and send the value although the tag matches.
+    const isExplained =
+      cached !== undefined && (said === 'unchanged' ? (tag ?? cached) === cached : (tag ?? cached) !== cached)
+    if (exchange.request.ifnonematch !== undefined && !isExplained) {
+      this.#context.unchecked.add(this.#written('ifnonematch'), 'read')
+    }
     // Programs in Go record "" for an absent key.
     const value =
       variant === 'head' || said === 'unchanged' || (op.value === '' && !this.#seen.has('empty value'))
@@ -152,7 +160,7 @@ export class Responses {
       flagsOf(exchange)
         .filter(isAboutWrite)
         .find(([each]) => !this.#isUnused(group, each)) ?? []
-    const isPlain = condition === undefined && f !== 'cas'
+    const isPlain = !hasCondition(exchange) && f !== 'cas'
     if (flag === false && isPlain && (name !== result || op.value === false)) return this.#unsure(exchange, op, name)
     if (flag === false && !isPlain) {
       // Programs in Go also write the result that a write does not return, as 0.
@@ -197,7 +205,7 @@ export class Responses {
     const isAboutDelete = ([name]: Flag) =>
       kindOf(name) !== 'done' && !/created|inserted|stored|written|updated/.test(name)
     const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
-    const isConditional = exchange.condition !== undefined
+    const isConditional = hasCondition(exchange)
     if (name === 'existed' && !flag) return this.#notFound(exchange, op, [name, done?.[0]])
     if (done?.[1] === false && (isConditional || kindOf(name) !== 'found')) {
       return isConditional ? this.#refused(exchange, op, 'refused', done[0]) : this.#unsure(exchange, op, done[0])
@@ -206,7 +214,11 @@ export class Responses {
     // A count and `found` are clear. `deleted: true` may only mean done, and `exists: false` may describe the result.
     const isCount = kindOf(name) === 'changed' && (flag === false || typeof exchange.response[name] === 'number')
     const isClear = isCount || /^(?:found|existed|waspresent)$/.test(name)
-    const mayBeFailure = name === result && this.#has('write', result, false) && this.#has('write', result, true)
+    // If writes return the same kind of flag, it may only say whether the request succeeded.
+    const mayBeFailure =
+      name === result &&
+      this.#has('write', result, true) &&
+      (this.#has('write', result, false) || this.#seen.has(`write returns ${typeof op.value}`))
     const used = [name, done?.[0]]
     const plain = name === result || statusIn(op.value) === 'ok' ? null : op.value
     if (isConditional && !flag && (isClear || hasBoth || op.value === false))
@@ -223,7 +235,9 @@ export class Responses {
       return endedAs('info', exchange, op)
     }
     const saysMore = name !== status || codeIn(exchange.response.status) !== undefined
-    if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
+    if (mayBeFailure && hasBoth && !isConditional) remarks.add('mayBeSuccess')
+    else if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
+    else if (!isConditional && this.#seen.has('delete has findings')) remarks.add('noFlag')
     const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure)
     return mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
   }
@@ -248,7 +262,8 @@ export class Responses {
     const fits = said === 'refused' || (said === 'exists' && isCreate) || (said === 'missing' && !isCreate)
     if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), value: false }
     if (condition === undefined || doubt !== undefined || !fits) {
-      if (condition !== undefined || doubt === undefined) this.#context.remarks.add(doubt ?? 'unexplained')
+      const isNoted = doubt === 'list' || (condition === undefined && doubt !== undefined)
+      if (!isNoted) this.#context.remarks.add(doubt ?? 'unexplained')
       return endedAs('fail', exchange, op)
     }
     const isAbsent = said === 'missing' || (!isCreate && exchange.response.existed === false)
@@ -305,9 +320,15 @@ export class Responses {
 type Flag = readonly [name: string, value: boolean]
 
 /** Operations of one group use their flags in the same way. */
-function groupOf({ f, condition }: Exchange): string {
-  if (condition === undefined || f === 'read') return f
-  return `${f}-${condition.ifExists === false ? 'absent' : 'matching'}`
+function groupOf(exchange: Exchange): string {
+  const { f, condition } = exchange
+  if (!hasCondition(exchange) || f === 'read') return f
+  return `${f}-${condition?.ifExists === false ? 'absent' : 'matching'}`
+}
+
+/** A condition that cannot be checked still explains a refusal. */
+function hasCondition({ condition, doubt }: Exchange): boolean {
+  return condition !== undefined || doubt !== undefined
 }
 
 function flagsOf({ f, variant, response, completion, invocation, condition }: Exchange): readonly Flag[] {

@@ -3,9 +3,9 @@ import { plural } from '../../plural.ts'
 
 const sentences = {
   conflict: (count: string) =>
-    `${count} ended with a conflict (409), which proves neither a mismatch nor a failure, and counted as a timeout; ` +
+    `${count} ended with a conflict, which proves neither a mismatch nor a failure, and counted as a timeout; ` +
     'record 412 if the condition did not hold, or fail if the operation surely had no effect',
-  accepted: (count: string) => `${count} with the status 202 (accepted) counted as a timeout`,
+  inconclusive: (count: string, code: string) => `${count} with the status ${code} counted as a timeout`,
   noStatus: (count: string) => `${count} without a known status counted as a timeout`,
   unexplained: (count: string) =>
     `the refusal of ${count} was not checked, as no condition explains it; pass --fields replaces=NAME if a field holds the expected tag`,
@@ -13,6 +13,11 @@ const sentences = {
     `the condition of ${count} was not checked, as it is empty or of an unknown kind; write 0 for create-if-absent`,
   zero: (count: string) =>
     `the expected version 0 of ${count} was read as an unused field, as conditional writes have their own function`,
+  unclearZero: (count: string) =>
+    `the expected version 0 of ${count} was not checked, as it may mean an absent key or the first version; write if_none_match "*" for create-if-absent`,
+  list: (count: string) => `the condition of ${count} has several tags, so it only counted as "the key exists"`,
+  returned: (count: string, field: string) =>
+    `${field} of ${count} was read as the tag that the write returned; pass --fields replaces=NAME if the write expected it`,
   tombstone: (count: string) =>
     `the condition of ${count} was not checked, as it may name the version of a deleted key`,
   weak: (count: string) => `the refusal of ${count} was not checked, as a weak ETag need not match`,
@@ -22,6 +27,10 @@ const sentences = {
     `${field} of a delete was read as whether it found a value, since the history has both responses`,
   alwaysDone: (count: string, field: string) =>
     `whether ${count} found a value was not checked, as ${field} is the same for all deletes; record it as "found"`,
+  mayBeSuccess: (count: string) =>
+    `whether ${count} found a value was not checked, as the result of a delete may only mean success, like that of a write; record it as "found"`,
+  noFlag: (count: string) =>
+    `whether ${count} found a value was not checked, as only other deletes say so; record false, too`,
   created: (count: string) => `201 may not mean that the key was absent, so that was not checked for ${count}`,
   status: (count: string) => `the status of ${count} only counted as a failure without an effect`,
 }

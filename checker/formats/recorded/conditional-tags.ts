@@ -4,7 +4,7 @@ import type { Tag } from '../../models/conditional-step.ts'
 import { isError, type Op } from './answers.ts'
 import { isCondition, isCount, kindOf, tagFamilies, type Variant } from './condition-names.ts'
 import type { Remarks } from './conditional-notes.ts'
-import { statusIn } from './statuses.ts'
+import { codeIn, statusIn } from './statuses.ts'
 
 /** An operation with the known fields of its request and its response, by their plain names. */
 export interface Recorded {
@@ -19,7 +19,7 @@ export interface Condition {
   /** `ifMatch` or `ifExists`. */
   readonly condition?: Fields
   /** Why a refusal proves nothing about the key. */
-  readonly doubt?: 'tombstone' | 'weak'
+  readonly doubt?: 'tombstone' | 'weak' | 'list' | 'unclearZero'
 }
 
 export class Tags {
@@ -30,8 +30,9 @@ export class Tags {
   /** The field with the tag in the responses of each function. */
   readonly #fields = new Map<string, string>()
   readonly #areVersions: boolean
-  /** In ZooKeeper, a new key has version 0. Elsewhere, 0 means that the key is absent. */
-  readonly #countsFromZero: boolean
+  readonly #zero: Zero
+  /** The tags that responses show. */
+  readonly #shown: ReadonlySet<string>
   /** If the function says which operations have a condition, a 0 in the others is an unused field of Go. */
   readonly #hasMatchFunction: boolean
   /** The keys with the tags that they had while they were absent. */
@@ -41,7 +42,7 @@ export class Tags {
   constructor(all: readonly Recorded[], named: string | undefined) {
     const expecting = all.filter((each) => each.invocation.f !== 'read' && expectedName(each.request) !== undefined)
     const expected = new Set(
-      expecting.map(({ request }) => textOf(expectedIn(request))).filter((each) => !isSpecial(each)),
+      expecting.flatMap(({ request }) => itemsOf(expectedIn(request)).map(textOf)).filter((each) => !isSpecial(each)),
     )
     const hint = expectedName(expecting[0]?.request ?? {}) ?? ''
     this.areExpected = expecting.length > 0
@@ -68,7 +69,8 @@ export class Tags {
       family?.[0] ?? hint.replace(/^(?:if|expected)/, ''),
     )
     this.#areVersions = isOrdered && [...shown, ...expected].every((each) => /^-?\d{1,15}$/.test(each))
-    this.#countsFromZero = all.some((each) => this.#textShownBy(each) === '0' && showsValue(each))
+    this.#shown = new Set(shown)
+    this.#zero = this.#shown.has('0') ? zeroIn(all, (each) => this.#textShownBy(each)) : 'absent'
     // Where reads return only tags, a read without a value does not show an absent key.
     const hasValues = all.some((each) => each.invocation.f === 'read' && showsValue(each))
     const showsAbsence = ({ invocation: { f }, variant, completion, response }: Recorded) =>
@@ -100,7 +102,9 @@ export class Tags {
 
   shownBy(operation: Recorded): Tag | undefined {
     const text = this.#textShownBy(operation)
-    return text === undefined || text === '-1' || (text === '0' && !this.#countsFromZero) ? undefined : this.tagIn(text)
+    return text === undefined || text === '-1' || (text === '0' && this.#zero !== 'version')
+      ? undefined
+      : this.tagIn(text)
   }
 
   tagIn(value: Json): Tag {
@@ -111,9 +115,19 @@ export class Tags {
   conditionOf(operation: Recorded, remarks: Remarks): Condition {
     const { request, variant, invocation } = operation
     const { f } = invocation
-    const given = f === 'read' ? request.ifmatch : expectedIn(request)
+    const all = f === 'read' ? request.ifmatch : expectedIn(request)
+    const [given, ...others] = this.#shown.has(textOf(all)) ? [all] : itemsOf(all)
+    if (others.length > 0) {
+      remarks.add('list')
+      return { condition: { ifExists: true }, doubt: 'list' }
+    }
     const text = given === undefined ? undefined : textOf(given)
-    const isZero = text === '0' && !this.#countsFromZero
+    const isSpare = this.#hasMatchFunction && variant === 'plain' && f !== 'cas'
+    if (text === '0' && this.#zero === 'unclear' && f !== 'read' && !isSpare && !saysCreate(operation)) {
+      remarks.add('unclearZero')
+      return { doubt: 'unclearZero' }
+    }
+    const isZero = text === '0' && (this.#zero !== 'version' || isSpare || saysCreate(operation))
     if (text === '*') return { condition: { ifExists: true } }
     if (text !== undefined && this.#tombstones.has(idOf(operation, text))) {
       remarks.add('tombstone')
@@ -123,21 +137,12 @@ export class Tags {
       return { condition: { ifMatch: this.tagIn(text) }, ...(String(given).startsWith('W/') && { doubt: 'weak' }) }
     }
     if (f === 'read') return {}
-    const isUnused = f === 'delete' || (this.#hasMatchFunction && variant === 'plain' && f !== 'cas')
-    const flags = Object.entries(request).map(([name, value]) => [name, kindOf(name), flagIn(value)] as const)
-    const isCreate =
-      variant === 'create' ||
-      (isZero && !isUnused) ||
-      textOf(request.ifnonematch) === '*' ||
-      flags.some(([name, kind, flag]) =>
-        name.startsWith('prev')
-          ? flag === false && kind === 'ifExists'
-          : flag && (kind === 'ifAbsent' || kind === 'ifNoneMatch'),
-      )
+    const isCreate = saysCreate(operation) || (isZero && f !== 'delete' && !isSpare)
     // A store that keeps the version of a deleted key refuses the version 0.
     if (isCreate)
       return { condition: { ifExists: false }, ...(isZero && this.#expectsTombstones && { doubt: 'tombstone' }) }
-    if (flags.some(([, kind, flag]) => kind === 'ifExists' && flag)) return { condition: { ifExists: true } }
+    if (Object.entries(request).some(([name, value]) => kindOf(name) === 'ifExists' && flagIn(value)))
+      return { condition: { ifExists: true } }
     if (isZero && f === 'write') remarks.add('zero')
     const hasOther = request.ifnonematch !== undefined && flagIn(request.ifnonematch) === undefined
     if (hasOther || variant === 'match' || (f === 'cas' && !Array.isArray(invocation.value))) remarks.add('noCondition')
@@ -167,6 +172,58 @@ function expectedName(request: Fields): string | undefined {
   return names.find((name) => kindOf(name) === 'ifMatch') ?? names.find((name) => kindOf(name) === 'tag')
 }
 
+/** Whether an operation is a create-if-absent, whichever version it expects. */
+function saysCreate({ variant, request }: Recorded): boolean {
+  const isCreateFlag = ([name, value]: readonly [string, Json]) =>
+    name.startsWith('prev')
+      ? flagIn(value) === false && kindOf(name) === 'ifExists'
+      : flagIn(value) && (kindOf(name) === 'ifAbsent' || kindOf(name) === 'ifNoneMatch')
+  return variant === 'create' || textOf(request.ifnonematch) === '*' || Object.entries(request).some(isCreateFlag)
+}
+
+/** The tags of a condition, which may be a list such as `"a", "b"`. A comma inside quotes is part of a tag. */
+function itemsOf(given: Json | undefined): readonly Json[] {
+  if (Array.isArray(given)) return given
+  if (typeof given === 'string' && given.includes(',')) return given.match(/(?:W\/)?"[^"]*"|[^\s,]+/g) ?? []
+  return given === undefined ? [] : [given]
+}
+
+/** What the version 0 means. In ZooKeeper, it is that of a new key. In most other stores, the key is absent. */
+type Zero = 'version' | 'absent' | 'unclear'
+
+/** A write that shows 0 does not settle it, because programs in Go also record an unused field as 0. */
+function zeroIn(all: readonly Recorded[], shownBy: (operation: Recorded) => string | undefined): Zero {
+  const expects = ({ request }: Recorded) => textOf(expectedIn(request) ?? -1)
+  const writes = all.filter((each) => /^(?:write|cas)$/.test(each.invocation.f) && hasSucceeded(each))
+  const zeros = writes.filter((each) => shownBy(each) === '0')
+  const numbered = writes.filter((each) => (shownBy(each) ?? '0') !== '0')
+  const isShown = all.some((each) => shownBy(each) === '0' && showsValue(each))
+  if (zeros.some((each) => !isSpecial(expects(each)))) return isShown ? 'version' : 'absent'
+  if (zeros.some((each) => expects(each) === '0' && !saysCreate(each))) {
+    return isShown || numbered.length > 0 ? 'unclear' : 'absent'
+  }
+  if (isShown) return 'version'
+  if (zeros.length === 0) return 'absent'
+  // Writes of the same kind as those that show 0 use the field.
+  const kinds = new Set(zeros.map(saysCreate))
+  if (numbered.some((each) => expects(each) === '-1' && kinds.has(saysCreate(each)))) return 'version'
+  // If a write that expects 0 succeeds on a key that surely exists, 0 cannot mean absent.
+  const deleted = new Set(all.flatMap(({ invocation: { f, key } }) => (f === 'delete' ? [key] : [])))
+  const created = new Map(zeros.map(({ invocation, completion }) => [invocation.key, completion]))
+  const followsZero = ({ invocation }: Recorded) =>
+    !deleted.has(invocation.key) && isBefore(created.get(invocation.key), invocation)
+  return writes.some((each) => expects(each) === '0' && followsZero(each)) ? 'version' : 'unclear'
+}
+
+export function isBefore(a: Op | undefined, b: Op): boolean {
+  return a !== undefined && (a.time ?? a.at) < (b.time ?? b.at)
+}
+
+export function hasSucceeded({ completion, response }: Recorded): boolean {
+  if (completion?.type !== 'ok' || completion.value === false || isError(completion.error)) return false
+  return (statusIn(response.status ?? 'ok') ?? 'info') === 'ok' && !Object.values(response).includes(false)
+}
+
 /** A header has quotes around an ETag, and other places often lack them. */
 function textOf(tag: Json | undefined): string {
   const text = typeof tag === 'object' ? JSON.stringify(tag) : String(tag)
@@ -183,13 +240,9 @@ function idOf({ invocation }: Recorded, tag: string | undefined): string {
 
 function showsValue(operation: Recorded): boolean {
   const { invocation, variant, completion, response } = operation
-  if (invocation.f !== 'read')
-    return variant === 'create' && completion?.type === 'ok' && !isError(completion.error) && isSuccess(response)
+  if (invocation.f !== 'read') return variant === 'create' && hasSucceeded(operation)
+  if (variant === 'head' && codeIn(response.status) === 200) return true
   return (completion?.value ?? '') !== '' && completion?.value !== 0
-}
-
-function isSuccess(response: Fields): boolean {
-  return (statusIn(response.status) ?? 'ok') === 'ok' && !Object.values(response).includes(false)
 }
 
 type Family = readonly string[]

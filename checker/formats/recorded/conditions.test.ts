@@ -41,24 +41,42 @@ const rows: readonly Row[] = [
   ),
   ['two deletes returned the value', /^double delete; not checked: the response of delete/, lines(put('a'), del({ result: 'a' }), del({ result: 'a' }))],
   ['a create that returns the previous value', /^valid; not checked/, lines({ op: 'putIfAbsent', value: 'a', result: null }, { op: 'putIfAbsent', value: 'b', result: 'a' }, get('a'))],
+  ['a result that writes also have', /^valid; .* may only mean success/, lines(put('a', { result: true }), del({ result: false }), get('a'), del({ result: true }))],
+  ['a read after such a delete', /^stale read/, lines(put('a', { result: true }), del({ result: false }), del({ result: true }), get('a'))],
+  ['a flag that only some deletes have', /^valid; .* only other deletes/, lines(put('a'), del({ found: true }), put('b'), del())],
+  ...[[false, true], [0, 1], ['not_found', 'deleted'], [{ found: false }, { found: true }]].flatMap(([no = null, yes = null]): Row[] => [
+    [`${JSON.stringify(no)} as the value of a delete`, /^valid/, lines(put('a'), del({ value: yes }), del({ value: no }))],
+    [`${JSON.stringify(no)} as the value of a delete, too early`, /^stale read/, lines(put('a'), del({ value: no }), del({ value: yes }))],
+  ]),
+  ['a delete with a written value', 'valid; not checked: "value" of delete', lines(put('a'), del({ value: 'a' }), del({ value: 'a' }))],
   ['an unused field of Go', /^valid; not checked: "found"/, lines(put('a', { found: false }), del({ found: false }))],
   ['the 204 of S3', /^valid; whether .* the status/, lines(put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
   ['204 where others say 404', /^double delete; the status of a delete/, lines(del({ status: 404 }), put('a', { status: 200 }), del({ status: 204 }), del({ status: 204 }))],
   ['404 only for a conditional delete', /^valid; whether/, lines(del({ status: 404, if_match: 'x' }), del({ status: 204 }))],
 
   ['404 after a put', 'stale read', lines(put('a', { status: 200 }), get(null, { status: 404 }))],
+  ...['NoSuchKey', 'NoSuchKey: The specified key does not exist.', 'BlobNotFound'].map(
+    (error): Row => [`a read with the error ${error}`, 'stale read', lines(put('a'), get(null, { error }), get('a'))],
+  ),
+  ...[{ error: 'ENOENT' }, { error: { code: 'NoSuchKey' } }, { status: 'error', error: 'NoSuchKey' }].map(
+    (more): Row => [`a read with ${JSON.stringify(more)}`, 'valid; not checked: "error" of read', lines(put('a'), get(null, more), get('a'))],
+  ),
+  ['a read whose host was not found', 'valid', lines(put('a'), get(null, { error: 'ENOTFOUND' }), get('a'))],
   ['statuses as text', 'stale read', lines(put('a', { status: '201 Created' }), get('no such key', { status: '404 Not Found' }))],
   ['a nested status', 'stale read', lines(put('a', { response: { status: 200 } }), get(null, { response: { status: 404 } }))],
   ['a status as the result', 'stale read', lines(put('a', { result: 200 }), get(null, { result: 404 }))],
   ['a status in a named field', 'stale read', lines(put('a', { rc: 200 }), get(null, { rc: 404 })), { fields: { outcome: 'rc' } }],
-  ...[500, 503, 504, 408, 499, 307, 0, 'timeout'].flatMap((status): Row[] => [
+  ...[500, 503, 504, 408, 499, 0, 'timeout'].flatMap((status): Row[] => [
     [`a put with ${status} that took effect`, 'valid', lines(put('a', { status }), get('a', { status: 200 }))],
     [`a put with ${status} that did not`, 'valid', lines(put('a', { status }), get(null, { status: 404 }), get('error', { status }))],
   ]),
   ['a put with 429 that took effect', 'value of a failed write', lines(put('a', { status: 429 }), get('a', { status: 200 }))],
   ['a put without a status', /^valid; 1 operation without a known status/, lines(put('a', { status: 200 }), put('b'), get('a', { status: 200 }))],
   ['an error among statuses', /^valid; 1 operation without a known status/, lines(put('a', { status: 'ECONNRESET' }), get('a', { status: 200 }))],
-  ['202', /^valid; .* 202/, lines(put('a', { status: 202 }), get(null, { status: 404 }))],
+  ...[202, 203, 206, 307].flatMap((status): Row[] => [
+    [`a put with ${status} that took effect`, `valid; 1 operation with the status ${status} counted as a timeout`, lines(put('a', { status }), get('a', { status: 200 }))],
+    [`a put with ${status} that did not`, `valid; 2 operations with the status ${status} counted as a timeout`, lines(put('a', { status }), get(null, { status: 404 }), get('part', { status }))],
+  ]),
   ['statuses of a queue', 'valid', lines({ op: 'enqueue', value: 1, status: 503 }, { op: 'enqueue', value: 2, status: 200 }, { op: 'dequeue', value: 2, status: 200 })],
 
   ['two puts at one version', 'lost update', lines(put('a', { expected_version: 0, version: 1 }), put('b', { expected_version: 1, version: 2 }), put('c', { expected_version: 1, version: 3 }), get('c', { version: 3 }))],
@@ -72,6 +90,20 @@ const rows: readonly Row[] = [
   ['a refused put that took effect', 'value of a failed write', lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match: 'y', status: 412 }), get('b', { status: 200 }))],
   ['the exception of DynamoDB', 'false conflict', lines(put('a', { version: 1, status: 200 }), put('b', { expected_version: 1, status: 400, error: 'ConditionalCheckFailedException' }))],
   ['304 for an old tag', 'stale read', lines(put('a', { etag: 'x', status: 200 }), put('b', { etag: 'y', status: 200 }), get(null, { if_none_match: 'x', status: 304 }))],
+  ['200 for the cached tag', 'valid; not checked: "if_none_match" of read', lines(put('a', { etag: 'x', status: 200 }), get('a', { if_none_match: 'x', etag: 'x', status: 200 }))],
+  ...['"w", "x"', 'w,x', ['w', 'x']].flatMap((if_match): Row[] => [
+    [`the tags ${JSON.stringify(if_match)}`, /^valid; .* several tags/, lines(put('a', { etag: 'x', status: 200 }), put('b', { if_match, etag: 'y', status: 200 }), put('c', { if_match, status: 412 }))],
+    [`the tags ${JSON.stringify(if_match)} of an absent key`, /^(?!valid)/, lines(put('b', { if_match, etag: 'y', status: 200 }))],
+  ]),
+  ...[['x', ['x']], ['a,b', 'a,b']].map(
+    ([etag = null, if_match = null]): Row => [`the one tag ${JSON.stringify(if_match)}`, 'lost update', lines(put('a', { etag }), put('b', { if_match, etag: 'y' }), put('c', { if_match, etag: 'z' }))],
+  ),
+  ['the tags of puts with a status', /^valid; "etag" of 2 operations was read as the tag that the write returned/, lines(put('a', { etag: 'x', status: 200 }), put('b', { etag: 'y', status: 200 }), { op: 'HEAD', etag: 'y', status: 200 })],
+  ['a head with an old tag', /^stale read/, lines(put('a', { etag: 'x', status: 200 }), put('b', { etag: 'y', status: 200 }), { op: 'HEAD', etag: 'x', status: 200 })],
+  ['versions from 0', 'valid', lines(put('a', { version: 0 }), put('b', { expected_version: 0, version: 1 }), put('c', { expected_version: 1, version: 2 }))],
+  ['two puts at version 0', 'lost update', lines(put('a', { version: 0 }), put('b', { expected_version: 0, version: 1 }), put('c', { expected_version: 0, version: 2 }))],
+  ['a version 0 that may be an unused field', /^valid; the expected version 0 .* not checked/, lines(put('a', { version: 0, status: 200 }), put('b', { expected_version: 0, status: 412 }), get('a', { version: 1, status: 200 }))],
+  ['0 for both an absent key and its first version', /^valid; the expected version 0 .* not checked/, lines(put('a', { expected_version: 0, version: 0 }), put('b', { expected_version: 0, version: 1 }))],
   ['a head', 'valid', lines(put('a', { etag: 'x', status: 200, if_none_match: '*' }), { op: 'HEAD', etag: 'x', status: 200 }, get('a', { etag: 'x', status: 200 }))],
   ['the revisions of etcd', /^valid; not checked: "revision" of read/, lines(put('a', { expected_revision: 0, revision: 5, succeeded: true }), get('a', { mod_revision: 5, revision: 9 }), put('b', { expected_revision: 5, revision: 10, succeeded: true }))],
   ['the revisions of CouchDB', 'lost update', lines(...[null, '1-a', '1-a'].map((rev, place) => ({ input: put(`v${place}`, { _rev: rev }), output: { ok: true, rev: `${place + 1}-a` } })))],
@@ -105,6 +137,9 @@ test.each(rows.map((row) => [row[0], row] as const))('%s', (_, [, expected, text
 
 test('a tag beside a write is refused if nothing shows whether it was expected or returned', () => {
   expect(() => checked(lines(put('a', { etag: 'x' })))).toThrow('--fields version=etag if the write returned it')
+  const [first, head] = [put('a', { etag: 'none', status: 200 }), { op: 'HEAD', etag: 'x', status: 200 }]
+  expect(() => checked(lines(first, head, put('b', { etag: 'x', status: 200 })))).toThrow('ambiguous')
+  expect(() => checked(lines(first, put('b', { etag: 'x', status: 412 })))).toThrow('ambiguous')
   expect(checked(lines(put('a', { etag: 'x' })), { fields: { version: 'etag' } })).toBe('valid')
   expect(checked(lines(put('a', { etag: 'x' }), get('a', { etag: 'x' })))).toBe('valid')
 })

@@ -9,11 +9,13 @@ import type { Op } from './answers.ts'
 import { functionIn, isCondition, isCount, kindOf } from './condition-names.ts'
 import { type ConditionContext, type Exchange, Responses } from './conditional-answers.ts'
 import { Remarks } from './conditional-notes.ts'
-import { type Recorded, Tags } from './conditional-tags.ts'
-import { codeIn, errorIn, statusIn } from './statuses.ts'
+import { hasSucceeded, isBefore, type Recorded, Tags } from './conditional-tags.ts'
+import { withDeleteResponses } from './delete-values.ts'
+import { codeIn, errorIn, isInconclusive, statusIn } from './statuses.ts'
 
 /** Returns one op for each op. Conditions, and the other facts that the key-value models lack, are in `Op.facts`. */
-export function withConditions(ops: readonly Op[], context: ConditionContext, options: ReadOptions): readonly Op[] {
+export function withConditions(given: readonly Op[], context: ConditionContext, options: ReadOptions): readonly Op[] {
+  const ops = context.isLog ? given : withDeleteResponses(given, context)
   const functionOf = remembered(functionIn)
   if (context.taken.byOffset.size === 0 && !hasHints(ops, functionOf, options)) return ops
   const remarks = new Remarks()
@@ -60,6 +62,7 @@ function withStatuses(ops: readonly Op[], { taken, isLog }: ConditionContext, re
     if (op.type === 'invoke' || op.type === 'info' || status === 'ok') return op
     const isOpen = status === 'info' || status === 'conflict'
     if (statusIn(given(op)) === undefined) remarks.add('noStatus')
+    else if (isInconclusive(given(op))) remarks.add('inconclusive', String(codeIn(given(op))))
     else if (status !== 'info' && status !== 'fail') remarks.add(isOpen ? 'conflict' : 'status')
     return { ...op, type: isOpen ? 'info' : 'fail', error: op.error ?? String(given(op)) }
   })
@@ -76,7 +79,7 @@ interface Placed extends Recorded {
 function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks): readonly Op[] {
   const all = recordedIn(ops, context)
   const tags = new Tags(all, context.taken.namedTag)
-  refuseAmbiguousTags(all, tags, context)
+  refuseAmbiguousTags(all, tags, { ...context, remarks })
   const exchanges = all.map((each): Exchange => {
     const { invocation, request } = each
     const isByTag = invocation.f === 'cas' && tags.areExpected && !Array.isArray(invocation.value)
@@ -87,7 +90,10 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
       f: isByTag ? 'write' : invocation.f,
       tagField: tags.fieldOf(invocation.f),
       tag: tags.shownBy(each),
-      cached: cached === undefined || cached === '*' || String(cached).includes(',') ? undefined : tags.tagIn(cached),
+      cached:
+        cached === undefined || cached === '*' || String(cached).includes(',')
+          ? undefined
+          : tags.tagIn([cached].flat()[0] ?? ''),
     }
   })
   const responses = new Responses(exchanges, { ...context, remarks, keepsCounts: !tags.hasConditions })
@@ -153,7 +159,12 @@ const liftedRoles = ['version', 'revision', 'exists', 'done'] as const
 const usualNames = { version: 'version', revision: 'modrevision', exists: 'found', done: 'applied' }
 
 /** Without conditions, the tag in the record of a whole write may be either. A read can show that it is the new one. */
-function refuseAmbiguousTags(all: readonly Recorded[], tags: Tags, { taken, isLog, fail }: ConditionContext): void {
+function refuseAmbiguousTags(
+  all: readonly Recorded[],
+  tags: Tags,
+  context: ConditionContext & { readonly remarks: Remarks },
+): void {
+  const { taken, isLog, fail, remarks } = context
   const name = tags.fieldOf('write') ?? ''
   const write = all.find(({ invocation: { f, at } }) => f === 'write' && taken.byOffset.get(at)?.[name] !== undefined)
   if (write === undefined || isLog || tags.hasConditions || taken.namedTag !== undefined) return
@@ -165,8 +176,38 @@ function refuseAmbiguousTags(all: readonly Recorded[], tags: Tags, { taken, isLo
   const read = new Set(pairsOf('read'))
   if (pairsOf('write').some((each) => read.has(each))) return
   const written = taken.written.get(name) ?? name
+  if (seemReturned(all, tags)) {
+    for (const each of all) {
+      if (each.invocation.f === 'write' && hasSucceeded(each)) remarks.add('returned', JSON.stringify(written))
+    }
+    return
+  }
   const advice = `pass --fields version=${written} if the write returned it, or --fields replaces=${written} if it expected it`
   fail(`the field ${JSON.stringify(written)} of a write is ambiguous; ${advice}`, write.invocation.at)
+}
+
+/**
+ * Whether exactly the writes with a status of success have a tag, and no client could know it before. The first write
+ * of a key has no tag to expect, and a refused write has none to return.
+ */
+function seemReturned(all: readonly Recorded[], tags: Tags): boolean {
+  const idOf = (each: Recorded) => `${each.invocation.key} ${tags.shownBy(each)}`
+  const firsts = new Map<string, Op>()
+  for (const each of all.filter(({ invocation }) => invocation.f === 'write')) {
+    const { invocation, response } = each
+    const hasTag = ![undefined, '*', '0'].some((none) => none === tags.shownBy(each))
+    if (hasTag !== hasSucceeded(each) || (hasTag && codeIn(response.status) === undefined)) return false
+    const first = firsts.get(idOf(each))
+    if (hasTag && first !== undefined && first.value !== invocation.value) return false
+    if (hasTag && !isBefore(first, invocation)) firsts.set(idOf(each), invocation)
+  }
+  return all.every((each) => {
+    const write = each.invocation.f === 'read' ? firsts.get(idOf(each)) : undefined
+    return (
+      write === undefined ||
+      (!isBefore(each.completion, write) && (each.completion?.value ?? write.value) === write.value)
+    )
+  })
 }
 
 /** Takes the known fields out of an object. If only a value is left, it replaces the object. */

@@ -25,6 +25,7 @@ import { withConditions } from './conditions.ts'
 import { isOfLog, isPoll, positionIn } from './logs.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
+import { mayMeanAbsent } from './statuses.ts'
 import { lacksInvocations, noInvocations, refuseJoinedLists, withAnyValues, withWrites } from './transactions.ts'
 import { addUnchecked } from './unchecked-fields.ts'
 
@@ -120,8 +121,11 @@ export function meaningOf(
     const isArgument = !arguments_.has(process) || isRepeated(value, arguments_.get(process))
     if (isStore && f !== 'read' && value !== null && isArgument) event.value = value
     if (isCompletionsOnly && f !== 'read' && value !== null) event.value = value
+    if (type === 'ok') complete(event, op)
+    if (isStore && event.type !== 'ok' && (f === 'read' || f === 'delete') && mayMeanAbsent(error)) {
+      context.unchecked.addRole('error', f)
+    }
     if (type !== 'ok') return event
-    complete(event, op)
     const completion = { op, event, argument: arguments_.get(process), isTakenApart: isStore && isStoreFunction(f) }
     addUnchecked(completion, context.unchecked, options)
     return event

@@ -83,3 +83,16 @@ test('a history that the built-in roles explain keeps their forms, and gains wha
   expect(JSON.stringify(claim?.output)).toBe('{"leaseid":3}')
   expect(claim?.output).toHaveProperty('leaseId', 3)
 })
+
+test.each([true, false, 0])('the response %s of a delete is added to its output', (result) => {
+  const event = (type: string, value: unknown) => ({ process: 0, type, f: 'delete', value })
+  for (const text of [
+    lines(event('invoke', null), event('ok', result)),
+    lines(event('invoke', ['k', null]), event('ok', ['k', result])),
+    lines({ op: 'delete', key: 'k', result, start: 1, end: 2 }),
+  ]) {
+    const [deleted] = received(text)
+    expect(JSON.stringify(deleted?.output)).toBe('{}')
+    expect(deleted?.output).toHaveProperty('value', result)
+  }
+})

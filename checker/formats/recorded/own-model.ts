@@ -11,7 +11,7 @@ import type { History, HistoryEvent, ReadOptions } from '../events/history.ts'
 import { type Draft, inOrder, ofLog, type Timed } from '../events/order.ts'
 import { FormatError } from '../text/text.ts'
 import { Unreadable } from '../text/value-reader.ts'
-import { isError, type Op } from './answers.ts'
+import { endOf, isError, isRepeated, type Op } from './answers.ts'
 import { Fields, isNothing } from './fields.ts'
 import { pairedByIds } from './paired-ids.ts'
 import { isRequestName, type RawRecord, type Records } from './records.ts'
@@ -40,8 +40,9 @@ function addFields(events: readonly Draft[], ops: readonly Op[], { fields, parts
   const records = new Map(fields.records.map((record) => [record.at, record]))
   const invocations = new Map<number, Draft>()
   events.forEach((event, place) => {
-    const record = records.get(ops[place]?.at ?? -1)
-    if (record === undefined) return
+    const op = ops[place]
+    const record = records.get(op?.at ?? -1)
+    if (op === undefined || record === undefined) return
     event.line = lineOf(record.at)
     const { request, response, others } = partsOf(record)
     if (event.type === 'invoke') {
@@ -50,18 +51,39 @@ function addFields(events: readonly Draft[], ops: readonly Op[], { fields, parts
       invocations.set(event.process, event)
     }
     const invocation = invocations.get(event.process)
-    if (event.type !== 'ok' || invocation === undefined) return
+    if (op.type !== 'ok' || invocation === undefined) return
+    const result = droppedResult(op, event, invocation)
+    const isDone = () => op.answer.done !== false && endOf(op.answer, (message) => fields.fail(message, op.at)) === 'ok'
+    // Built-in models count a delete that returns false as a timeout. This model can judge it.
+    if (result === false && event.f === 'delete' && isDone()) Object.assign(event, { type: 'ok', output: {} })
+    if (event.type !== 'ok') {
+      if (result !== undefined) invocation.fields = { response: { value: result }, ...invocation.fields }
+      return
+    }
     const recorded = { ...(fields.has('type') && others), ...(isFields(response) && response) }
     const { output } = event
     const isNew = (name: string) => !(isFields(output) && name in output) && !isBasic(name)
     const lacking = Object.entries(recorded).filter(([name]) => isNew(name))
+    if (result !== undefined) lacking.push(['value', result])
     if (lacking.length === 0) return
     // Models may compare or print whole outputs, so these fields are not enumerable. The search tells operations apart
     // by their enumerable fields, so the input has them, too.
-    invocation.fields = { response: recorded, ...invocation.fields }
+    invocation.fields = {
+      response: { ...recorded, ...(result !== undefined && { value: result }) },
+      ...invocation.fields,
+    }
     const hidden = Object.fromEntries(lacking.map(([name, value]) => [name, { value }]))
     if (isFields(output)) event.output = Object.defineProperties({ ...output }, hidden)
   })
+}
+
+/** The bare response of a change, such as `true`. The outputs of the built-in models lack it. */
+function droppedResult(op: Op, { f, key, type, output }: Draft, invocation: Draft): Json | undefined {
+  const isTakenApart = type !== 'ok' || (isFields(output) && !('value' in output))
+  if (!isTakenApart || (f !== 'delete' && f !== 'write' && f !== 'append')) return undefined
+  const isKeyed = op.key === null && key !== undefined && Array.isArray(op.value)
+  const value: Json = isKeyed ? (op.value[1] ?? null) : op.value
+  return typeof value === 'object' || isRepeated(value, invocation.value) ? undefined : value
 }
 
 const isBasic = (name: string) => name === 'f' || name === 'key' || name === 'value'

@@ -26,6 +26,7 @@ import { pairedByIds, type Step } from './paired-ids.ts'
 import { type Notation, type RawRecord, type Records, readRecords, twoTests } from './records.ts'
 import { eventTypeIn, isId, isSkipped, outcomeIn, rolesOf } from './roles.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './split-transactions.ts'
+import { mayMeanAbsent } from './statuses.ts'
 import { hasParts } from './transactions.ts'
 import { addAllAnswers, mayBeResponse } from './unchecked-fields.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
@@ -267,6 +268,9 @@ function operationsIn(fields: Fields, taken?: ReadonlyMap<number, Json>): readon
     const given = fields.has('replaces') ? versionedAnswer(fields, record, f) : fields.value(record, 'answer')
     const isAnswered = fields.has('replaces') ? given !== undefined : end !== undefined || !isNothing(given)
     const type = outcomeIn(answer.outcome) ?? (isAnswered ? 'ok' : 'info')
+    if (type === 'info' && (f === 'read' || f === 'delete') && mayMeanAbsent(fields.error(record))) {
+      fields.unchecked.addRole('error', f)
+    }
     if (type === 'info' || type === 'invoke') return [invocation]
     const seen = given === undefined && (takesNothing(f) || (isTxn && !hasResponses)) ? argument : given
     // Programs in Go also write the value that a read does not use, as 0.

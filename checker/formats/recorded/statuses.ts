@@ -37,6 +37,20 @@ export function errorIn(value: Json | undefined): Status | undefined {
   return word === '' ? undefined : errors.find(([pattern]) => pattern.test(word))?.[1]
 }
 
+/** Whether an error may say that the key was absent. `ENOENT` may also be about a socket, and "not found" about a leader. */
+export function mayMeanAbsent(error: string | undefined): boolean {
+  return (
+    error !== undefined &&
+    /(?<!\be)not.?found|no.?such|enoent|n.?t.?exist|no.?(?:key|node)\b|missing|\b404\b/i.test(error)
+  )
+}
+
+/** Whether this is a status below 400 that proves nothing, such as 202, 206 or 307. */
+export function isInconclusive(value: Json | undefined): boolean {
+  const code = codeIn(value) ?? 0
+  return code >= 100 && code < 400 && codes[code] === undefined
+}
+
 /** The server rejects these requests before it executes them. After 202, 408, 499 or 5xx, it may still do so. */
 const rejections = [400, 401, 403, 405, 406, 411, 413, 414, 415, 422, 423, 428, 429, 431]
 
@@ -58,7 +72,10 @@ const errors: readonly (readonly [RegExp, Status])[] = [
   [/condition(?:alcheck)?(?:failed|notmet)|^(?:err)?(?:version|etag|tag|revision|cas)?mismatch$/, 'refused'],
   [/^(?:bad|wrong|err)version$|^(?:casfailed|versionconflict)$/, 'refused'],
   [/^(?:err)?(?:blob|key|node|object|entity)?(?:already)?exists$|^eexist$/, 'exists'],
-  [/^(?:err)?(?:blob|key|object)?notfound$|^(?:err)?no(?:such)?(?:key|node)$|^(?:missing|absent)$/, 'missing'],
+  [
+    /^(?:err)?(?:blob|key|object)?notfound$|^(?:err)?no(?:such)?(?:key|node)$|^(?:missing|absent)$|^nosuchkey/,
+    'missing',
+  ],
   [/^notmodified$/, 'unchanged'],
   [/^(?:conditionalrequest|documentupdate)?conflict$/, 'conflict'],
 ]
