@@ -70,7 +70,9 @@ export class Tags {
     )
     this.#areVersions = isOrdered && [...shown, ...expected].every((each) => /^-?\d{1,15}$/.test(each))
     this.#shown = new Set(shown)
-    this.#zero = this.#shown.has('0') ? zeroIn(all, (each) => this.#textShownBy(each)) : 'absent'
+    const zero = this.#shown.has('0') ? zeroIn(all, (each) => this.#textShownBy(each)) : 'absent'
+    // A field that is always 0 may be unused.
+    this.#zero = zero === 'version' && shown.every(isSpecial) ? 'unclear' : zero
     // Where reads return only tags, a read without a value does not show an absent key.
     const hasValues = all.some((each) => each.invocation.f === 'read' && showsValue(each))
     const showsAbsence = ({ invocation: { f }, variant, completion, response }: Recorded) =>
@@ -278,6 +280,9 @@ function familyOf(all: readonly Recorded[], { expected, hint, named, allowsCount
     const matches = [...texts].filter((each) => expected.has(each)).length
     const isOther = matches === 0 && !isHinted && tagFamilies.flat().some((each) => hint.endsWith(each))
     if (named !== undefined && names.includes(named)) return [{ family, score: Number.MAX_VALUE }]
+    // If versions start at 0, a short history may have no other.
+    const isOnlyZero = texts.size === 0 && names.some((name) => shown.get(name)?.has('0'))
+    if (isOnlyZero && hint !== '') return [{ family, score: -1 }]
     return texts.size === 0 || isOther
       ? []
       : [{ family, score: (isHinted && matches > 0 ? expected.size : 0) + matches + (isHinted ? 0.5 : 0) }]

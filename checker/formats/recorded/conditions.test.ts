@@ -101,6 +101,7 @@ const rows: readonly Row[] = [
   ['the tags of puts with a status', /^valid; "etag" of 2 operations was read as the tag that the write returned/, lines(put('a', { etag: 'x', status: 200 }), put('b', { etag: 'y', status: 200 }), { op: 'HEAD', etag: 'y', status: 200 })],
   ['a head with an old tag', /^stale read/, lines(put('a', { etag: 'x', status: 200 }), put('b', { etag: 'y', status: 200 }), { op: 'HEAD', etag: 'x', status: 200 })],
   ['versions from 0', 'valid', lines(put('a', { version: 0 }), put('b', { expected_version: 0, version: 1 }), put('c', { expected_version: 1, version: 2 }))],
+  ['no version but 0', /^valid; the expected version 0 .* not checked/, lines(put('a', { version: 0, status: 201 }), get('a', { version: 0, status: 200 }), del({ expected_version: 0, status: 204 }), put('b', { expected_version: 0, status: 412 }))],
   ['two puts at version 0', 'lost update', lines(put('a', { version: 0 }), put('b', { expected_version: 0, version: 1 }), put('c', { expected_version: 0, version: 2 }))],
   ['a version 0 that may be an unused field', /^valid; the expected version 0 .* not checked/, lines(put('a', { version: 0, status: 200 }), put('b', { expected_version: 0, status: 412 }), get('a', { version: 1, status: 200 }))],
   ['0 for both an absent key and its first version', /^valid; the expected version 0 .* not checked/, lines(put('a', { expected_version: 0, version: 0 }), put('b', { expected_version: 0, version: 1 }))],
