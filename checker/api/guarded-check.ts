@@ -9,6 +9,8 @@ import { check as checkWithCore } from './check.ts'
 import { inspect, nameOf, shown } from './inspect.ts'
 
 type AnyOperation = Operation<unknown, unknown>
+/** Like `NoInfer`, which TypeScript has only from 5.4 on. */
+type Uninferred<T> = [T][T extends unknown ? 0 : never]
 
 /**
  * Decides whether a history is linearizable. The history is a list of operations with times, or a list of calls and
@@ -29,10 +31,10 @@ export function check<S, I, O>(
 ): CheckResult<SequencedOperation<I, O>>
 // Only for explicit type arguments, which a model of `objects` may have too. Without them, no model fits.
 export function check<S = never, I = never, O = never, Op extends Operation<I, O> = never>(
-  model: NoInfer<Model<S, I, O>>,
-  history: readonly NoInfer<Op>[],
+  model: Uninferred<Model<S, I, O>>,
+  history: readonly Uninferred<Op>[],
   options?: CheckOptions,
-): CheckResult<NoInfer<Op>>
+): CheckResult<Uninferred<Op>>
 export function check<M extends BuiltInModel, const Op extends AnyOperation>(
   model: M,
   history: readonly Op[] & Fitting<Op, M>,

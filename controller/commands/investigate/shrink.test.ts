@@ -5,7 +5,7 @@ import { readFindings } from '../../../results/findings/store.ts'
 import { freshRoot, makeRun } from '../../../results/store/list/runs.fixture.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { reportCommand } from '../results/report.ts'
-import { shrinkCommand } from './shrink.ts'
+import { otherForms, shrinkCommand } from './shrink.ts'
 
 const root = freshRoot()
 const crash = { type: 'crash', outcome: 'node-crash', count: 1, timesUs: [1] } as const
@@ -45,4 +45,14 @@ test('a name that is no failure of the run is refused with those that are', asyn
       error instanceof UsageError &&
       error.usage.expected === 'one of raft-kv/node-crash/sigsegv, raft-kv/node-crash/sigabrt',
   )
+})
+
+test('a rate says how many of its failures had another name', () => {
+  const [lost, stale] = ['kv/illegal/missing-write', 'kv/illegal/stale-read']
+  const hit = (...names: string[]) =>
+    ({ seed: '', isHit: true, failures: names.map((signature) => ({ signature })) }) as const
+  expect(otherForms(lost, [hit(lost), hit(stale, lost)])).toEqual([])
+  expect(otherForms(lost, [hit(lost), hit(stale), hit(stale)])).toEqual([
+    `2 of these had only a failure that may be the same bug: ${stale}`,
+  ])
 })

@@ -15,6 +15,7 @@ import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { experimentSentences } from '../../../results/report/wording/experiments.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { commandOn } from '../../../results/report/wording/shell.ts'
+import type { FailedTry } from '../../../results/store/experiments.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import { type RunWithoutHistory, versionText } from '../../../results/store/run.ts'
 import { defaultRoot, files, readWithoutHistory } from '../../../results/store/store.ts'
@@ -154,6 +155,8 @@ function resultText(
   const { branch, experiments = [], plan, rate, secondsPerFailure, size = before } = example
   const speed = secondsPerFailure === undefined ? '' : `, once in ${secondsPerFailure} s`
   const isUnchanged = plan === run.plan
+  const dir = example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')
+  const facts = rate && readWithoutHistory(dir).outcome?.reproducer
   const rows = [
     ['before', sizeText(before)],
     [
@@ -161,13 +164,24 @@ function resultText(
       isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
     ],
     ['fails', rate === undefined ? unknownRate : `in ${rateText(rate)}${speed}`],
+    ...otherForms(finding.signature, facts?.failedTries).map((text) => ['', text]),
     ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
     ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),
-    ['reproducer', example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')],
+    ['reproducer', dir],
     ['repeat', example.repeat],
   ]
   const lines = rows.map(([name = '', text]) => `  ${name.padEnd(11)} ${text}`)
   return [`${finding.signature}: ${example.cause}`, ...lines].join('\n')
+}
+
+/** The rate also counts other forms of the bug, such as a stale read for a lost write. A proof may not be able to. */
+export function otherForms(signature: string, failedTries: readonly FailedTry[] = []): string[] {
+  const hits = failedTries.filter(({ isHit }) => isHit)
+  const others = hits.filter(({ failures }) => !failures.some((each) => isAmong(each.signature, [signature])))
+  const names = new Set(others.flatMap(({ failures }) => failures.slice(0, 1).map((each) => each.signature)))
+  return others.length === 0
+    ? []
+    : [`${others.length} of these had only a failure that may be the same bug: ${[...names].join(', ')}`]
 }
 
 function sizeText({ clients, faults, nodes, operations }: RunSize): string {
