@@ -274,7 +274,7 @@ test('the time limit ends a simulation that would take hours, and its run does n
   const plan = planOf({ ...short, system: join(stores, 'primary.yaml'), isSimulated: true, faults: [] })
   const trials = { mode: 'sim', root, signal: new AbortController().signal } as const
   const tried = await tryPlans([{ ...plan, durationMs: 86_400_000 }], trials, { isHit: () => true, forMs: 100 })
-  expect(tried).toEqual({ hits: [], tries: 0 })
+  expect(tried).toEqual({ hits: [], interrupted: [], tries: 0 })
 })
 
 test('the trial of check-system names what stands in the way', { tags: ['long'] }, async () => {
