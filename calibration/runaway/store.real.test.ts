@@ -129,7 +129,7 @@ describe('a store that runs wild', () => {
 
   test.each(['forward', 'resend', 'spin', 'leak-buffers'])(
     'by the bug %s gives a finding that replays, shrinks and verifies',
-    { tags: ['long'], timeout: 400_000 },
+    { tags: ['long'], timeout: 600_000 },
     async (bug) => {
       const directory = copy({ fields: 'workBudget: 0.3' })
       const settings = `--system store.yaml --set bug=${bug} --faults kill --scenario none --time 8 --clients 3 --jobs 1`
@@ -137,7 +137,7 @@ describe('a store that runs wild', () => {
       const [finding] = /store\/runaway\/[\w-]+/.exec(campaign.all) ?? []
       expect([campaign.exitCode, campaign.all]).toEqual([1, expect.stringContaining('2 runs: ')])
       expect((await faultline(directory, `replay ${finding}`)).all).toContain('identical')
-      expect((await faultline(directory, `shrink ${finding} --for 60s`)).all).toMatch(
+      expect((await faultline(directory, `shrink ${finding} --for 2m`)).all).toMatch(
         /Runaway node.*\n {2}after +\d fault/s,
       )
       expect((await faultline(directory, `verify ${finding}`)).all).toContain('still failing')

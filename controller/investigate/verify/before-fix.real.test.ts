@@ -83,12 +83,14 @@ test('a fix is proved with the code that the failed run has kept', { tags: ['lon
   expect(await verifiedWith('append()')).toEqual([
     0,
     expect.stringMatching(
-      /^kv\/illegal\/[^\n]+ A proof takes about [^\n]+ old code\.\n.*^Running the old code from the cache.*^fixed: /ms,
+      /^kv\/illegal\/[^\n]+ A proof takes about [^\n]+ old code\. Nearby plans then try to refute the fix\.\n.*^Running the old code from the cache.*^fixed: /ms,
     ),
   ])
   // The run now leads to the reproducer that the first call has made.
   expect(await verifiedWith('setTimeout(append, 390)')).toEqual([
     1,
-    expect.stringMatching(/ A proof needs \d+ passes, about \d+ s\.\n.*^still failing: /ms),
+    expect.stringMatching(
+      / A proof needs \d+ passes, about \d+ s\. Nearby plans then try to refute the fix\.\n.*^still failing: /ms,
+    ),
   ])
 })
