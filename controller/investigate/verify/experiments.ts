@@ -324,7 +324,12 @@ export class Experiments {
     const { finding, otherPlans = [], plan } = this.given
     const own = { ...reproducer, finding, otherPlans: distinct([...otherPlans, plan], reproducer.plan) }
     const { storedSeed, ...drawn } = candidateOf(own)
-    const candidate = { ...drawn, ...(repeatsRun && storedSeed !== undefined && { storedSeed }) }
+    const isSpare = reproducer.planFile === undefined && otherPlans.includes(reproducer.plan)
+    const candidate = {
+      ...drawn,
+      ...(isSpare && { isSpare }),
+      ...(repeatsRun && storedSeed !== undefined && { storedSeed }),
+    }
     const isKnown = this.#reproducers.has(candidate.id)
     if (!isKnown) this.#reproducers.set(candidate.id, own)
     this.evidence = {

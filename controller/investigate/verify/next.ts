@@ -58,6 +58,8 @@ export interface Candidate {
   readonly storedSeed?: string
   /** Its tries vary only the end of a stored run, which tests only one path to the bug. */
   readonly isBranch?: boolean
+  /** It is the plan of another run with the failure. Without a rate, it only repeats that run. */
+  readonly isSpare?: boolean
   /** Its examinations can be delayed. */
   readonly mayDelay?: boolean
 }
@@ -155,6 +157,7 @@ export function stateOf(evidence: Evidence, leftMs = 0): State {
   const comparison = compare(evidence)
   const [best, ...others] = evidence.candidates
     .map((plan) => ({ ...evidence, ...comparison, ...standingOf(comparison, plan.id), plan, leftMs }))
+    .filter(({ plan, rate }) => !plan.isSpare || rate.hits > 0)
     .sort((a, b) => Number(a.plan.isBranch ?? false) - Number(b.plan.isBranch ?? false) || missing(a) - missing(b))
   if (best === undefined) throw new Error('there is a candidate')
   const branch = others.find((each) => each.plan.isBranch && missing(each) < missing(best))
