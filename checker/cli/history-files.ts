@@ -52,7 +52,7 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
-  if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text)) await collectSooner()
+  if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)) await collectSooner()
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
   return { format: known, history: readHistory(isLog ? text : textWith('fail'), known, options) }
@@ -66,6 +66,11 @@ function hasManyLines(text: Text, bytes: number): boolean {
   if (bytes < manyLines) return false
   const start = startOf(text, 50_000)
   return (lineBreaksIn(start) * bytes) / start.length > manyLines
+}
+
+/** Whether a history seems to have transactions or polls. Collecting their many small lists sooner costs a third more time. */
+function hasLists(text: Text): boolean {
+  return /[":](?:txn|send|poll)\b/.test(startOf(text, 50_000))
 }
 
 const unknownFormat =
