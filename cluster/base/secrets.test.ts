@@ -115,7 +115,7 @@ test.each([
   ['ETCD_INITIAL_CLUSTER_TOKEN', false],
   ['LOG_LEVEL', false],
 ])('the variable %s is a secret: %s', (name, isSecret) => {
-  const value = `made-up-${name.toLowerCase()}`
+  const value = `value-of-${name.toLowerCase()}-7q`
   maskSecretVariables({ [name]: value, UNSET_SECRET: undefined }, '.env')
   expect(masked(value)).toBe(isSecret ? `{${name} in .env}` : value)
 })
