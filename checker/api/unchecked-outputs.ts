@@ -28,7 +28,7 @@ const additions = ['enqueue', 'push', 'insert', 'append']
 
 /**
  * A full queue responds to an addition with false, and so may a client after a timeout. Such an operation may or may not
- * have taken effect. It stays open, so it gets a process of its own.
+ * have taken effect. It stays open, so it gets its own process.
  */
 export function withOpenRefusals(events: readonly HistoryEvent[], unchecked: Unchecked): readonly HistoryEvent[] {
   const isRefusal = ({ type, f, output }: HistoryEvent) =>

@@ -1,7 +1,7 @@
 /**
  * Checks a history whose clock gives several events the same time.
  *
- * Operations that touch count as concurrent. But a client that waits for each response has an order of its own: if its
+ * Operations that touch count as concurrent. But a client that waits for each response fixes their order. If its
  * write spans [1, 2] and its read [2, 3], the read came second. So each tick has three phases for such a client:
  *
  *     0  an operation that began earlier returns

@@ -18,7 +18,7 @@ export interface PatienceOptions {
    * no minority is taken away. Default: the run decides.
    */
   readonly majorityWaitMs?: number | undefined
-  /** The run is a try of a known stall. It waits this long in place of the bound, or a few of its own failovers. */
+  /** The run is a try of a known stall. This wait replaces the whole bound. A slow failover lengthens it. */
   readonly hurriedMs?: number | undefined
   /** For how much longer TCP may be silent on healed links. */
   backoffMs(): number
