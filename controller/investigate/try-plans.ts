@@ -38,7 +38,7 @@ export interface AllTried extends Tried {
   readonly interrupted: readonly FinishedRun[]
 }
 
-export interface TryOptions {
+export interface TryOptions extends Pick<RunsOptions, 'isParallel'> {
   readonly isHit: (finished: FinishedRun) => boolean
   /** Asked before each run, with the number of runs in progress. Default: all plans are run. */
   readonly isOver?: (tried: Tried, running: number) => boolean
@@ -86,6 +86,7 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     root,
     signal,
     jobs,
+    isParallel: options.isParallel,
     removesInterrupted: true,
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined

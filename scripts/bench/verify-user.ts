@@ -14,6 +14,8 @@ export interface User {
   readonly isReal: boolean
   /** Replaces the default limit of `shrink`. */
   readonly shrinkFor?: string | undefined
+  /** Replaces that of `verify`. */
+  readonly verifyFor?: string | undefined
 }
 
 export interface Cost {
@@ -41,6 +43,8 @@ interface Finished extends Cost {
 }
 
 const mostRealRuns = 10
+/** `verify` has seen the failure again, and only prepares the next proof. Ctrl-C then gets the same answer sooner. */
+const afterFailure = /^Measuring how often the current code fails/m
 
 /** Finds and shrinks the failure, unless an earlier call has left the project in the folder. */
 export async function prepared(bug: Bug, user: User): Promise<Prepared> {
@@ -73,7 +77,9 @@ export async function verifiedAfter(
   cpSync(projectOf(bug, user), copy, { recursive: true, verbatimSymlinks: true })
   try {
     edit(copy)
-    const { exitCode = -1, output, ...cost } = await faultline(['verify', finding, '--jobs', '1'], copy, user)
+    const limit = user.verifyFor === undefined ? [] : ['--for', user.verifyFor]
+    const words = ['verify', finding, '--jobs', '1', ...limit]
+    const { exitCode = -1, output, ...cost } = await faultline(words, copy, user)
     const answer = answers[exitCode]
     assert(answer && output.includes(`${answer}: `), `verify gave no answer; see ${copy}.log`)
     return { answer, ...cost }
@@ -117,6 +123,7 @@ async function faultline(words: readonly string[], cwd: string, { release, proje
     reject: false,
   })
   assert(child.pid, 'Node.js did not start')
+  child.stdout.on('data', (text) => words[0] === 'verify' && afterFailure.test(String(text)) && child.kill('SIGINT'))
   const cpuS = await cpuSecondsOfTree(child.pid, child)
   const { exitCode, all: output, durationMs } = await child
   appendFileSync(`${cwd}.log`, `$ faultline ${words.join(' ')}\n${output}\n`)

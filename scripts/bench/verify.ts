@@ -82,6 +82,7 @@ interface Options {
   readonly release?: string
   readonly projects?: string
   readonly shrinkFor?: string
+  readonly verifyFor?: string
 }
 
 const program = new Command('npm run bench:verify --')
@@ -97,12 +98,13 @@ const program = new Command('npm run bench:verify --')
   .option('--release <dir>', 'for `false-fixes`: the checkout whose command line is measured (default: this one)')
   .option('--projects <dir>', 'for `false-fixes`: keep the shrunk projects and all output there, and reuse them')
   .option('--shrink-for <duration>', 'for `false-fixes`: the limit of `shrink` (default: its own)')
+  .option('--verify-for <duration>', 'for `false-fixes`: the limit of `verify` (default: its own)')
   .argument(
     '[bugs...]',
     'the bugs of the part `late`, or its sets `tuned` and `others`, or the numbers of the stores of `many`, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
   )
   .parse()
-const { cases: casesEach, only, real, release, projects, shrinkFor } = program.opts<Options>()
+const { cases: casesEach, only, real, release, projects, shrinkFor, verifyFor } = program.opts<Options>()
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
 try {
@@ -113,7 +115,8 @@ try {
   if (isChosen('edits')) console.log(`${await editsTable(root, casesEach)}\n`)
   if (isChosen('late')) console.log(`${await lateTable(root, program.args)}\n`)
   if (isChosen('many')) console.log(`${await manyTable(root, program.args)}\n`)
-  if (isChosen('false-fixes')) console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor }))
+  if (isChosen('false-fixes'))
+    console.log(await falseFixesTable(program.args, { ...dirs, isReal: real, shrinkFor, verifyFor }))
 } finally {
   rmSync(root, { recursive: true })
 }

@@ -195,8 +195,10 @@ const rareShare = 0.1
 
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
 function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
+  // The old code had the other forms of its bug too, so it cannot excuse them.
+  const forms = kindsIn(tries, ({ isOtherForm }) => isOtherForm === true).map(({ signature }) => signature)
   const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
-  if (others.length === 0) return []
+  if (others.length === 0 || forms.length > 0) return forms
   const unfixed = new Set(before.filter((each) => each.code === 'old' && isFailed(each)).map(({ call }) => call))
   const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
   const older = kindsIn(known).map(({ signature }) => signature)
@@ -238,6 +240,11 @@ export function rateOf(tries: readonly Try[], isHit: (each: Try) => boolean, cou
 
 export function isFailed({ result }: Try): boolean {
   return result === 'failed'
+}
+
+/** Whether a nearby plan had a failure that may be the named one. See `judgedNearby`. */
+export function mayRefute({ failures }: Try): boolean {
+  return failures.some(({ isOtherForm }) => isOtherForm)
 }
 
 export function isUnfinished(tried: Try): boolean {

@@ -15,9 +15,9 @@ import { withoutExaminations } from '../shrink/loop.ts'
 import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
 import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { hidingFields, type Observed, observedIn } from './changes.ts'
-import { isFailed, kindsIn, longestServedMs } from './comparison.ts'
-import { isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
-import { isNearby, nearbyPlan, nearbySeed, nearbySeedOf } from './nearby.ts'
+import { compare, isFailed, kindsIn, longestServedMs } from './comparison.ts'
+import { type Beside, isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
+import { isNearby, nearbyPlan, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
 import { type Evidence, type Experiment, type Refutation, type Runs, refutingTry, type Search } from './next.ts'
 import { type Assignments, changesOf, currentSystem } from './options.ts'
 import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
@@ -129,7 +129,9 @@ export class Experiments {
     const { code, firstTurn, isExact, reproducer, seed: asked = '' } = runs
     const own = this.reproducer(reproducer)
     const isOfNearby = firstTurn !== undefined || isNearby({ seed: asked })
-    const judgement = isOfNearby ? judgedNearby(own, finished) : judged(own, finished, this.#besideFailure())
+    const judgement = isOfNearby
+      ? judgedNearby(own, finished, this.#besideNearby())
+      : judged(own, finished, this.#besideFailure())
     const isEdited = isOfTwoVersions(finished.run.codeFingerprint) && judgement.result !== 'failed'
     const { codeFingerprint } = isEdited ? this.evidence : code === 'old' ? finished.run : this.#codeIn(finished)
     if (code === 'current') this.evidence = { ...this.evidence, codeFingerprint }
@@ -188,6 +190,14 @@ export class Experiments {
     return kindsIn(failed).map(({ signature }) => signature)
   }
 
+  #besideNearby(): Beside {
+    const { before, count, outdated } = compare(this.evidence)
+    const signaturesIn = (tries: readonly Try[]): string[] =>
+      kindsIn(tries.filter((each) => !isNearby(each))).map(({ signature }) => signature)
+    const unfixed = before.filter((each) => each.seed !== '' && (isFailed(each) || each.isRelated))
+    return { before: signaturesIn(unfixed), now: signaturesIn([...outdated, ...count]) }
+  }
+
   /** The old options run today's code, so their failure also ends a count of calls without `--set`. */
   #store(tried: Parameters<typeof storeTry>[1]): void {
     const code = tried.code === 'old' && this.#keptCode ? 'old' : 'current'
@@ -196,7 +206,9 @@ export class Experiments {
   }
 
   async #repeat(runs: Runs, { forMs, isOver }: { forMs: number; isOver: () => boolean }): Promise<boolean> {
-    const plans = Array.from({ length: Math.min(runs.times, this.given.mode === 'sim' ? 1 : 100) }, () => runs)
+    // Each simulated try may change the next one, but nearby plans do not depend on each other.
+    const isParallel = this.given.mode === 'real' || runs.firstTurn !== undefined
+    const plans = Array.from({ length: Math.min(runs.times, isParallel ? 100 : 1) }, () => runs)
     const isFirstOfKind = (finished: FinishedRun): boolean => runs.code === 'current' && this.#isFirstOfKind(finished)
     const { finding } = this.given
     const own = this.reproducer(runs.reproducer)
@@ -205,6 +217,7 @@ export class Experiments {
     const isDeciding = (): boolean => runs.code === 'current' && !this.#hasFailed
     const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
       forMs,
+      isParallel,
       hurry: isDeciding() || runs.other ? undefined : hurry,
       overheadMs: this.#overheadMs,
       isHit: () => false,
@@ -251,7 +264,7 @@ export class Experiments {
       const plan = runsToEnd && !isBranch ? runningToEnd(aimed) : aimed
       const asBefore = code === 'old' && this.#keptCode
       const stored = this.reproducer(reproducer)
-      const { system } = isNearby({ seed: drawn }) ? nearbyPlan(stored, drawn) : stored.plan
+      const { system } = asBefore && isNearby({ seed: drawn }) ? nearbyPlan(stored, drawn) : stored.plan
       yield asBefore ? asBefore.planOf({ ...plan, system }) : plan
     }
   }

@@ -5,7 +5,7 @@ import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../re
 import { failuresIn } from '../../../results/findings/grouping.ts'
 import { isVague } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
-import { relationTo } from '../../../results/findings/wanted.ts'
+import { relationTo, shows } from '../../../results/findings/wanted.ts'
 import { headlineOf, warningText } from '../../../results/report/headline/headline.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
@@ -14,7 +14,7 @@ import { waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
-import type { Judgement } from './tries.ts'
+import type { Judgement, TriedKind } from './tries.ts'
 
 /** `beside` has the signatures of the failures that have occurred in one run with the named one. */
 export function judged(reproducer: Reproducer, finished: FinishedRun, beside: readonly string[] = []): Judgement {
@@ -45,24 +45,51 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   }
 }
 
+/** The signatures of the other failures in the tries of the reproducer. */
+export interface Beside {
+  /** With the unfixed code. */
+  readonly before: readonly string[]
+  readonly now: readonly string[]
+}
+
 /**
- * The same for a nearby plan, which has its own faults and length. It reaches other bugs too, so another failure matters
- * only if it may be the named one under another name.
+ * The same for a nearby plan, which has its own faults and length. It reaches other bugs too, so another failure does not
+ * affect the answer, and neither do its symptoms. The exception is a failure that may be the named one in another form:
+ *
+ * - It has the same layer, in which chance decides the name. Both are wrong reads, for example.
+ * - Or the edit has removed it from the reproducer, together with the named failure.
+ *
+ * A failure that remains in the reproducer, or was a finding before the edit, belongs to another bug.
  */
-export function judgedNearby(reproducer: Reproducer, finished: FinishedRun): Judgement {
+export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, beside: Beside): Judgement {
   const { operations: _operations, shownMs: _shownMs, keptFingerprint: _fingerprint, ...general } = reproducer
-  const { finding } = reproducer
+  const { finding, isFromFile, older = [] } = reproducer
   const { isRelated: _isRelated, ...judgement } = judged(
     { ...general, plan: finished.plan, faults: [], isFromFile: false },
     finished,
   )
-  const alike = failuresIn(finished.run).filter((each) => ['peer', 'deeper'].includes(relationTo(finding, each)))
-  const matters = (signature: string): boolean =>
-    signature === finding.signature || (!reproducer.isFromFile && alike.some((each) => each.signature === signature))
-  const failures = judgement.failures.map((kind) =>
-    matters(kind.signature) ? kind : { ...kind, isAside: true as const },
-  )
-  return { ...judgement, failures }
+  const otherCauses = (finding.otherCauses ?? []).filter((cause) => older.some((each) => isAmong(each, [cause])))
+  const isOtherForm = (failure: RunFailure): boolean => {
+    const isAlike = failure.layer === failureNamed(finding).layer && shows(failure, { ...finding, otherCauses })
+    const isOfOtherBug = isAmong(failure.signature, [...otherCauses, ...beside.now])
+    return !isFromFile && !isOfOtherBug && (isAlike || isAmong(failure.signature, beside.before))
+  }
+  const forms = failuresIn(finished.run).filter((each) => isOfSystem(each) && isOtherForm(each))
+  const failures = judgement.failures.map((kind): TriedKind => {
+    if (kind.signature === finding.signature && !kind.isSymptom) return kind
+    const isForm = !kind.isSymptom && forms.some(({ signature }) => signature === kind.signature)
+    return isForm ? { ...kind, isOtherForm: true } : { ...kind, isAside: true }
+  })
+  const named = failures.filter(({ signature }) => signature === finding.signature)
+  if (named.some(({ isSymptom }) => !isSymptom)) return { ...judgement, failures }
+  const other = failures.find((kind) => kind.isOtherForm) ?? (named.length > 0 ? failures[0] : undefined)
+  if (other === undefined) return { ...judgement, failures }
+  return {
+    ...judgement,
+    failures: failures.filter((kind) => !named.includes(kind)),
+    result: 'neither',
+    reason: `${other.signature} may ${other.isOtherForm ? 'be another form of' : 'have hidden'} this failure`,
+  }
 }
 
 /** The warning of a try in which the named leak may have stayed below its limit. That limit was lower in 0.5.0. */

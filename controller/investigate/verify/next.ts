@@ -16,13 +16,14 @@ import {
   hasOtherForm,
   isFailed,
   kindsIn,
+  mayRefute,
   type Question,
   ratedTries,
   rateOf,
   type Standing,
   standingOf,
 } from './comparison.ts'
-import { isNearby } from './nearby.ts'
+import { isNearby } from './nearby/nearby.ts'
 import type { Try } from './tries.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
@@ -231,8 +232,10 @@ export function hasMoved({ now, plan, rate }: State): boolean {
 }
 
 function hopeless({ isHidden, mode, now }: State): 'answer' | undefined {
-  const useless = now.length - 1 - now.findLastIndex(({ result }) => result !== 'neither')
-  return isHidden || useless >= mostUseless[mode] ? 'answer' : undefined
+  const own = now.filter((each) => !isNearby(each))
+  const useless = own.length - 1 - own.findLastIndex(({ result }) => result !== 'neither')
+  const isInDoubt = now.some(mayRefute) && !now.some(isFailed)
+  return isHidden || isInDoubt || useless >= mostUseless[mode] ? 'answer' : undefined
 }
 
 /** An edit after which the nodes do not start or serve is not worth a search of the old code. */
@@ -373,11 +376,11 @@ function remainingFailures(state: State): Runs | undefined {
 
 /** The reproducer passes. Looks for the failure beside it, first with the plans that have refuted an earlier edit. */
 function refutation(state: State): Runs | undefined {
-  const { before, count, isFromFile, leftMs, mode, plan } = state
+  const { count, isFromFile, leftMs, mode, plan, tries } = state
   if (state.refutation === undefined || !isGone(state)) return undefined
   const runs = { reason: 'refutation', code: 'current', reproducer: plan.id, isExact: true, runsToEnd: true } as const
   const tried = count.filter(isNearby)
-  const refuting = before.flatMap((each) => (isFailed(each) && isNearby(each) ? each.seed : []))
+  const refuting = tries.flatMap((each) => (isNearby(each) && (isFailed(each) || mayRefute(each)) ? each.seed : []))
   for (const seed of refuting) {
     const times = repetitions[mode] - tried.filter((each) => each.seed === seed).length
     if (times > 0) return { ...runs, seed, times }

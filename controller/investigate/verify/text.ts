@@ -8,10 +8,10 @@ import { quoted } from '../../../results/report/wording/shell.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { changedFields, hidingFields } from './changes.ts'
 import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
-import { compare, drawnFrom, isFailed, isRarer, rateOf, standingOf } from './comparison.ts'
+import { compare, drawnFrom, isFailed, isRarer, mayRefute, rateOf, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem, remainingGrowth } from './judged.ts'
-import { isNearby } from './nearby.ts'
+import { isNearby } from './nearby/nearby.ts'
 import {
   type Evidence,
   type Experiment,
@@ -81,7 +81,7 @@ export function experimentText(experiment: Experiment): string {
     test: `Testing ${code}.`,
     'other failure': `Testing whether ${code} had ${'other' in experiment ? experiment.other?.signature : ''} too.`,
     refutation:
-      'The reproducer passes. Trying to refute the fix with nearby plans, which have other lengths and targets.',
+      'The reproducer passes. Trying to refute the fix with nearby plans, which have other faults, lengths and targets.',
     search: `Searching for a plan with which ${code} fails more often.`,
   }
   return texts[experiment.reason]
@@ -261,6 +261,12 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   if (growth) return ['The leak may remain below its limit. A longer run of `simulate` decides that.', growth]
   const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
   if (ignored) return [`${ignored.finished.outcome.ignoredError}.`, 'Catch that error where it occurs, or prevent it.']
+  const form = others.find(({ isNew, made }) => isNew && mayRefute(made))
+  if (form)
+    return [
+      'The reproducer passes, but a nearby plan has a failure that may be the same bug in another form.',
+      otherText(form),
+    ]
   const added = others.find(({ isNew, failure }) => isNew && (isOfSystem(failure) || !isUntested(verification)))
   if (added) {
     const state = verification.isGone ? 'no longer occurs' : 'has not occurred again'

@@ -19,6 +19,8 @@ export const triesFile = 'tries.jsonl'
 export interface TriedKind extends Kind {
   /** A nearby plan has shown it, and it cannot be the named failure under another name. It does not affect the answer. */
   readonly isAside?: true
+  /** A nearby plan has shown it, and it may be that. It prevents the answer `fixed`. */
+  readonly isOtherForm?: true
 }
 
 /** What a run says about the named failure. */

@@ -12,7 +12,7 @@ import { nowOf } from '../try-plans.ts'
 import { differences, observedBefore } from './changes.ts'
 import { hasKind, isFailed, kindsIn } from './comparison.ts'
 import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
-import { isOnlyAside } from './nearby.ts'
+import { isOnlyAside } from './nearby/nearby.ts'
 import { type Answer, type Evidence, type Experiment, isGone, next, refutingTry, type State, stateOf } from './next.ts'
 import type { Reproducer } from './reproducer.ts'
 

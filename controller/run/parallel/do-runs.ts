@@ -22,6 +22,8 @@ export interface RunsOptions extends RealOptions {
   readonly next: () => PlannedRun | undefined
   /** Runs that another machine has not begun by then are dropped. Default: never. */
   readonly isTimeOver?: () => boolean
+  /** `doRunsHere` also simulates the user's programs side by side. Default: false. */
+  readonly isParallel?: boolean | undefined
   /** May return a promise, for which the next run waits. */
   readonly onFinished: (finished: FinishedRun) => unknown
   /** Gets the simulated seconds of the user's programs during a run. */
@@ -179,5 +181,5 @@ export function doRunsHere(options: RunsOptions): Promise<void> {
     },
     stop: () => Promise.resolve(),
   }
-  return doRuns(options.mode === 'sim' ? { ...options, jobs: 1 } : options, thisThread)
+  return doRuns(options.mode === 'sim' && !options.isParallel ? { ...options, jobs: 1 } : options, thisThread)
 }

@@ -1,18 +1,21 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
-import { planOf } from '../../planning/planner/planner.ts'
-import { runSimulated } from '../../run/simulate/simulate.ts'
-import { originalOf, writeOriginal } from '../shrink/original.ts'
-import { seedsOf } from './edited-store.fixture.ts'
-import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
+import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { causeOf } from '../../../../results/findings/causes.ts'
+import { freshRoot } from '../../../../results/store/list/runs.fixture.ts'
+import type { PlanOptions } from '../../../planning/inputs/options.ts'
+import { planOf } from '../../../planning/planner/planner.ts'
+import { runSimulated } from '../../../run/simulate/simulate.ts'
+import { originalOf, writeOriginal } from '../../shrink/original.ts'
+import { seedsOf } from '../edited-store.fixture.ts'
+import { type FakeOutcome, fakeSystem } from '../fake-system.fixture.ts'
+import type { Reproducer } from '../reproducer.ts'
+import { readReproducer, reproducerText } from '../reproducer-file.ts'
+import { verificationText } from '../text.ts'
+import { verify } from '../verify.ts'
 import { nearbyPlan, nearbySeed } from './nearby.ts'
-import type { Reproducer } from './reproducer.ts'
-import { readReproducer, reproducerText } from './reproducer-file.ts'
-import { verificationText } from './text.ts'
-import { verify } from './verify.ts'
+import { withProbes } from './probes.ts'
 
 let root = ''
 beforeEach(() => {
@@ -113,14 +116,81 @@ test('the original plan of a reproducer follows a definition that has moved', ()
   })
 })
 
-test('nearby plans differ, add no kind of fault, and do not accuse a correct store', { tags: ['slow'] }, async () => {
-  const kindsOf = (plan: Plan) => faultsOf(plan).map(({ fault }) => fault)
-  const withoutSeed = ({ faults, scenarios }: Plan) => ({ faults, scenarios })
-  for (let number = 1; number <= 12; number++) {
-    const plan = planOf({ seed: `v5-${number}`, isSimulated: true, durationMs: 8_000 })
-    const nearby = nearbyPlan({ ...reproducer, mode: 'sim', plan, otherPlans: [] }, nearbySeed(0, `${number}`))
-    expect(kindsOf(plan)).toEqual(expect.arrayContaining(kindsOf(nearby)))
-    if (kindsOf(plan).length > 0) expect(withoutSeed(nearby)).not.toEqual(withoutSeed(plan))
+describe('another failure of a nearby plan', () => {
+  const crash = 'raft-kv/node-crash'
+  const withCrashes: Reproducer = {
+    ...reproducer,
+    failedTries: Array.from({ length: 6 }, (_none, at) => ({
+      seed: `${at}`,
+      failures: [{ signature: 'raft-kv/stuck' }, { signature: crash }],
+      isHit: true,
+    })),
+  }
+
+  test('prevents the answer if the edit has removed it from the reproducer, also in the next call', async () => {
+    const options = { given: withCrashes, outcome: 'node-crash' } as const
+    const first = await verified(hasPause, options)
+    expect([first.answer, first.newer]).toEqual(['undecided', [crash]])
+    expect(first.text).toContain('a nearby plan has a failure that may be the same bug in another form')
+    const seed = first.plans.at(-1)?.seed
+    expect(await verified((plan) => plan.seed === seed, options)).toMatchObject({ answer: 'undecided' })
+    expect(await verified(() => false, options)).toMatchObject({ answer: 'fixed' })
+  })
+
+  test('belongs to another bug if it was a finding before the edit', async () => {
+    const finding = { ...reproducer.finding, otherCauses: [causeOf(crash)] }
+    const given = { ...withCrashes, finding, older: [crash] }
+    expect(await verified(hasPause, { given, outcome: 'node-crash' })).toMatchObject({ answer: 'fixed' })
+  })
+})
+
+describe('the faults of nearby plans', () => {
+  function kindsNear(options: PlanOptions): Set<string> {
+    const plan = planOf({ isSimulated: true, durationMs: 8_000, ...options })
+    const given: Reproducer = { ...reproducer, mode: 'sim', plan, otherPlans: [] }
+    const plans = Array.from({ length: 16 }, (_none, turn) => nearbyPlan(given, nearbySeed(turn, 'faults')))
+    return new Set(
+      plans.flatMap(faultsOf).map(({ fault, target }) => (fault === 'disk' ? `disk:${target.pick}` : fault)),
+    )
+  }
+
+  test('only delay, if the user chose faults that do', { tags: ['slow'] }, () => {
+    const kinds = kindsNear({ seed: 'v5-plain-1', faults: ['partition'] })
+    expect(kinds).toContain('pause')
+    expect(['partition', 'pause', 'weather', 'hold', 'disk:slow']).toEqual(expect.arrayContaining([...kinds]))
+  })
+
+  test('cut no power, if the user chose kills', { tags: ['slow'] }, () => {
+    const kinds = kindsNear({ seed: 'v5-plain-1', faults: ['kill'] })
+    expect(kinds).toContain('crash-point')
+    expect(kinds).not.toContain('power')
+  })
+
+  test('keep to the exclusions of the definition', { tags: ['slow'] }, () => {
+    const system = join(root, 'store.yaml')
+    const operations =
+      'operations: { read: { request: "GET /{key}" }, write: { request: "PUT /{key}", body: "{value}" } }'
+    const definition = `start: node store.mjs {listen.http}\nports: { http: both }\n${operations}\n`
+    writeFileSync(join(root, 'store.mjs'), '')
+    writeFileSync(system, `${definition}vary: { exclude: { pause: it has a watchdog } }\n`)
+    const kinds = kindsNear({ seed: 'v5-1', system })
+    expect(kinds).toContain('kill')
+    expect(kinds).not.toContain('pause')
+  })
+})
+
+test('nearby plans of all sources differ, and do not accuse a correct store', { tags: ['slow'] }, async () => {
+  const withoutSeed = ({ faults, scenarios, durationMs }: Plan) => ({ faults, scenarios, durationMs })
+  for (let turn = 0; turn < 16; turn++) {
+    const plan = planOf({ seed: `v5-${turn + 1}`, isSimulated: true, durationMs: 5_000 })
+    const nearby = nearbyPlan({ ...reproducer, mode: 'sim', plan, otherPlans: [] }, nearbySeed(turn, 'correct'))
+    if (faultsOf(plan).length > 0) expect(withoutSeed(nearby)).not.toEqual(withoutSeed(plan))
     expect(['valid', 'vacuous']).toContain((await runSimulated(nearby)).outcome.outcome)
   }
+})
+
+test('a scenario reads at a node just before and after its fault ends', () => {
+  const { scenarios } = withProbes(planOf({ seed: 'v5-plain-1', scenarios: ['sleeper'] }))
+  const steps = scenarios?.list[0]?.steps.filter(({ step }) => step !== 'wait').map(({ step }) => step)
+  expect(steps?.join(' ')).toBe('choose begin begin failover read writes read end read')
 })

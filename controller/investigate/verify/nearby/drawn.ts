@@ -1,0 +1,162 @@
+/**
+ * New plans from the planner, for the system and the workload of a reproducer. They have only faults that a campaign of
+ * this definition may draw. If the user chose the faults of the failed run, they also have none that is worse than those.
+ */
+import type { Random } from '../../../../cluster/base/random.ts'
+import { UsageError } from '../../../../cluster/base/usage.ts'
+import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
+import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
+import { builtInFaults, changes, restartFaults } from '../../../../nemesis/registry.ts'
+import type { Layer } from '../../../../results/findings/relation.ts'
+import { failureNamed } from '../../../../results/findings/signatures.ts'
+import type { PlanOptions } from '../../../planning/inputs/options.ts'
+import { seedText } from '../../../planning/inputs/seed.ts'
+import { subjectOf } from '../../../planning/inputs/subject.ts'
+import { planOf } from '../../../planning/planner/planner.ts'
+import type { Reproducer } from '../reproducer.ts'
+
+/** `aimed`: only the scenarios that suit the failure. `open`: all of them, and after a campaign also other settings. */
+export type Scope = 'aimed' | 'open'
+
+const topics = {
+  oldLeaders: ['sleeper', 'late-ack', 'straggler', 'usurper', 'rewind', 'handover'],
+  elections: ['lockstep', 'tie', 'after-vote', 'between-votes', 'late-vote', 'split-vote', 'usurper'],
+  logs: ['handover', 'comeback', 'latecomer', 'laggard', 'figure-8', 'second-term', 'late-append'],
+  catchingUp: ['laggard', 'dropout', 'unheard', 'long-reign', 'after-snapshot', 'after-overload', 'late-snapshot'],
+  progress: ['holdout', 'exile', 'returnee'],
+  disks: ['blackout', 'crash', 'reboot', 'stumble', 'backtrack', 'after-recovery', 'after-truncation'],
+}
+
+const topicsOfLayer: Readonly<Record<Layer, readonly (keyof typeof topics)[]>> = {
+  read: ['oldLeaders'],
+  anomaly: ['oldLeaders', 'logs', 'catchingUp'],
+  write: ['logs'],
+  rule: ['elections', 'logs'],
+  crash: ['disks', 'catchingUp'],
+  recovery: ['progress', 'catchingUp'],
+}
+
+/** These faults only delay, so no store may need their absence for its safety. */
+const delays = ['partition', 'pause', 'weather', 'hold', 'disk']
+/** These end a process. `power` is worse, because it also removes what the process has not synced. */
+const deaths = ['kill', 'crash-point', 'disk-step']
+
+/** The planner deals all of its scenarios at least twice for a main phase of this length. */
+const dealtMs = 200_000
+const shortestMs = 10_000
+/** Each draw has a random subset of the faults. One of so many usually has those of the reproducer. */
+const mostDraws = 6
+
+/** Returns `undefined` if the system has no scenario to play. */
+export function drawnPlan(reproducer: Reproducer, random: Random, scope: Scope): Plan | undefined {
+  const drawn = drawWithOwnFaults(reproducer, random, scope)
+  const dealt = drawn?.scenarios?.list.filter((each) => !damagesDisk(each)) ?? []
+  const wanted = scenariosFor(reproducer)
+  const aimed = scope === 'aimed' ? dealt.filter(({ name }) => wanted.includes(name)) : []
+  const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
+  if (drawn?.scenarios === undefined || list.length === 0) return undefined
+  const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, recoveryMs, scenarios } = originalOf(reproducer)
+  const { calmMs, failoverMs } = scenarios ?? drawn.scenarios
+  const { hasDrawnFaults: _hasDrawnFaults, ...plan } = drawn
+  return {
+    ...plan,
+    durationMs: Math.max(shortestMs, durationMs),
+    recoveryMs,
+    ...(hasDrawnFaults && { hasDrawnFaults }),
+    ...(hasOpenPace && { hasOpenPace }),
+    ...(hasOpenRecovery && { hasOpenRecovery }),
+    faults: [],
+    scenarios: { ...drawn.scenarios, failoverMs, ...(calmMs !== undefined && { calmMs }), list },
+  }
+}
+
+function originalOf({ otherPlans, plan }: Reproducer): Plan {
+  return otherPlans?.[0] ?? plan
+}
+
+function drawWithOwnFaults(reproducer: Reproducer, random: Random, scope: Scope): Plan | undefined {
+  const needed = kindsIn([reproducer.plan])
+  let drawn: Plan | undefined
+  try {
+    const options: Omit<PlanOptions, 'seed'> = {
+      ...settingsFor(reproducer, random, scope),
+      without: unwantedFaults(reproducer, random, scope),
+      hasChanges: needed.some((kind) => Object.hasOwn({ ...changes, ...restartFaults }, kind)),
+      hasAllScenarios: true,
+      durationMs: dealtMs,
+    }
+    for (let left = mostDraws; left > 0; left--) {
+      drawn = planOf({ ...options, seed: seedText({ number: random.uint32(), isVaried: true }) })
+      const kinds = kindsIn([drawn])
+      if (drawn.scenarios && needed.every((kind) => kinds.includes(kind))) break
+    }
+  } catch (error) {
+    // The settings of a hand-written plan may be none that the planner accepts.
+    if (!(error instanceof UsageError)) throw error
+  }
+  return drawn
+}
+
+/** The settings that the user may have given stay. The planner draws the others. */
+function settingsFor(reproducer: Reproducer, random: Random, scope: Scope): Omit<PlanOptions, 'seed'> {
+  const original = originalOf(reproducer)
+  const { availability, clients, isAudited, opTimeoutMs, prefersLeader, sessionTtl = 0, system, workload } = original
+  const { keys: _keys, rate: _rate, ...chosen } = workload.options
+  const load = original.hasDrawnFaults
+    ? scope === 'aimed' && { workload: workload.name, workloadOptions: chosen }
+    : { clients, workload: workload.name, workloadOptions: workload.options }
+  return {
+    system: system.name,
+    isSimulated: reproducer.mode === 'sim',
+    systemOptions: system.options,
+    // A wrong majority may be right for the size of the failed run.
+    ...(random.chance(0.5) && { nodes: system.nodes }),
+    ...load,
+    opTimeoutMs,
+    sessionTtl,
+    ...(availability !== undefined && { availability }),
+    ...(isAudited !== undefined && { isAudited }),
+    ...(prefersLeader !== undefined && { prefersLeader }),
+  }
+}
+
+function unwantedFaults(reproducer: Reproducer, random: Random, scope: Scope): string[] {
+  const { mode, otherPlans = [], plan } = reproducer
+  const used = kindsIn([plan, ...otherPlans])
+  const tolerated = [...used, ...delays, ...(used.some(isDeath) ? deaths : [])]
+  const isWorse = (kind: string): boolean => !originalOf(reproducer).hasDrawnFaults && !tolerated.includes(kind)
+  // These faults overlap the steps of other scenarios, which then rarely reach their aim.
+  const noisy = hasDeaths(plan) ? (random.chance(0.5) ? ['disk-step'] : []) : ['disk-step', 'crash-point', 'disk']
+  const isNoise = (kind: string): boolean =>
+    scope === 'aimed' && noisy.includes(kind) && !kindsIn([plan]).includes(kind)
+  const { known } = subjectOf({ system: plan.system.name, isSimulated: mode === 'sim' })
+  return Object.keys(builtInFaults).filter(
+    (kind) => known[kind] === builtInFaults[kind] && (isWorse(kind) || isNoise(kind)),
+  )
+}
+
+/** The scenarios for the layer of the failure, and for its faults. `rounds` is generated, and can lead to any failure. */
+function scenariosFor({ finding, plan }: Reproducer): string[] {
+  const { layer } = failureNamed(finding)
+  const ofLayer = layer === undefined ? Object.values(topics) : topicsOfLayer[layer].map((topic) => topics[topic])
+  const listed = Object.values(topics).flat()
+  const own = plan.scenarios?.list.flatMap(({ name }) => (listed.includes(name) ? [] : name)) ?? []
+  return ['rounds', ...own, ...ofLayer.flat(), ...(hasDeaths(plan) ? topics.disks : [])]
+}
+
+export function hasDeaths(plan: Plan): boolean {
+  return kindsIn([plan]).some(isDeath)
+}
+
+function kindsIn(plans: readonly Plan[]): string[] {
+  return [...new Set(plans.flatMap(faultsOf).map(({ fault }) => fault))]
+}
+
+function isDeath(kind: string): boolean {
+  return kind === 'power' || deaths.includes(kind)
+}
+
+/** Many correct systems need an operator after a disk error. Only the variations repeat such a fault. */
+function damagesDisk({ steps }: PlannedScenario): boolean {
+  return steps.some((step) => step.step === 'begin' && step.fault === 'disk' && step.target.pick !== 'slow')
+}

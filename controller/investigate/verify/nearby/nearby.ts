@@ -1,0 +1,106 @@
+/**
+ * The plans with which `verify` tries to refute a fix, once its reproducer passes. A false fix often closes only the path
+ * of that reproducer. `variations.ts` stays close to that path, and `drawn.ts` looks for other paths to the same failure.
+ */
+import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
+import type { Examination } from '../../../../nemesis/plan/examination.ts'
+import type { Plan } from '../../../../nemesis/plan/plan.ts'
+import { failureNamed } from '../../../../results/findings/signatures.ts'
+import { withTasks } from '../../../planning/inputs/fewer-faults.ts'
+import { canRun } from '../../shrink/loop.ts'
+import { withSeed } from '../../try-plans.ts'
+import type { Reproducer } from '../reproducer.ts'
+import type { Try } from '../tries.ts'
+import { drawnPlan, hasDeaths } from './drawn.ts'
+import { withProbes } from './probes.ts'
+import { enlarged, varied, withOtherKinds } from './variations.ts'
+
+/** A plan that refutes a fix becomes a reproducer, whose own seed must not look like that of a nearby try. */
+const prefix = 'nearby '
+const prefixInPlan = 'varied '
+
+/** The seed of the nth try, from 0. The seed alone gives the plan, so a later call can repeat a try that has failed. */
+export function nearbySeed(turn: number, seed: string): string {
+  return `${prefix}${turn} ${seed}`
+}
+
+/** The seed of the try that has this plan. */
+export function nearbySeedOf({ seed }: Plan): string {
+  return prefix + seed.slice(prefixInPlan.length)
+}
+
+export function isNearby({ seed }: { readonly seed: string }): boolean {
+  return seed.startsWith(prefix)
+}
+
+/** Whether only nearby plans had this failure, and it does not affect the answer. */
+export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
+  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => each.signature === signature))
+  return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
+}
+
+/** Returns `undefined` if the system allows no such plan. */
+type Source = (reproducer: Reproducer, random: Random) => Plan | undefined
+
+const sources = {
+  /** The scenarios that lead to failures of this kind. */
+  aimed(reproducer, random) {
+    const plan = drawnPlan(reproducer, random, 'aimed')
+    return plan && asShortAs(reproducer.plan, random.chance(0.5) ? varied(plan, random) : plan)
+  },
+  /** The reproducer with other lengths and targets. */
+  varied: ({ plan }, random) => varied(plan, random),
+  /** The same with other faults in place of its own, such as a pause for a partition. */
+  exchanged(reproducer, random) {
+    const drawn = drawnPlan(reproducer, random, 'open')
+    return drawn && varied(withOtherKinds(reproducer.plan, drawn, random), random)
+  },
+  /** A longer run with longer faults, for a fix that has only raised a limit. */
+  longer: ({ plan }, random) => enlarged(plan, random),
+  /** Another run of the failure, with other lengths and targets. */
+  otherRun: ({ otherPlans = [], plan }, random) =>
+    otherPlans.length === 0 ? undefined : varied(asShortAs(plan, random.pick(otherPlans)), random),
+  /** Any scenario, with its examinations. */
+  open: (reproducer, random) => drawnPlan(reproducer, random, 'open'),
+} satisfies Record<string, Source>
+
+/** Real processes have time for only the first few. */
+const turns: readonly (keyof typeof sources)[] = [
+  'aimed',
+  'exchanged',
+  'aimed',
+  'longer',
+  'open',
+  'varied',
+  'aimed',
+  'otherRun',
+]
+
+/** The other plans come first, as they are. Then the sources take turns. */
+export function nearbyPlan(reproducer: Reproducer, seed: string): Plan {
+  const { finding, mode, otherPlans = [], plan } = reproducer
+  const turn = Number.parseInt(seed.slice(prefix.length), 10)
+  const random = seededRandom(seed)
+  const source = sources[turns[(turn - otherPlans.length) % turns.length] ?? 'varied']
+  const isProbed = failureNamed(finding).layer === 'read' || random.chance(0.3)
+  const probed = (each: Plan): Plan => (isProbed ? withProbes(each) : each)
+  const chosen = otherPlans[turn] ?? probed(source(reproducer, random) ?? varied(plan, random))
+  return withSeed(canRun({ plan: chosen }, mode) ? chosen : plan, prefixInPlan + seed.slice(prefix.length))
+}
+
+/** Leaves out the liveness checks and the sweep if the reproducer fails without them. They take most of a run's time. */
+function asShortAs(reproducer: Plan, { sweep, ...other }: Plan): Plan {
+  const plan = { ...other, ...(sweep && reproducer.sweep && { sweep }) }
+  if (isExaminedAfterFaults(reproducer)) return plan
+  // Only a restart shows what the nodes have lost.
+  const isKept = (tasks: Examination): boolean => tasks[0]?.task === 'bare-restart' && hasDeaths(reproducer)
+  // A slow system needs the first check, which stretches the times of the plan.
+  return {
+    ...withTasks(plan, (tasks) => (isKept(tasks) ? tasks : [])),
+    ...(reproducer.examination && { examination: reproducer.examination }),
+  }
+}
+
+function isExaminedAfterFaults({ faults, scenarios }: Plan): boolean {
+  return [...faults, ...(scenarios?.list ?? [])].some(({ examination }) => examination)
+}
