@@ -43,7 +43,7 @@ interface Finished extends Cost {
 }
 
 const mostRealRuns = 10
-/** `verify` has seen the failure again, and only prepares the next proof. Ctrl-C then gets the same answer sooner. */
+/** `verify` has seen the failure again, and only prepares the next proof. The benchmark ends the call there. */
 const afterFailure = /^Measuring how often the current code fails/m
 
 /** Finds and shrinks the failure, unless an earlier call has left the project in the folder. */
@@ -80,6 +80,7 @@ export async function verifiedAfter(
     const limit = user.verifyFor === undefined ? [] : ['--for', user.verifyFor]
     const words = ['verify', finding, '--jobs', '1', ...limit]
     const { exitCode = -1, output, ...cost } = await faultline(words, copy, user)
+    if (afterFailure.test(output)) return { answer: 'still failing', ...cost }
     const answer = answers[exitCode]
     assert(answer && output.includes(`${answer}: `), `verify gave no answer; see ${copy}.log`)
     return { answer, ...cost }
@@ -123,7 +124,7 @@ async function faultline(words: readonly string[], cwd: string, { release, proje
     reject: false,
   })
   assert(child.pid, 'Node.js did not start')
-  child.stdout.on('data', (text) => words[0] === 'verify' && afterFailure.test(String(text)) && child.kill('SIGINT'))
+  child.stdout.on('data', (text) => words[0] === 'verify' && afterFailure.test(String(text)) && child.kill('SIGKILL'))
   const cpuS = await cpuSecondsOfTree(child.pid, child)
   const { exitCode, all: output, durationMs } = await child
   appendFileSync(`${cwd}.log`, `$ faultline ${words.join(' ')}\n${output}\n`)

@@ -46,8 +46,8 @@ export interface Evidence extends Question {
 export interface Refutation {
   /** The number of other plans that have shown the failure. */
   readonly otherPlans: number
-  /** The time of the longest nearby try. */
-  readonly tryMs: number
+  /** With less time left, only the nearby tries begin that a fix needs. */
+  readonly reserveMs: number
 }
 
 /** A reproducer, as far as the decision needs it. */
@@ -113,7 +113,7 @@ export const fewestInTable = 3
 /** A search pays if the proof needs more passes and more time than this. It gets this share of the remaining time. */
 const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { passes: 100, ms: 0, share: 0.5 } }
 
-/** The variations that a fix must pass, and those that it gets if the time allows. A regression test runs with every build. */
+/** The nearby plans that a fix must pass beside its other plans, and those that it gets if the time allows. A regression test runs with every build. */
 const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16 } }
 /** A real try need not fail again, so a nearby plan that has refuted an earlier edit gets so many. */
 const repetitions = { sim: 1, real: 4 }
@@ -387,7 +387,7 @@ function refutation(state: State): Runs | undefined {
   }
   const firstTurn = tried.filter(({ seed }) => !refuting.includes(seed)).length
   const needed = missingNearby(state)
-  const hasTime = !isFromFile && leftMs > 2 * state.refutation.tryMs
+  const hasTime = !isFromFile && leftMs > state.refutation.reserveMs
   const times = hasTime ? needed + variations[mode].wanted - variations[mode].least : needed
   return times > 0 ? { ...runs, firstTurn, times } : undefined
 }
