@@ -88,6 +88,34 @@ test('if all nodes acknowledge writes and none says that it leads, each is tried
   expect(faults.slice(0, 4)).toEqual(['n1 10', 'n2 1', 'n3 1', 'n1 4'])
 })
 
+test('a failover that sends writes ends soon after the election, although no client writes', () => {
+  const clock = new Scheduler()
+  const system = new ScriptedSystem({ nodes, scheduler: clock })
+  const endedMs: number[] = []
+  const cued = { sent: 1, open: 0, ok: 1 }
+  const eager = [...steps.slice(0, 2), { step: 'failover', outside: ['old'], sendsWrites: true } as const]
+  const director = new Director({
+    scenarios: { failoverMs: 1000, healthyWrites: 1, list: [{ id: 's1', name: 'test', steps: eager }] },
+    ...{ system, clock, durationMs: 30_000, hasOddList: () => false },
+    begin: () => ({ end: () => void endedMs.push(clock.monotonicUs() / 1000), isDone: () => true }),
+    cues: {
+      ...{ whyNot: undefined, silence: () => () => {}, read: () => cued },
+      write(node) {
+        if (node === system.leader()) clock.after(1, () => director.acknowledged(node))
+        return cued
+      },
+    },
+  })
+  system.elect('n1', 1)
+  clock.runUntil(200_000)
+  director.acknowledged('n1')
+  clock.runUntil(700_000)
+  system.elect('n3', 2)
+  clock.runUntil(800_000)
+  expect(endedMs[0]).toBeGreaterThan(700)
+  expect(endedMs[0]).toBeLessThan(735)
+})
+
 test.each([
   [0, 0],
   [2000, 2],

@@ -65,6 +65,8 @@ interface Play {
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
 const settleMs = 120
 const pollMs = 5
+/** The writes of a step `failover`. Few of them may be open at once, or the read that follows would not be sent. */
+const eagerWrites = { everyMs: 30, timeoutMs: 500 }
 const shortestFailoverMs = 300
 /** A failover that takes this many times longer than the usual one has failed. */
 const patience = 4
@@ -229,7 +231,7 @@ export class Director {
     return sum() >= goal
   }
 
-  *#failover({ outside }: FailoverStep, play: Play): Waiting<boolean> {
+  *#failover({ outside, sendsWrites }: FailoverStep, play: Play): Waiting<boolean> {
     const fromMs = this.#nowMs
     // The first wait is long, because the guess may be far too short. Later ones are not, as some systems never fail over.
     const ms = Math.max(patience * this.#failoverMs, this.#hasAwaitedFailover ? 0 : this.#options.durationMs / 3)
@@ -237,14 +239,21 @@ export class Director {
     yield { ms: settleMs }
     this.#recent = []
     const nodes = this.#outside(outside, play)
+    const stepMs = sendsWrites ? eagerWrites.everyMs : settleMs
     // Behind slow links, a new leader may acknowledge nothing before its clients time out.
-    for (let ledMs = 0; ledMs < this.#failoverMs; ledMs += this.#leads(nodes) ? settleMs : 0) {
+    for (let ledMs = 0; ledMs < this.#failoverMs; ledMs += this.#leads(nodes) ? stepMs : 0) {
       if (this.#nowMs - fromMs >= (this.#mayHaveQuorum(outside, play) ? ms : this.#failoverMs)) return false
-      if (!(yield* this.#writes(nodes, 1, settleMs))) continue
+      if (sendsWrites) this.#writeAtLeader(nodes)
+      if (!(yield* this.#writes(nodes, 1, stepMs))) continue
       this.#failoversMs.push(this.#nowMs - fromMs)
       break
     }
     return true
+  }
+
+  #writeAtLeader(among: readonly NodeId[]): void {
+    const node = this.#leader(among) ?? among[this.#guesses++ % among.length]
+    if (node !== undefined) this.#options.cues?.write(node, { timeoutMs: eagerWrites.timeoutMs })
   }
 
   /** Without a quorum, the wait lasts only long enough for the faults to take effect. */

@@ -83,7 +83,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   wait: { failovers: amount, atLeastMs: v.optional(amount) },
   writes: { count: amount, outside: names, failovers: amount },
   election: { outside: names, failovers: amount },
-  failover: { outside: names },
+  failover: { outside: names, sendsWrites: v.optional(v.literal(true)) },
   held: { fault: v.string(), failovers: amount },
   silence: {},
   resume: {},

@@ -97,6 +97,8 @@ export interface ElectionStep {
 export interface FailoverStep {
   readonly step: 'failover'
   readonly outside: readonly Label[]
+  /** Sends writes meanwhile, as the ordinary clients may all be waiting for the old leader. Default: it only waits. */
+  readonly sendsWrites?: true
 }
 
 /** Waits until a hold has caught a message, but at most `failovers`. */

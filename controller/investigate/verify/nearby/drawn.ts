@@ -18,8 +18,9 @@ import type { Reproducer } from '../reproducer.ts'
 /** `aimed`: only the scenarios that suit the failure. `open`: all of them, and after a campaign also other settings. */
 export type Scope = 'aimed' | 'open'
 
+/** A scenario that is listed twice is twice as likely. */
 const topics = {
-  oldLeaders: ['sleeper', 'late-ack', 'straggler', 'usurper', 'rewind', 'handover'],
+  oldLeaders: ['handover', 'handover', 'handover', 'sleeper', 'sleeper', 'late-ack', 'straggler', 'usurper', 'rewind'],
   elections: ['lockstep', 'tie', 'after-vote', 'between-votes', 'late-vote', 'split-vote', 'usurper'],
   logs: ['handover', 'comeback', 'latecomer', 'laggard', 'figure-8', 'second-term', 'late-append'],
   catchingUp: ['laggard', 'dropout', 'unheard', 'long-reign', 'after-snapshot', 'after-overload', 'late-snapshot'],
@@ -43,7 +44,8 @@ const deaths = ['kill', 'crash-point', 'disk-step']
 
 /** The planner deals all of its scenarios at least twice for a main phase of this length. */
 const dealtMs = 200_000
-const shortestMs = 10_000
+/** A shorter run would spend most of its time on its start and its recovery. */
+const shortestMs = 20_000
 /** Each draw has a random subset of the faults. One of so many usually has those of the reproducer. */
 const mostDraws = 6
 
@@ -51,8 +53,9 @@ const mostDraws = 6
 export function drawnPlan(reproducer: Reproducer, random: Random, scope: Scope): Plan | undefined {
   const drawn = drawWithOwnFaults(reproducer, random, scope)
   const dealt = drawn?.scenarios?.list.filter((each) => !damagesDisk(each)) ?? []
-  const wanted = scenariosFor(reproducer)
-  const aimed = scope === 'aimed' ? dealt.filter(({ name }) => wanted.includes(name)) : []
+  const aimed = (scope === 'aimed' ? random.shuffle(scenariosFor(reproducer)) : []).flatMap((name) =>
+    random.shuffle(dealt.filter((each) => each.name === name)).slice(0, 1),
+  )
   const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
   if (drawn?.scenarios === undefined || list.length === 0) return undefined
   const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, recoveryMs, scenarios } = originalOf(reproducer)
@@ -140,7 +143,7 @@ function scenariosFor({ finding, plan }: Reproducer): string[] {
   const { layer } = failureNamed(finding)
   const ofLayer = layer === undefined ? Object.values(topics) : topicsOfLayer[layer].map((topic) => topics[topic])
   const listed = Object.values(topics).flat()
-  const own = plan.scenarios?.list.flatMap(({ name }) => (listed.includes(name) ? [] : name)) ?? []
+  const own = new Set(plan.scenarios?.list.flatMap(({ name }) => (listed.includes(name) ? [] : name)))
   return ['rounds', ...own, ...ofLayer.flat(), ...(hasDeaths(plan) ? topics.disks : [])]
 }
 

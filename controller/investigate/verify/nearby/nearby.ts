@@ -4,7 +4,7 @@
  */
 import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
 import type { Examination } from '../../../../nemesis/plan/examination.ts'
-import type { Plan } from '../../../../nemesis/plan/plan.ts'
+import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { failureNamed } from '../../../../results/findings/signatures.ts'
 import { withTasks } from '../../../planning/inputs/fewer-faults.ts'
 import { canRun } from '../../shrink/loop.ts'
@@ -48,8 +48,8 @@ const sources = {
     const plan = drawnPlan(reproducer, random, 'aimed')
     return plan && asShortAs(reproducer.plan, random.chance(0.5) ? varied(plan, random) : plan)
   },
-  /** The reproducer with other lengths and targets. */
-  varied: ({ plan }, random) => varied(plan, random),
+  /** The reproducer with other lengths, and mostly at other roles. */
+  varied: ({ plan }, random) => varied(plan, random, 0.75),
   /** The same with other faults in place of its own, such as a pause for a partition. */
   exchanged(reproducer, random) {
     const drawn = drawnPlan(reproducer, random, 'open')
@@ -65,27 +65,22 @@ const sources = {
 } satisfies Record<string, Source>
 
 /** Real processes have time for only the first few. */
-const turns: readonly (keyof typeof sources)[] = [
-  'aimed',
-  'exchanged',
-  'aimed',
-  'longer',
-  'open',
-  'varied',
-  'aimed',
-  'otherRun',
-]
+const turns = ['aimed', 'exchanged', 'aimed', 'longer', 'open', 'varied', 'aimed', 'otherRun'] as const
 
 /** The other plans come first, as they are. Then the sources take turns. */
 export function nearbyPlan(reproducer: Reproducer, seed: string): Plan {
-  const { finding, mode, otherPlans = [], plan } = reproducer
+  const { mode, otherPlans = [], plan } = reproducer
   const turn = Number.parseInt(seed.slice(prefix.length), 10)
-  const random = seededRandom(seed)
-  const source = sources[turns[(turn - otherPlans.length) % turns.length] ?? 'varied']
-  const isProbed = failureNamed(finding).layer === 'read' || random.chance(0.3)
-  const probed = (each: Plan): Plan => (isProbed ? withProbes(each) : each)
-  const chosen = otherPlans[turn] ?? probed(source(reproducer, random) ?? varied(plan, random))
+  const chosen = otherPlans[turn] ?? newPlan(reproducer, turn - otherPlans.length, seededRandom(seed))
   return withSeed(canRun({ plan: chosen }, mode) ? chosen : plan, prefixInPlan + seed.slice(prefix.length))
+}
+
+function newPlan(reproducer: Reproducer, turn: number, random: Random): Plan {
+  const own = sources[turns[turn % turns.length] ?? 'aimed'](reproducer, random)
+  // A plan without faults has nothing to vary. One longer run of it is enough.
+  const isWorthTrying = own && (faultsOf(own).length > 0 || turn === turns.indexOf('longer'))
+  const plan = isWorthTrying ? own : (sources.aimed(reproducer, random) ?? varied(reproducer.plan, random))
+  return failureNamed(reproducer.finding).layer === 'read' || random.chance(0.3) ? withProbes(plan) : plan
 }
 
 /** Leaves out the liveness checks and the sweep if the reproducer fails without them. They take most of a run's time. */

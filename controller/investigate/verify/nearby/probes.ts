@@ -20,11 +20,12 @@ export function withProbes(plan: Plan): Plan {
 function probed(steps: readonly Step[]): Step[] {
   const active = new Map<string, Label>()
   const read = (on: Label): Step => ({ step: 'read', on })
-  return steps.flatMap((step) => {
+  return steps.flatMap((step): Step | Step[] => {
     // A hold affects the receivers of its messages.
     const nodes = step.step === 'begin' ? (step.fault === 'hold' ? step.from : step.on) : undefined
     if (step.step === 'begin' && nodes !== undefined) active.set(step.as, nodes)
-    if (step.step === 'failover') return [step, ...[...new Set(active.values())].map(read), arrival]
+    if (step.step === 'failover')
+      return [{ ...step, sendsWrites: true }, ...[...new Set(active.values())].map(read), arrival]
     const freed = step.step === 'end' ? active.get(step.fault) : undefined
     if (step.step !== 'end' || freed === undefined) return step
     active.delete(step.fault)

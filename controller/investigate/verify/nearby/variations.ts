@@ -4,9 +4,9 @@ import type { Target } from '../../../../cluster/interfaces/fault-target.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
 
-/** The same faults with other lengths, targets and orders. */
-export function varied(plan: Plan, random: Random): Plan {
-  return withOtherScenarios(withOtherTimes(withOtherTargets(plan, random), random), random)
+/** The same faults with other lengths, targets and orders. In `swapShare` of the cases, leader and follower swap roles. */
+export function varied(plan: Plan, random: Random, swapShare = 0.25): Plan {
+  return withOtherScenarios(withOtherTimes(withOtherTargets(plan, random, swapShare), random), random, swapShare)
 }
 
 /** A longer main phase takes the time of too many other plans. */
@@ -55,10 +55,9 @@ const counterparts: Readonly<Record<string, string>> = {
   'isolate-leader': 'isolate-one',
   'isolate-one': 'isolate-leader',
 }
-const swapShare = 0.25
 
 /** All timed faults change in the same way, so those that hit the same node still do. */
-function withOtherTargets(plan: Plan, random: Random): Plan {
+function withOtherTargets(plan: Plan, random: Random, swapShare: number): Plan {
   const [offset, swaps] = [random.below(420), random.chance(swapShare)]
   const other = ({ fault, target }: PlannedFault): Target => ({
     ...target,
@@ -101,7 +100,7 @@ function repeated(list: readonly PlannedScenario[]): PlannedScenario[] {
   return Array.from({ length: Math.ceil(fewestScenarios / list.length) }, () => list).flat()
 }
 
-function withOtherScenarios(plan: Plan, random: Random): Plan {
+function withOtherScenarios(plan: Plan, random: Random, swapShare: number): Plan {
   if (plan.scenarios === undefined) return plan
   const { list } = plan.scenarios
   // In a short list, one scenario may prepare the next. In a long one, the run reaches only the first few.
