@@ -132,7 +132,7 @@ function failingText(
   const [earlier, later] = [failedIn(before) / totalOf(before), failedIn(now) / totalOf(now)]
   if (!(later >= 2 * earlier && later >= earlier + notableShare)) return undefined
   const shares = `${share(failedIn(now), totalOf(now))} of its calls, up from ${share(failedIn(before), totalOf(before))}`
-  return `${f} now fails in ${shares}, mostly with: ${errors[0]?.[0]}`
+  return `${f} now fails in ${shares}, mostly with: ${errors[0]?.[0].replace(/:\s*$/, '')}`
 }
 
 function sum(numbers: readonly number[]): number {

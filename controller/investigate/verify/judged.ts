@@ -13,7 +13,7 @@ import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
-import { ignoredError, type Reproducer } from './reproducer.ts'
+import { ignoredError, layerOf, type Reproducer } from './reproducer.ts'
 import type { Judgement, TriedKind } from './tries.ts'
 
 /** `beside` has the signatures of the failures that have occurred in one run with the named one. */
@@ -70,7 +70,9 @@ export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, besi
   )
   const otherCauses = (finding.otherCauses ?? []).filter((cause) => older.some((each) => isAmong(each, [cause])))
   const isOtherForm = (failure: RunFailure): boolean => {
-    const isAlike = failure.layer === failureNamed(finding).layer && shows(failure, { ...finding, otherCauses })
+    const isAlike =
+      failure.layer === layerOf(reproducer) &&
+      (isVague(failureNamed(failure)) || shows(failure, { ...finding, otherCauses }))
     const isOfOtherBug = isAmong(failure.signature, [...otherCauses, ...beside.now])
     return !isFromFile && !isOfOtherBug && (isAlike || isAmong(failure.signature, beside.before))
   }

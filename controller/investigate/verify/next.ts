@@ -176,6 +176,12 @@ export function missingNearby({ count, mode, refutation }: State): number {
   return refutation === undefined ? 0 : refutation.otherPlans + variations[mode].least - count.filter(isNearby).length
 }
 
+/** The further nearby tries that a call with more time would make. */
+export function skippedNearby(state: State): number {
+  const { least, wanted } = variations[state.mode]
+  return state.refutation === undefined || state.isFromFile ? 0 : missingNearby(state) + wanted - least
+}
+
 /** The try with which a nearby plan has shown the failure in this call. Its plan is the reproducer from then on. */
 export function refutingTry<Tried extends Try>(now: readonly Tried[]): Tried | undefined {
   return now.find((each) => each.code === 'current' && isFailed(each) && isNearby(each))
@@ -376,7 +382,7 @@ function remainingFailures(state: State): Runs | undefined {
 
 /** The reproducer passes. Looks for the failure beside it, first with the plans that have refuted an earlier edit. */
 function refutation(state: State): Runs | undefined {
-  const { count, isFromFile, leftMs, mode, plan, tries } = state
+  const { count, leftMs, mode, plan, tries } = state
   if (state.refutation === undefined || !isGone(state)) return undefined
   const runs = { reason: 'refutation', code: 'current', reproducer: plan.id, isExact: true, runsToEnd: true } as const
   const tried = count.filter(isNearby)
@@ -386,9 +392,7 @@ function refutation(state: State): Runs | undefined {
     if (times > 0) return { ...runs, seed, times }
   }
   const firstTurn = tried.filter(({ seed }) => !refuting.includes(seed)).length
-  const needed = missingNearby(state)
-  const hasTime = !isFromFile && leftMs > state.refutation.reserveMs
-  const times = hasTime ? needed + variations[mode].wanted - variations[mode].least : needed
+  const times = Math.max(missingNearby(state), leftMs > state.refutation.reserveMs ? skippedNearby(state) : 0)
   return times > 0 ? { ...runs, firstTurn, times } : undefined
 }
 

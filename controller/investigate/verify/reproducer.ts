@@ -11,6 +11,9 @@ import { causeOf, causesOf, findingNamed, isAmong } from '../../../results/findi
 import { crashSignature, failuresOf, focusedOn, kindsOf, withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Example, Finding, Rate, Sighting } from '../../../results/findings/finding.ts'
 import { isOwn } from '../../../results/findings/grouping.ts'
+import { isStaleRead } from '../../../results/findings/origins.ts'
+import type { Layer } from '../../../results/findings/relation.ts'
+import { failureNamed } from '../../../results/findings/signatures.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { findingGiven, otherRunGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { readFindings } from '../../../results/findings/store.ts'
@@ -32,6 +35,8 @@ import { usualOverheadMs } from '../try-plans.ts'
 
 export interface Reproducer extends Needs {
   readonly finding: Wanted
+  /** That of the failure in its run. The finding has a layer only if the failure needs faults. See `layerOf`. */
+  readonly layer?: Layer | undefined
   readonly title: string
   readonly mode: Mode
   readonly plan: Plan
@@ -230,7 +235,7 @@ function askedAbout({ failure, finding }: Sought, named: Wanted | undefined): Wa
 function factsOf(
   run: RunWithoutHistory,
   sought: Sought,
-): Needs & Pick<Reproducer, 'aimsAtRule' | 'codeFingerprint' | 'planFile' | 'passMs'> {
+): Needs & Pick<Reproducer, 'aimsAtRule' | 'codeFingerprint' | 'layer' | 'planFile' | 'passMs'> {
   const { plan, outcome, evidence } = run
   // A node that ran wild has taken most of the run's time, and a pass has no such node.
   const speed = sought.failure.outcome === 'runaway' ? undefined : run.environment.speed
@@ -240,6 +245,7 @@ function factsOf(
   return {
     planFile: join(run.dir, files.plan),
     codeFingerprint: run.environment.codeFingerprint,
+    layer: sought.failure.layer,
     ...(speed && { passMs: (lengthMs + usualOverheadMs) / speed }),
     aimsAtRule: aimsAtRule(run, sought),
     shownMs: planTimeUs(shownMs(run, sought) * 1000, outcome?.examinations) / 1000,
@@ -271,6 +277,11 @@ function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, ro
 
 function showsCause({ hasOnlyJoined, hits }: Sighting): boolean {
   return hits > 0 && !hasOnlyJoined
+}
+
+/** A saved reproducer has only the name of its failure, which may not tell the layer. */
+export function layerOf({ finding, layer }: Reproducer): Layer | undefined {
+  return finding.layer ?? layer ?? (isStaleRead(failureNamed(finding)) ? 'read' : undefined)
 }
 
 /** Returns `undefined` if the reproducer has only a plan. */

@@ -19,6 +19,7 @@ import {
   refutingTry,
   type State,
   searchOfOldCode,
+  skippedNearby,
   stateOf,
 } from './next.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
@@ -214,6 +215,9 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
   return [
     ...(isUnedited(verification)
       ? ['No edit was detected. Unless your fix is elsewhere, these passes were luck.']
+      : []),
+    ...(skippedNearby(verification) > verification.count.filter(isNearby).length
+      ? ['There was time for only a few nearby plans. Before you rely on this fix, give it more with --for or --jobs.']
       : []),
     ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
     ...others

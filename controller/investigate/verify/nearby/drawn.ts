@@ -8,12 +8,11 @@ import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults, changes, restartFaults } from '../../../../nemesis/registry.ts'
 import type { Layer } from '../../../../results/findings/relation.ts'
-import { failureNamed } from '../../../../results/findings/signatures.ts'
 import type { PlanOptions } from '../../../planning/inputs/options.ts'
 import { seedText } from '../../../planning/inputs/seed.ts'
 import { subjectOf } from '../../../planning/inputs/subject.ts'
 import { planOf } from '../../../planning/planner/planner.ts'
-import type { Reproducer } from '../reproducer.ts'
+import { layerOf, type Reproducer } from '../reproducer.ts'
 
 /** `aimed`: only the scenarios that suit the failure. `open`: all of them, and after a campaign also other settings. */
 export type Scope = 'aimed' | 'open'
@@ -53,7 +52,7 @@ const mostDraws = 6
 export function drawnPlan(reproducer: Reproducer, random: Random, scope: Scope): Plan | undefined {
   const drawn = drawWithOwnFaults(reproducer, random, scope)
   const dealt = drawn?.scenarios?.list.filter((each) => !damagesDisk(each)) ?? []
-  const aimed = (scope === 'aimed' ? random.shuffle(scenariosFor(reproducer)) : []).flatMap((name) =>
+  const aimed = (scope === 'aimed' ? inOrder(scenariosFor(reproducer), reproducer.plan, random) : []).flatMap((name) =>
     random.shuffle(dealt.filter((each) => each.name === name)).slice(0, 1),
   )
   const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
@@ -139,12 +138,23 @@ function unwantedFaults(reproducer: Reproducer, random: Random, scope: Scope): s
 }
 
 /** The scenarios for the layer of the failure, and for its faults. `rounds` is generated, and can lead to any failure. */
-function scenariosFor({ finding, plan }: Reproducer): string[] {
-  const { layer } = failureNamed(finding)
+function scenariosFor(reproducer: Reproducer): string[] {
+  const { plan } = reproducer
+  const layer = layerOf(reproducer)
   const ofLayer = layer === undefined ? Object.values(topics) : topicsOfLayer[layer].map((topic) => topics[topic])
   const listed = Object.values(topics).flat()
   const own = new Set(plan.scenarios?.list.flatMap(({ name }) => (listed.includes(name) ? [] : name)))
   return ['rounds', ...own, ...ofLayer.flat(), ...(hasDeaths(plan) ? topics.disks : [])]
+}
+
+/**
+ * If the failure needs a restart, most plans restart all nodes after each scenario. A fix may save a value on only some of
+ * the paths that change it, and the next scenario would save it again.
+ */
+function inOrder(names: readonly string[], reproducer: Plan, random: Random): string[] {
+  const restart = kindsIn([reproducer]).includes('power') ? 'blackout' : 'reboot'
+  const restarts = hasDeaths(reproducer) && random.chance(0.7)
+  return random.shuffle(names).flatMap((name) => (restarts && name !== restart ? [name, restart] : name))
 }
 
 export function hasDeaths(plan: Plan): boolean {

@@ -54,6 +54,7 @@ const killsForLonger = ({ faults: [first] }: Plan) => (first?.forMs ?? 0) > 1.5 
 
 test('a true fix passes its reproducer and nearby plans, and the answer says what that excludes', async () => {
   const { text } = await verified(() => false)
+  expect(text).not.toContain('only a few')
   expect(text.split('\n').slice(0, 2)).toEqual([
     'fixed: raft-kv/stuck',
     '  Excludes a failure rate above 64 % in 3 tries of the reproducer, and above 17 % in 17 nearby plans. Faults: kill in 20.',
@@ -84,7 +85,9 @@ test('the reproducer alone proves no fix, and the next call goes on with the nea
   const first = await verified(() => false, { tries: 3 })
   expect([first.answer, first.passes]).toEqual(['undecided', 3])
   expect(first.text).toContain('The reproducer passes, but 3 nearby plans must pass too.')
-  expect(await verified(() => false, { tries: 5 })).toMatchObject({ answer: 'fixed' })
+  const second = await verified(() => false, { tries: 5 })
+  expect(second.answer).toBe('fixed')
+  expect(second.text).toContain('There was time for only a few nearby plans.')
 })
 
 test('another bug that only a nearby plan shows is reported, and does not prevent the answer', async () => {

@@ -5,11 +5,10 @@
 import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
 import type { Examination } from '../../../../nemesis/plan/examination.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
-import { failureNamed } from '../../../../results/findings/signatures.ts'
 import { withTasks } from '../../../planning/inputs/fewer-faults.ts'
 import { canRun } from '../../shrink/loop.ts'
 import { withSeed } from '../../try-plans.ts'
-import type { Reproducer } from '../reproducer.ts'
+import { layerOf, type Reproducer } from '../reproducer.ts'
 import type { Try } from '../tries.ts'
 import { drawnPlan, hasDeaths } from './drawn.ts'
 import { withProbes } from './probes.ts'
@@ -80,7 +79,7 @@ function newPlan(reproducer: Reproducer, turn: number, random: Random): Plan {
   // A plan without faults has nothing to vary. One longer run of it is enough.
   const isWorthTrying = own && (faultsOf(own).length > 0 || turn === turns.indexOf('longer'))
   const plan = isWorthTrying ? own : (sources.aimed(reproducer, random) ?? varied(reproducer.plan, random))
-  return failureNamed(reproducer.finding).layer === 'read' || random.chance(0.3) ? withProbes(plan) : plan
+  return layerOf(reproducer) === 'read' || random.chance(0.3) ? withProbes(plan) : plan
 }
 
 /** Leaves out the liveness checks and the sweep if the reproducer fails without them. They take most of a run's time. */
