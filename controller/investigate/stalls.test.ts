@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { wantedNamed } from '../../results/findings/wanted.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
@@ -78,6 +79,23 @@ test.for(stalls)('the fix of %s is proved without a wait for the whole bound', a
   const { answer, seconds } = await verified(signature, () => ({}), { old: () => taking(Infinity) })
   expect(answer).toBe('fixed')
   expect(Math.max(...seconds)).toBeLessThan(30)
+})
+
+test('a hurried try of a store that never serves again waits only once, and has the same failure', () => {
+  const run = (hurriedMs?: number) => {
+    let isDown = false
+    const { outcome, seconds } = runModel({
+      plan: { faults: plan.faults, durationMs: plan.durationMs, hasOpenRecovery: true },
+      hurriedMs,
+      model: { instead: () => (isDown ? 'silent' : undefined) },
+      onStart: (_system, clock) => clock.after(3_200_000, () => (isDown = true)),
+    })
+    return { seconds, failures: failuresOf('raft-kv', outcome).map(({ signature }) => signature) }
+  }
+  const [whole, hurried] = [run(), run(8000)]
+  expect(whole.failures).toEqual([expect.stringContaining('/stuck')])
+  expect(hurried.failures).toEqual(whole.failures)
+  expect(hurried.seconds).toBeLessThan((2 * plan.recoveryMs + plan.durationMs) / 1000)
 })
 
 test.for(stalls)('code that still has %s waits for the whole bound once', async ([signature, taking]) => {

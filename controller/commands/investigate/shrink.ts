@@ -47,6 +47,7 @@ interface ShrinkOptions {
 const progressMs = 30_000
 /** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
 const unknownRate = 'at an unknown rate. A proof needs it, so shrink with a longer --for before you fix the bug'
+const thinRate = 'One failure makes a proof long. Run verify once before you fix the bug, to measure the rate'
 
 export function shrinkCommand(): Command {
   return new Command('shrink')
@@ -164,6 +165,7 @@ function resultText(
       isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
     ],
     ['fails', rate === undefined ? unknownRate : `in ${rateText(rate)}${speed}`],
+    ...(rate?.hits === 1 ? [['', thinRate]] : []),
     ...otherForms(finding.signature, facts?.failedTries).map((text) => ['', text]),
     ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
     ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),

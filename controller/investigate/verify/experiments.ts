@@ -392,7 +392,8 @@ export class Experiments {
 function refutationOf(given: Reproducer): Refutation {
   const { mode, otherPlans = [], plan } = given
   const longestMs = Math.max(plan.durationMs, ...otherPlans.map(({ durationMs }) => durationMs))
-  const longestPassMs = (candidateOf(given).passMs * (longestMs + usualOverheadMs)) / (plan.durationMs + usualOverheadMs)
+  const longestPassMs =
+    (candidateOf(given).passMs * (longestMs + usualOverheadMs)) / (plan.durationMs + usualOverheadMs)
   // A real try begins only if it fits into the time that is left.
   return { otherPlans: otherPlans.length, reserveMs: mode === 'real' ? 0 : 2 * longestPassMs }
 }

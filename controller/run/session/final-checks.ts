@@ -59,7 +59,8 @@ export class FinalChecks {
     const { baseline, clock, enter, finalReads, patience, plan, skipRest, state } = this.#options
     const boundMs = patience.recoveryMs()
     // The run has failed, and reads that no node serves would only time out.
-    if (plan.hasOpenPace && state.hasViolation && this.#recovery?.servedMs === undefined) return skipRest()
+    const isDecided = (plan.hasOpenPace && state.hasViolation) || patience.isHurried
+    if (isDecided && this.#recovery?.servedMs === undefined) return skipRest()
     enter('final')
     this.#readsBeganUs = clock.monotonicUs()
     finalReads.run({ baseline, boundMs }, next)
