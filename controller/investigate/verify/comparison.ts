@@ -247,6 +247,12 @@ export function mayRefute({ failures }: Try): boolean {
   return failures.some(({ isOtherForm }) => isOtherForm)
 }
 
+/** Whether only nearby plans had this failure, and it does not affect the answer. */
+export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
+  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => each.signature === signature))
+  return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
+}
+
 export function isUnfinished(tried: Try): boolean {
   return tried.isUnfinished === true
 }

@@ -17,10 +17,10 @@ import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withS
 import { hidingFields, type Observed, observedIn } from './changes.ts'
 import { compare, isFailed, kindsIn, longestServedMs } from './comparison.ts'
 import { type Beside, isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
-import { isNearby, nearbyPlan, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
+import { isNearby, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
 import { type Evidence, type Experiment, type Refutation, type Runs, refutingTry, type Search } from './next.ts'
 import { type Assignments, changesOf, currentSystem } from './options.ts'
-import { candidateOf, delayed, lastSeedOf, planOfTry, randomSeed } from './plans.ts'
+import { candidateOf, delayed, lastSeedOf, nearbyPlanOf, planOfTry, randomSeed } from './plans.ts'
 import { distinct, idOf, needsOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
 import { type BetterSearch, betterThan, knownBetter } from './search.ts'
 import { readTries, storedTries, storeTry, type Try } from './tries.ts'
@@ -264,7 +264,7 @@ export class Experiments {
       const plan = runsToEnd && !isBranch ? runningToEnd(aimed) : aimed
       const asBefore = code === 'old' && this.#keptCode
       const stored = this.reproducer(reproducer)
-      const { system } = asBefore && isNearby({ seed: drawn }) ? nearbyPlan(stored, drawn) : stored.plan
+      const { system } = asBefore && isNearby({ seed: drawn }) ? nearbyPlanOf(stored, drawn) : stored.plan
       yield asBefore ? asBefore.planOf({ ...plan, system }) : plan
     }
   }
@@ -334,8 +334,8 @@ export class Experiments {
   /** A reproducer with the plan of an earlier one only adds its tries. */
   #offer(reproducer: Reproducer, { repeatsRun = true } = {}): void {
     const { candidates, tries } = this.evidence
-    const { finding, otherPlans = [], plan } = this.given
-    const own = { ...reproducer, finding, otherPlans: distinct([...otherPlans, plan], reproducer.plan) }
+    const { finding, layer, otherPlans = [], plan } = this.given
+    const own = { ...reproducer, finding, layer, otherPlans: distinct([...otherPlans, plan], reproducer.plan) }
     const { storedSeed, ...drawn } = candidateOf(own)
     const isSpare = reproducer.planFile === undefined && otherPlans.includes(reproducer.plan)
     const candidate = {

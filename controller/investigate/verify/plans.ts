@@ -9,7 +9,7 @@ import { endingAtViolation, hurriedFor, usualOverheadMs, withSeed } from '../try
 import { isNearby, nearbyPlan } from './nearby/nearby.ts'
 import type { Candidate } from './next.ts'
 import { runnablePlan } from './options.ts'
-import { idOf, type Reproducer } from './reproducer.ts'
+import { idOf, layerOf, type Reproducer } from './reproducer.ts'
 
 /** Begins the seed of a try whose examinations wait longer, by at most a few heartbeats of a usual store. */
 export const delayed = { prefix: 'delayed ', mostMs: 300 }
@@ -28,7 +28,7 @@ export function lastSeedOf({ seed, world }: Plan): string {
 export function planOfTry(reproducer: Reproducer, changes: Options, seed: string): Plan {
   const { plan, mode, rate, branch, isFromFile, planFile, aimsAtRule, keepsSeed, keptFingerprint } = reproducer
   if (isNearby({ seed })) {
-    const nearby = runnablePlan(nearbyPlan(reproducer, seed), mode, changes, planFile)
+    const nearby = runnablePlan(nearbyPlanOf(reproducer, seed), mode, changes, planFile)
     return hurriedFor(reproducer.finding.layer, nearby)
   }
   const runnable = runnablePlan(plan, mode, changes, planFile)
@@ -41,6 +41,10 @@ export function planOfTry(reproducer: Reproducer, changes: Options, seed: string
   if (last) return withBranch(own, { ...last, seed })
   const delay = seed.startsWith(delayed.prefix) && { examinationDelayMs: seededRandom(seed).between(1, delayed.mostMs) }
   return { ...hurriedFor(reproducer.finding.layer, withSeed(own, seed)), ...delay }
+}
+
+export function nearbyPlanOf(reproducer: Reproducer, seed: string): Plan {
+  return nearbyPlan({ ...reproducer, layer: layerOf(reproducer) }, seed)
 }
 
 export function candidateOf(reproducer: Reproducer): Candidate {

@@ -4,6 +4,7 @@
  */
 import type { Random } from '../../../../cluster/base/random.ts'
 import { UsageError } from '../../../../cluster/base/usage.ts'
+import type { Mode } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults, changes, restartFaults } from '../../../../nemesis/registry.ts'
@@ -12,7 +13,16 @@ import type { PlanOptions } from '../../../planning/inputs/options.ts'
 import { seedText } from '../../../planning/inputs/seed.ts'
 import { subjectOf } from '../../../planning/inputs/subject.ts'
 import { planOf } from '../../../planning/planner/planner.ts'
-import { layerOf, type Reproducer } from '../reproducer.ts'
+
+/** What nearby plans need of a reproducer. */
+export interface Reproduced {
+  readonly mode: Mode
+  readonly plan: Plan
+  /** The plans of other runs with the failure. The one from before shrinking comes first. */
+  readonly otherPlans?: readonly Plan[]
+  /** The layer of the failure, if it is known. */
+  readonly layer?: Layer | undefined
+}
 
 /** `aimed`: only the scenarios that suit the failure. `open`: all of them, and after a campaign also other settings. */
 export type Scope = 'aimed' | 'open'
@@ -49,7 +59,7 @@ const shortestMs = 20_000
 const mostDraws = 6
 
 /** Returns `undefined` if the system has no scenario to play. */
-export function drawnPlan(reproducer: Reproducer, random: Random, scope: Scope): Plan | undefined {
+export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope): Plan | undefined {
   const drawn = drawWithOwnFaults(reproducer, random, scope)
   const dealt = drawn?.scenarios?.list.filter((each) => !damagesDisk(each)) ?? []
   const aimed = (scope === 'aimed' ? inOrder(scenariosFor(reproducer), reproducer.plan, random) : []).flatMap((name) =>
@@ -72,11 +82,11 @@ export function drawnPlan(reproducer: Reproducer, random: Random, scope: Scope):
   }
 }
 
-function originalOf({ otherPlans, plan }: Reproducer): Plan {
+function originalOf({ otherPlans, plan }: Reproduced): Plan {
   return otherPlans?.[0] ?? plan
 }
 
-function drawWithOwnFaults(reproducer: Reproducer, random: Random, scope: Scope): Plan | undefined {
+function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope): Plan | undefined {
   const needed = kindsIn([reproducer.plan])
   let drawn: Plan | undefined
   try {
@@ -100,7 +110,7 @@ function drawWithOwnFaults(reproducer: Reproducer, random: Random, scope: Scope)
 }
 
 /** The settings that the user may have given stay. The planner draws the others. */
-function settingsFor(reproducer: Reproducer, random: Random, scope: Scope): Omit<PlanOptions, 'seed'> {
+function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit<PlanOptions, 'seed'> {
   const original = originalOf(reproducer)
   const { availability, clients, isAudited, opTimeoutMs, prefersLeader, sessionTtl = 0, system, workload } = original
   const { keys: _keys, rate: _rate, ...chosen } = workload.options
@@ -122,7 +132,7 @@ function settingsFor(reproducer: Reproducer, random: Random, scope: Scope): Omit
   }
 }
 
-function unwantedFaults(reproducer: Reproducer, random: Random, scope: Scope): string[] {
+function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): string[] {
   const { mode, otherPlans = [], plan } = reproducer
   const used = kindsIn([plan, ...otherPlans])
   const tolerated = [...used, ...delays, ...(used.some(isDeath) ? deaths : [])]
@@ -138,9 +148,7 @@ function unwantedFaults(reproducer: Reproducer, random: Random, scope: Scope): s
 }
 
 /** The scenarios for the layer of the failure, and for its faults. `rounds` is generated, and can lead to any failure. */
-function scenariosFor(reproducer: Reproducer): string[] {
-  const { plan } = reproducer
-  const layer = layerOf(reproducer)
+function scenariosFor({ layer, plan }: Reproduced): string[] {
   const ofLayer = layer === undefined ? Object.values(topics) : topicsOfLayer[layer].map((topic) => topics[topic])
   const listed = Object.values(topics).flat()
   const own = new Set(plan.scenarios?.list.flatMap(({ name }) => (listed.includes(name) ? [] : name)))

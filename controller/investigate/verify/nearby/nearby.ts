@@ -8,9 +8,7 @@ import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { withTasks } from '../../../planning/inputs/fewer-faults.ts'
 import { canRun } from '../../shrink/loop.ts'
 import { withSeed } from '../../try-plans.ts'
-import { layerOf, type Reproducer } from '../reproducer.ts'
-import type { Try } from '../tries.ts'
-import { drawnPlan, hasDeaths } from './drawn.ts'
+import { drawnPlan, hasDeaths, type Reproduced } from './drawn.ts'
 import { withProbes } from './probes.ts'
 import { enlarged, varied, withOtherKinds } from './variations.ts'
 
@@ -32,14 +30,8 @@ export function isNearby({ seed }: { readonly seed: string }): boolean {
   return seed.startsWith(prefix)
 }
 
-/** Whether only nearby plans had this failure, and it does not affect the answer. */
-export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
-  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => each.signature === signature))
-  return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
-}
-
 /** Returns `undefined` if the system allows no such plan. */
-type Source = (reproducer: Reproducer, random: Random) => Plan | undefined
+type Source = (reproducer: Reproduced, random: Random) => Plan | undefined
 
 const sources = {
   /** The scenarios that lead to failures of this kind. */
@@ -67,19 +59,19 @@ const sources = {
 const turns = ['aimed', 'exchanged', 'aimed', 'longer', 'open', 'varied', 'aimed', 'otherRun'] as const
 
 /** The other plans come first, as they are. Then the sources take turns. */
-export function nearbyPlan(reproducer: Reproducer, seed: string): Plan {
+export function nearbyPlan(reproducer: Reproduced, seed: string): Plan {
   const { mode, otherPlans = [], plan } = reproducer
   const turn = Number.parseInt(seed.slice(prefix.length), 10)
   const chosen = otherPlans[turn] ?? newPlan(reproducer, turn - otherPlans.length, seededRandom(seed))
   return withSeed(canRun({ plan: chosen }, mode) ? chosen : plan, prefixInPlan + seed.slice(prefix.length))
 }
 
-function newPlan(reproducer: Reproducer, turn: number, random: Random): Plan {
+function newPlan(reproducer: Reproduced, turn: number, random: Random): Plan {
   const own = sources[turns[turn % turns.length] ?? 'aimed'](reproducer, random)
   // A plan without faults has nothing to vary. One longer run of it is enough.
   const isWorthTrying = own && (faultsOf(own).length > 0 || turn === turns.indexOf('longer'))
   const plan = isWorthTrying ? own : (sources.aimed(reproducer, random) ?? varied(reproducer.plan, random))
-  return layerOf(reproducer) === 'read' || random.chance(0.3) ? withProbes(plan) : plan
+  return reproducer.layer === 'read' || random.chance(0.3) ? withProbes(plan) : plan
 }
 
 /** Leaves out the liveness checks and the sweep if the reproducer fails without them. They take most of a run's time. */
