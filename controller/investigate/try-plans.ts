@@ -47,6 +47,8 @@ export interface TryOptions extends Pick<RunsOptions, 'isParallel'> {
    * a rate. A run that is still in progress is stopped. Default: no limit.
    */
   readonly forMs?: number
+  /** A plan that does not fit into that limit is left out. Default: it ends the tries. */
+  readonly skipsLongPlans?: boolean
   /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
   readonly overheadMs?: number
   /** Shortens the waits of real runs. Default: they wait for the whole bound. */
@@ -90,7 +92,8 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     removesInterrupted: true,
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
-      const { value: plan } = left.next()
+      let { value: plan } = left.next()
+      while (options.skipsLongPlans && plan !== undefined && !fits(plan)) plan = left.next().value
       if (plan === undefined || !fits(plan)) return undefined
       const id = String(++given)
       return { id, mode, group: whileShrinking, plan, isTry: true, ...(hurry && { hurriedMs: hurry.ms }) }

@@ -218,6 +218,8 @@ export class Experiments {
     const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
       forMs,
       isParallel,
+      // The plans of the other runs come first, and a fix must pass them.
+      skipsLongPlans: (runs.firstTurn ?? -1) >= (own.otherPlans?.length ?? 0),
       hurry: isDeciding() || runs.other ? undefined : hurry,
       overheadMs: this.#overheadMs,
       isHit: () => false,

@@ -156,6 +156,7 @@ test('an edit that refuses the reads which were stale is named', long, async () 
   edit('mjs', '  peer.isBusy = true', '$&\n  const sentAt = Date.now()')
   edit('mjs', '  if (response.success) peer.matchIndex', '  heardAt = sentAt\n$&')
   const refusal = "if (command.f === 'read' && Date.now() - heardAt > 300) return respond(503, { error: 'not now' })"
-  edit('mjs', "  if (command.f === 'read' && log", `  ${refusal}\n$&`)
+  // The refusal alone is an unsound lease, which some nearby plans refute. So the other reads go through the log.
+  edit('mjs', "  if (command.f === 'read' && log", `  ${refusal}\n  if (false && log`)
   expect((await typed('verify raft/illegal/stale-read --for 10m'))[1]).toMatch(/changed +read now fails .*not now/)
 })

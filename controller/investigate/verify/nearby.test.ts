@@ -1,3 +1,5 @@
+// Drawing the nearby plans of one verification takes half a second.
+// @module-tag slow
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -90,6 +92,14 @@ test('the reproducer alone proves no fix, and the next call goes on with the nea
   expect(second.text).toContain('There was time for only a few nearby plans.')
 })
 
+test('a nearby plan that does not fit into the time is left out, and shorter ones follow', async () => {
+  const given = { ...reproducer, plan: { ...shrunk, durationMs: 20_000 } }
+  const { answer, plans } = await verified(() => false, { given, tries: 12 })
+  expect(answer).toBe('fixed')
+  expect(plans.map(({ durationMs }) => durationMs)).not.toContain(80_000)
+  expect(plans.length).toBeGreaterThan(9)
+})
+
 test('another bug that only a nearby plan shows is reported, and does not prevent the answer', async () => {
   const { answer, text } = await verified(hasPause, { outcome: 'node-crash' })
   expect(answer).toBe('fixed')
@@ -157,19 +167,19 @@ describe('the faults of nearby plans', () => {
     )
   }
 
-  test('only delay, if the user chose faults that do', { tags: ['slow'] }, () => {
+  test('only delay, if the user chose faults that do', () => {
     const kinds = kindsNear({ seed: 'v5-plain-1', faults: ['partition'] })
     expect(kinds).toContain('pause')
     expect(['partition', 'pause', 'weather', 'hold', 'disk:slow']).toEqual(expect.arrayContaining([...kinds]))
   })
 
-  test('cut no power, if the user chose kills', { tags: ['slow'] }, () => {
+  test('cut no power, if the user chose kills', () => {
     const kinds = kindsNear({ seed: 'v5-plain-1', faults: ['kill'] })
     expect(kinds).toContain('crash-point')
     expect(kinds).not.toContain('power')
   })
 
-  test('keep to the exclusions of the definition', { tags: ['slow'] }, () => {
+  test('keep to the exclusions of the definition', () => {
     const system = join(root, 'store.yaml')
     const operations =
       'operations: { read: { request: "GET /{key}" }, write: { request: "PUT /{key}", body: "{value}" } }'
@@ -182,7 +192,7 @@ describe('the faults of nearby plans', () => {
   })
 })
 
-test('nearby plans of all sources differ, and do not accuse a correct store', { tags: ['slow'] }, async () => {
+test('nearby plans of all sources differ, and do not accuse a correct store', async () => {
   const withoutSeed = ({ faults, scenarios, durationMs }: Plan) => ({ faults, scenarios, durationMs })
   for (let turn = 0; turn < 16; turn++) {
     const plan = planOf({ seed: `v5-${turn + 1}`, isSimulated: true, durationMs: 5_000 })

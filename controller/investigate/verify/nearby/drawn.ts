@@ -54,7 +54,7 @@ const deaths = ['kill', 'crash-point', 'disk-step']
 /** The planner deals all of its scenarios at least twice for a main phase of this length. */
 const dealtMs = 200_000
 /** A shorter run would spend most of its time on its start and its recovery. */
-const shortestMs = 20_000
+const shortestMs = { sim: 10_000, real: 20_000 }
 /** Each draw has a random subset of the faults. One of so many usually has those of the reproducer. */
 const mostDraws = 6
 
@@ -72,7 +72,7 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
   const { hasDrawnFaults: _hasDrawnFaults, ...plan } = drawn
   return {
     ...plan,
-    durationMs: Math.max(shortestMs, durationMs),
+    durationMs: Math.max(shortestMs[reproducer.mode], durationMs),
     recoveryMs,
     ...(hasDrawnFaults && { hasDrawnFaults }),
     ...(hasOpenPace && { hasOpenPace }),
