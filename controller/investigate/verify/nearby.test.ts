@@ -56,7 +56,7 @@ const killsForLonger = ({ faults: [first] }: Plan) => (first?.forMs ?? 0) > 1.5 
 
 test('a true fix passes its reproducer and nearby plans, and the answer says what that excludes', async () => {
   const { text } = await verified(() => false)
-  expect(text).not.toContain('only a few')
+  expect(text).not.toContain('Only a few')
   expect(text.split('\n').slice(0, 2)).toEqual([
     'fixed: raft-kv/stuck',
     '  Excludes a failure rate above 64 % in 3 tries of the reproducer, and above 17 % in 17 nearby plans. Faults: kill in 20.',
@@ -89,7 +89,7 @@ test('the reproducer alone proves no fix, and the next call goes on with the nea
   expect(first.text).toContain('The reproducer passes, but 3 nearby plans must pass too.')
   const second = await verified(() => false, { tries: 5 })
   expect(second.answer).toBe('fixed')
-  expect(second.text).toContain('There was time for only a few nearby plans.')
+  expect(second.text).toContain('Only a few nearby plans have tested this fix.')
 })
 
 test('a nearby plan that does not fit into the time is left out, and shorter ones follow', async () => {
@@ -160,7 +160,8 @@ describe('another failure of a nearby plan', () => {
 describe('the faults of nearby plans', () => {
   function kindsNear(options: PlanOptions): Set<string> {
     const plan = planOf({ isSimulated: true, durationMs: 8_000, ...options })
-    const given: Reproducer = { ...reproducer, mode: 'sim', plan, otherPlans: [] }
+    const mode = options.isSimulated === false ? 'real' : 'sim'
+    const given: Reproducer = { ...reproducer, mode, plan, otherPlans: [] }
     const plans = Array.from({ length: 16 }, (_none, turn) => nearbyPlan(given, nearbySeed(turn, 'faults')))
     return new Set(
       plans.flatMap(faultsOf).map(({ fault, target }) => (fault === 'disk' ? `disk:${target.pick}` : fault)),
@@ -189,6 +190,16 @@ describe('the faults of nearby plans', () => {
     const kinds = kindsNear({ seed: 'v5-1', system })
     expect(kinds).toContain('kill')
     expect(kinds).not.toContain('pause')
+  })
+
+  test('include no own fault of the definition that the user did not choose', () => {
+    const system = join(root, 'own.yaml')
+    const operations =
+      'operations: { read: { request: "GET /{key}" }, write: { request: "PUT /{key}", body: "{value}" } }'
+    const own = 'faults: { purge: { begin: "true", end: "true" } }'
+    writeFileSync(system, `start: my-store {listen.http}\nports: { http: both }\n${operations}\n${own}\n`)
+    expect(kindsNear({ seed: 'v5-1', system, isSimulated: false })).toContain('purge')
+    expect(kindsNear({ seed: 'v5-plain-1', system, isSimulated: false, faults: ['partition'] })).not.toContain('purge')
   })
 })
 

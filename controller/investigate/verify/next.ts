@@ -113,7 +113,7 @@ export const fewestInTable = 3
 /** A search pays if the proof needs more passes and more time than this. It gets this share of the remaining time. */
 const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { passes: 100, ms: 0, share: 0.5 } }
 
-/** The nearby plans that a fix must pass beside its other plans, and those that it gets if the time allows. A regression test runs with every build. */
+/** The new nearby plans that a fix needs, and those that it gets if the time allows. A regression test gets only the first. */
 const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16 } }
 /** A real try need not fail again, so a nearby plan that has refuted an earlier edit gets so many. */
 const repetitions = { sim: 1, real: 4 }

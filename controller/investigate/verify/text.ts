@@ -216,8 +216,8 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
     ...(isUnedited(verification)
       ? ['No edit was detected. Unless your fix is elsewhere, these passes were luck.']
       : []),
-    ...(skippedNearby(verification) > verification.count.filter(isNearby).length
-      ? ['There was time for only a few nearby plans. Before you rely on this fix, give it more with --for or --jobs.']
+    ...(hasFewNearby(verification)
+      ? ['Only a few nearby plans have tested this fix. Before you rely on it, allow more with --for or --jobs.']
       : []),
     ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
     ...others
@@ -227,6 +227,13 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
           `${other.isAside ? 'A nearby plan had another failure' : 'The old code had this failure too'}: ${otherText(other)}`,
       ),
   ]
+}
+
+/** Whether less than half of the wanted nearby plans have passed. The others had no time, or tested nothing. */
+function hasFewNearby(verification: Verification): boolean {
+  const tried = verification.count.filter(isNearby)
+  const passed = tried.filter(({ result }) => result === 'passed')
+  return !verification.isFromFile && 2 * passed.length < tried.length + skippedNearby(verification)
 }
 
 function failingAdvice({ plan: { system } }: Reproducer, verification: Verification): string[] {

@@ -9,6 +9,7 @@ import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
 import { builtInFaults, changes, restartFaults } from '../../../../nemesis/registry.ts'
 import type { Layer } from '../../../../results/findings/relation.ts'
+import { withoutKind } from '../../../planning/inputs/fewer-faults.ts'
 import type { PlanOptions } from '../../../planning/inputs/options.ts'
 import { seedText } from '../../../planning/inputs/seed.ts'
 import { subjectOf } from '../../../planning/inputs/subject.ts'
@@ -90,15 +91,17 @@ function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope)
   const needed = kindsIn([reproducer.plan])
   let drawn: Plan | undefined
   try {
+    const [without, ownFaults] = unwantedFaults(reproducer, random, scope)
     const options: Omit<PlanOptions, 'seed'> = {
       ...settingsFor(reproducer, random, scope),
-      without: unwantedFaults(reproducer, random, scope),
+      without,
       hasChanges: needed.some((kind) => Object.hasOwn({ ...changes, ...restartFaults }, kind)),
       hasAllScenarios: true,
       durationMs: dealtMs,
     }
     for (let left = mostDraws; left > 0; left--) {
-      drawn = planOf({ ...options, seed: seedText({ number: random.uint32(), isVaried: true }) })
+      const seed = seedText({ number: random.uint32(), isVaried: true })
+      drawn = ownFaults.reduce(withoutKind, planOf({ ...options, seed }))
       const kinds = kindsIn([drawn])
       if (drawn.scenarios && needed.every((kind) => kinds.includes(kind))) break
     }
@@ -132,19 +135,23 @@ function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit
   }
 }
 
-function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): string[] {
+/** The built-in kinds come first. The planner can leave out only those. */
+function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): [builtIn: string[], own: string[]] {
   const { mode, otherPlans = [], plan } = reproducer
+  const { kind: system, known } = subjectOf({ system: plan.system.name, isSimulated: mode === 'sim' })
+  const isBuiltIn = (kind: string): boolean => known[kind] === builtInFaults[kind]
   const used = kindsIn([plan, ...otherPlans])
-  const tolerated = [...used, ...delays, ...(used.some(isDeath) ? deaths : [])]
-  const isWorse = (kind: string): boolean => !originalOf(reproducer).hasDrawnFaults && !tolerated.includes(kind)
+  // A cluster that already runs belongs to its operator, who has agreed only to the faults of the failed run.
+  const isOwnCluster = system.runtimes.real?.startsNodes !== false
+  const milder = isOwnCluster ? [...delays, ...(used.some(isDeath) ? deaths : [])].filter(isBuiltIn) : []
+  const isOpen = isOwnCluster && originalOf(reproducer).hasDrawnFaults === true
+  const isWorse = (kind: string): boolean => !isOpen && ![...used, ...milder].includes(kind)
   // These faults overlap the steps of other scenarios, which then rarely reach their aim.
   const noisy = hasDeaths(plan) ? (random.chance(0.5) ? ['disk-step'] : []) : ['disk-step', 'crash-point', 'disk']
   const isNoise = (kind: string): boolean =>
     scope === 'aimed' && noisy.includes(kind) && !kindsIn([plan]).includes(kind)
-  const { known } = subjectOf({ system: plan.system.name, isSimulated: mode === 'sim' })
-  return Object.keys(builtInFaults).filter(
-    (kind) => known[kind] === builtInFaults[kind] && (isWorse(kind) || isNoise(kind)),
-  )
+  const unwanted = Object.keys(known).filter((kind) => isWorse(kind) || isNoise(kind))
+  return [unwanted.filter(isBuiltIn), unwanted.filter((kind) => !isBuiltIn(kind))]
 }
 
 /** The scenarios for the layer of the failure, and for its faults. `rounds` is generated, and can lead to any failure. */
