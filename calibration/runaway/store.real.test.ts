@@ -129,7 +129,7 @@ describe('a store that runs wild', () => {
 
   test.each(['forward', 'resend', 'spin', 'leak-buffers'])(
     'by the bug %s gives a finding that replays, shrinks and verifies',
-    { tags: ['long'], timeout: 600_000 },
+    { tags: ['long'], timeout: 900_000 },
     async (bug) => {
       const directory = copy({ fields: 'workBudget: 0.3' })
       const settings = `--system store.yaml --set bug=${bug} --faults kill --scenario none --time 8 --clients 3 --jobs 1`

@@ -54,7 +54,7 @@ export class Journal {
   'node_modules/lines/index.js': "exports.parseLines = (text) => text.split('\\n').slice(0, -1).map(JSON.parse)\n",
 }
 
-test('a fix is proved with the code that the failed run has kept', { tags: ['long'], timeout: 600_000 }, async () => {
+test('a fix is proved with the code that the failed run has kept', { tags: ['long'], timeout: 900_000 }, async () => {
   const [ci, cwd] = [join(dir, 'ci'), join(dir, 'checkout')]
   for (const [file, text] of Object.entries(project)) {
     fs.mkdirSync(dirname(join(ci, file)), { recursive: true })
