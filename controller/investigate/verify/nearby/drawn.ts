@@ -135,13 +135,13 @@ function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit
   }
 }
 
-/** The built-in kinds come first. The planner can leave out only those. */
+/** The kinds of fault to leave out. The planner omits built-in ones, and the caller removes those of the definition. */
 function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): [builtIn: string[], own: string[]] {
   const { mode, otherPlans = [], plan } = reproducer
   const { kind: system, known } = subjectOf({ system: plan.system.name, isSimulated: mode === 'sim' })
   const isBuiltIn = (kind: string): boolean => known[kind] === builtInFaults[kind]
   const used = kindsIn([plan, ...otherPlans])
-  // A cluster that already runs belongs to its operator, who has agreed only to the faults of the failed run.
+  // If faultline does not start the nodes, the operator has allowed only the faults of the failed run.
   const isOwnCluster = system.runtimes.real?.startsNodes !== false
   const milder = isOwnCluster ? [...delays, ...(used.some(isDeath) ? deaths : [])].filter(isBuiltIn) : []
   const isOpen = isOwnCluster && originalOf(reproducer).hasDrawnFaults === true

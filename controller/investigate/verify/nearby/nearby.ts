@@ -41,7 +41,7 @@ const sources = {
   },
   /** The reproducer with other lengths, and mostly at other roles. */
   varied: ({ plan }, random) => varied(plan, random, 0.75),
-  /** The same with other faults in place of its own, such as a pause for a partition. */
+  /** The reproducer with some faults replaced. For example, a pause replaces a partition. */
   exchanged(reproducer, random) {
     const drawn = drawnPlan(reproducer, random, 'open')
     return drawn && varied(withOtherKinds(reproducer.plan, drawn, random), random)
