@@ -88,6 +88,8 @@ export class Director {
   #hasAwaitedFailover = false
   /** How often the leader was unknown. */
   #guesses = 0
+  /** The writes of `failover` steps while the leader was unknown. They go to each node in turn. */
+  #blindWrites = 0
 
   constructor(options: DirectorOptions) {
     this.#options = options
@@ -252,7 +254,7 @@ export class Director {
   }
 
   #writeAtLeader(among: readonly NodeId[]): void {
-    const node = this.#leader(among) ?? among[this.#guesses++ % among.length]
+    const node = this.#leader(among) ?? among[this.#blindWrites++ % among.length]
     if (node !== undefined) this.#options.cues?.write(node, { timeoutMs: eagerWrites.timeoutMs })
   }
 
