@@ -48,14 +48,16 @@ const falseFixes: Readonly<Record<string, Edit>> = {
 /** Without a rate, no proof can end within the limit, so the other edits get only this time. */
 const hopelessS = 10
 
-/** `chosen` has names of bugs or of their sets. Default: all bugs. */
+/** `chosen` has names of bugs or of their sets. Default: all bugs. With the word `true`, the false fixes are left out. */
 export async function lateTable(parent: string, chosen: readonly string[]): Promise<string> {
   const all = Object.entries(sets).flatMap(([set, stores]) =>
     Object.entries(stores).flatMap(([store, bugs]) => bugs.map((bug) => ({ set, store, bug }))),
   )
+  const names = chosen.filter((name) => name !== 'true')
+  const edits = Object.entries(chosen.includes('true') ? {} : falseFixes)
   const rows: (readonly [edit: string, answer: string])[] = []
   for (const { set, store, bug } of all) {
-    if (chosen.length > 0 && !chosen.includes(set) && !chosen.includes(bug)) continue
+    if (names.length > 0 && !names.includes(set) && !names.includes(bug)) continue
     const original = enterStore(store, parent)
     await storeFirstFailure(bug)
     const fixed = enterCopy(original, parent, fix)
@@ -64,7 +66,7 @@ export async function lateTable(parent: string, chosen: readonly string[]): Prom
     // The other edits find the reproducer that the first call has made, but not its passes.
     rmSync(join(root, triesFile))
     cpSync(join(original, 'store'), 'store', { recursive: true })
-    for (const [name, edit] of Object.entries(falseFixes)) {
+    for (const [name, edit] of edits) {
       const copy = enterCopy(fixed, parent, edit)
       rows.push([name, (await verified(`  ${name}`, first(), rate.hits > 0 ? limitS : hopelessS)).answer])
       process.chdir(parent)

@@ -101,7 +101,7 @@ const program = new Command('npm run bench:verify --')
   .option('--verify-for <duration>', 'for `false-fixes`: the limit of `verify` (default: its own)')
   .argument(
     '[bugs...]',
-    'the bugs of the part `late`, or its sets `tuned` and `others`, or the numbers of the stores of `many`, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
+    'the bugs of the part `late`, its sets `tuned` and `others`, or `true` for only the true fixes; or the numbers of the stores of `many`, or for `false-fixes` bugs, cases such as no-sync/2, `true` or `false` (default: all)',
   )
   .parse()
 const { cases: casesEach, only, real, release, projects, shrinkFor, verifyFor } = program.opts<Options>()
