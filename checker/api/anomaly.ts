@@ -24,6 +24,18 @@ export interface Anomaly extends Omit<Diagnosis<AnyOperation>, 'key' | 'others'>
   readonly time: number
   /** The times of all occurrences of this kind that were found, ascending. This anomaly is one of them. */
   readonly times: readonly number[]
+  /** Only with `listsOccurrences`: the other occurrences of this kind, the earliest first. */
+  readonly occurrences?: readonly Occurrence[]
+}
+
+export interface Occurrence {
+  readonly key: string | undefined
+  readonly kind: string | undefined
+  readonly time: number
+  /** The operations that its sentence mentions. */
+  readonly operations: readonly AnyOperation[]
+  /** Takes many further checks. */
+  diagnose(): Anomaly
 }
 
 /** Explains an illegal partition. Only a log has further anomalies, one of each kind. */

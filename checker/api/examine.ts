@@ -36,6 +36,8 @@ export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   readonly isBrief?: boolean
   /** Whether to return all partitions. They need about as much memory again as the history. */
   readonly keepsPartitions?: boolean
+  /** Whether each anomaly lists its other occurrences, so that the caller can choose another example. */
+  readonly listsOccurrences?: boolean
   /** The result of `matched` for the events, if the caller has it already. */
   readonly recorded?: readonly Matched[]
   /** Names an operation in a text that the model does not provide. Default: `event` and its id. */
@@ -89,7 +91,7 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
   if (illegal === undefined || options.isBrief) return brief
   options.onIllegal?.(brief)
   const startMs = performance.now()
-  const { longestExaminedKey, nameOf } = options
+  const { listsOccurrences, longestExaminedKey, nameOf } = options
   const explaining = { limits, deadline: deadlineOf(limits), longestExaminedKey, nameOf, validKeys }
   const { anomalyAt, model, name } = illegal.input
   const ranked = isModelName(name)
@@ -97,7 +99,7 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
     : anomaliesOf(illegal, explaining)
   const hasMore = model.partition === undefined && (anomalyAt !== undefined || checked.partitionCount > 1)
   const found = hasMore
-    ? survey(ranked, batches.length === 1 ? [() => illegal.input] : batches, explaining)
+    ? survey(ranked, batches.length === 1 ? [() => illegal.input] : batches, { ...explaining, listsOccurrences })
     : withoutSurvey(ranked)
   const cut = explaining.deadline.isOver() && ({ isCutShort: true } as const)
   return { ...checked, ...found, ...cut, explainMs: performance.now() - startMs }

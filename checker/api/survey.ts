@@ -14,7 +14,15 @@ import { groupBy } from '../group-by.ts'
 import type { CoreExplanation } from '../object-model.ts'
 import { byCall } from '../operation.ts'
 import type { PartitionResult } from '../result.ts'
-import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal, timeOf } from './anomaly.ts'
+import {
+  type Anomaly,
+  type AnyInput,
+  type AnyOperation,
+  anomaliesOf,
+  type Illegal,
+  type Occurrence,
+  timeOf,
+} from './anomaly.ts'
 import type { Explaining } from './diagnose.ts'
 
 export interface Survey {
@@ -51,21 +59,21 @@ export interface SurveyOptions extends Partial<Explaining> {
   readonly budget?: SurveyBudget
   /** The keys that are known to be legal. */
   readonly validKeys?: ReadonlySet<string | undefined>
-}
-
-interface Occurrence {
-  readonly key: string | undefined
-  readonly kind: string | undefined
-  readonly time: number
-  /** Takes many further checks. */
-  diagnose(): Anomaly
+  readonly listsOccurrences?: boolean | undefined
 }
 
 /** `batches` read the whole history. `ranked` are the anomalies that are known already, at most one of each kind. */
 export function survey(
   ranked: readonly Anomaly[],
   batches: readonly (() => AnyInput)[],
-  { limits = {}, budget = defaultBudget, validKeys, deadline = noDeadline, ...explaining }: SurveyOptions = {},
+  {
+    limits = {},
+    budget = defaultBudget,
+    validKeys,
+    listsOccurrences,
+    deadline = noDeadline,
+    ...explaining
+  }: SurveyOptions = {},
 ): Survey {
   const illegal: KeySurvey[] = []
   let steps = 0
@@ -92,7 +100,8 @@ export function survey(
   for (const [place, key] of illegal.entries()) left -= key.findFurther(left / (illegal.length - place))
   const found = illegal.flatMap((key) => key.found)
   const partlyExaminedKeys = skipped + illegal.filter((key) => !key.isComplete).length
-  return { anomalies: byKind(ranked, found), unexamined: { keys, partlyExaminedKeys } }
+  const anomalies = byKind(ranked, found).map((each) => (listsOccurrences ? withOccurrences(each, found) : each))
+  return { anomalies, unexamined: { keys, partlyExaminedKeys } }
 }
 
 /** Says what the counts and times of the anomalies may lack. `undefined` if everything was examined. */
@@ -127,6 +136,22 @@ function byKind(ranked: readonly Anomaly[], found: readonly Occurrence[]): reado
     const times = [...(place < ranked.length ? [each.time] : []), ...timesOf(each.kind)]
     return { ...each, times: times.sort((a, b) => a - b) }
   })
+}
+
+/** An occurrence can replace the example, so its diagnosis has the same parts. */
+function withOccurrences(example: Anomaly, found: readonly Occurrence[]): Anomaly {
+  const { damage, input, times, weaker } = example
+  const others = found.filter(
+    ({ key, kind, time }) => kind === example.kind && (key !== example.key || time !== example.time),
+  )
+  const inPlaceOfExample = (anomaly: Anomaly): Anomaly => {
+    const ofKey = anomaly.input.operations.filter((each) => input.model.key?.(each.input) === anomaly.key)
+    return { ...anomaly, damage, times, weaker: weaker && input.weaker?.(ofKey) }
+  }
+  const occurrences = others
+    .sort((a, b) => a.time - b.time)
+    .map((each) => ({ ...each, diagnose: () => inPlaceOfExample(each.diagnose()) }))
+  return { ...example, occurrences }
 }
 
 /** The search for anomalies on one key. */
@@ -183,7 +208,8 @@ class KeySurvey {
     if (verdict !== 'illegal' || partition === undefined) return
     if (this.#input.anomalyAt === undefined || isLong(this.#recorded, this.#explaining)) {
       const [anomaly] = anomaliesOf({ input: this.#input, partition }, this.#explaining)
-      this.found.push({ key: anomaly.key, kind: anomaly.kind, time: anomaly.time, diagnose: () => anomaly })
+      const { key, kind, mentioned, time } = anomaly
+      this.found.push({ key, kind, time, operations: mentioned, diagnose: () => anomaly })
       this.steps += stepsPerDiagnosis
       return
     }
@@ -217,7 +243,7 @@ class KeySurvey {
     }
     const diagnose = () => diagnosed({ input: this.#input, partition }, named, this.#explaining)
     const { kind = 'no order', operations = [stuck] } = named ?? {}
-    this.found.push({ key: partition.key, kind, time: timeOf(operations), diagnose })
+    this.found.push({ key: partition.key, kind, time: timeOf(operations), operations, diagnose })
   }
 
   #isRead({ input, output }: AnyOperation): boolean {

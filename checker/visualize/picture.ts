@@ -9,9 +9,9 @@ export interface Row {
   /**
    * `core`: an operation that contradicts others. `event`: something else that happened. These and `operation`
    * decide which time the picture shows. `fault` also shades the other rows while it lasts. `context`: an annotation.
-   * `copy`: what a single copy of the data would hold.
+   * `copy`: what a single copy of the data would hold. `node-lane`: the states of one node.
    */
-  readonly kind: 'operation' | 'core' | 'event' | 'fault' | 'leader' | 'context' | 'copy'
+  readonly kind: 'operation' | 'core' | 'event' | 'fault' | 'leader' | 'context' | 'copy' | 'node-lane'
   /** When it began, shown in a column before the name. */
   readonly when?: string | undefined
   /** The client or process. */
@@ -34,6 +34,8 @@ export interface Bar {
   readonly text?: string
   /** Shown when the mouse points at the bar. */
   readonly title?: string
+  /** In a lane: the state, which chooses the look of the bar. */
+  readonly state?: 'leader' | 'candidate' | 'isolated' | 'paused' | 'dead'
   /** CSS colours of the text and of the bar. */
   readonly ink?: string | undefined
   readonly ground?: string | undefined
@@ -89,12 +91,12 @@ function drawRow({ kind, when, name, number, text, detail, wrong, bars }: Row, a
 }
 
 /** A bar that reaches beyond the axis has a pointed end. */
-function drawBar({ start, end = start, text = '', title = text, ink, ground }: Bar, axis: Axis): Html {
+function drawBar({ start, end = start, text = '', title = text, state, ink, ground }: Bar, axis: Axis): Html {
   const left = axis.x(start)
   const isOpen = end === Number.POSITIVE_INFINITY
   const shape = `${start < axis.first ? ' earlier' : ''}${isOpen ? ' open' : end > axis.last ? ' later' : ''}`
   const colours = `${ink === undefined ? '' : `;color:${ink}`}${ground === undefined ? '' : `;background:${ground}`}`
-  return html`<i class="bar${shape}" style="left:${percent(left)};width:${percent(axis.x(end) - left)}${colours}" title="${title}">${isOpen && text === '' ? '?' : text}</i>`
+  return html`<i class="bar${shape}${state && ` is-${state}`}" style="left:${percent(left)};width:${percent(axis.x(end) - left)}${colours}" title="${title}">${isOpen && text === '' ? '?' : text}</i>`
 }
 
 /** A tick for each moment that has room for its label. On a phone, only the first and the last one have. */

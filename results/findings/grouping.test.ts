@@ -333,3 +333,12 @@ test('a joined failure that remains after a fix becomes a finding', () => {
     'illegal/missing-write': 2,
   })
 })
+
+test('equally frequent stale reads at followers and at deposed leaders are one finding', () => {
+  const findings = campaign('a', [...times(5, early), ...times(4, stale)])
+  expect(hitsOf(findings)).toEqual({ 'illegal/stale-read-from-follower': 9 })
+  const apart = [...campaign('a', times(5, early)), ...campaign('a', times(4, stale))]
+  expect(kindsText(apart.map((each) => rowOf(each, '')))).toBe(
+    '2 kinds of failure, of which 2 are stale reads that one mistake may cause',
+  )
+})

@@ -7,7 +7,7 @@
 import { causeOf, findingNamed, isAmong } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Finding, FindingName } from './finding.ts'
-import { mayAllBe } from './origins.ts'
+import { isStaleRead, mayAllBe } from './origins.ts'
 import { deepestFirst, type Failure, isVague, relate } from './relation.ts'
 import { failureNamed } from './signatures.ts'
 
@@ -128,6 +128,8 @@ function explains(finding: Occurred, own: Occurred): boolean {
       if (own.isBeforeFaults || lagsByItself(own, finding)) return false
       return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
     case 'peer':
+      // One mistake, such as a local read, gives stale reads at followers and at old and new leaders.
+      if (isStaleRead(own.failure) && isStaleRead(finding.failure)) return true
       return isVague(own.failure) && isOutnumbered(leastRatio.peer)
     default:
       // A history that lacks a write can also show any other anomaly.

@@ -98,7 +98,7 @@ function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | un
     ...(isTransient && { isTransient }),
   })
   if (first?.type === 'outdated' && first.response.isRead)
-    return from(first.isLeader || first.successor !== undefined ? 'deposed-leader' : 'follower')
+    return from(first.isLeader || first.wasLeader || first.successor !== undefined ? 'deposed-leader' : 'follower')
   if (kind === 'new-leader') return from(kind)
   if (facts.some(({ type }) => type === 'follower')) return from('follower')
   // The origin is that of one example. A power cut does not explain stale reads that began before it.

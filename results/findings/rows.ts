@@ -12,7 +12,9 @@ import { focusedOn } from './failures.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
+import { isStaleRead } from './origins.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
+import { failureNamed } from './signatures.ts'
 
 /** A finding as its last campaign saw it. */
 export interface FindingRow extends Sighting, RevisionRange {
@@ -186,6 +188,9 @@ export function kindsText(rows: readonly FindingRow[]): string {
   const kinds = new Set(names.map(causeOf)).size
   const further = kinds - seen.length
   const [all, found] = [plural(kinds, 'kind of failure', 'kinds of failure'), plural(seen.length, 'finding')]
+  // Findings of earlier campaigns are never joined.
+  const stale = seen.filter((row) => isStaleRead(failureNamed(row))).length
+  if (further === 0 && stale > 1) return `${all}, of which ${count(stale)} are stale reads that one mistake may cause`
   if (further === 0) return kinds > 1 ? `${all}, which seem to be independent` : ''
   return `${all}: ${found}, and ${count(further)} that may be ${further === 1 ? 'a symptom or a further bug' : 'symptoms or further bugs'}`
 }

@@ -33,20 +33,102 @@ test('a loss is explained between the last read with the value and the first one
   })
 })
 
-test.each([lost, 'non-monotonic read'])('a power cut that removed data comes first in the cause of a %s', (kind) => {
-  const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
-  const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
-  const events = [
-    leader(0.2, 'n1', 1),
-    kill,
-    ...nodes.map((node) => ({ ...cut, node, lostBytes: 400 })),
-    leader(5.5, 'n1', 2),
-  ]
-  expect(explained(kind, register, [3, 5], { events })).toMatchObject({
-    kind: 'power-cut',
-    why: `${period} In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes (one of 2 outages), and n1 became leader of term 2 at 5.500 s.`,
-    circumstances: ['n2 died (SIGKILL) at 3.500 s.'],
+test.each([lost, 'non-monotonic read'])(
+  'a power cut that removed data is not blamed beside a kill, but names the kind of a %s',
+  (kind) => {
+    const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
+    const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
+    const events = [
+      leader(0.2, 'n1', 1),
+      kill,
+      ...nodes.map((node) => ({ ...cut, node, lostBytes: 400 })),
+      leader(5.5, 'n1', 2),
+    ]
+    expect(explained(kind, register, [3, 5], { events })).toMatchObject({
+      kind: 'power-cut',
+      why: `${period} In that time, n1 became leader of term 2 at 5.500 s. Either of 2 faults since the request may have lost it, and not all data had been synced.`,
+      circumstances: expect.arrayContaining([
+        'n2 died (SIGKILL) at 3.500 s.',
+        'All nodes lost power at 5.000 s and lost 1,200 unsynced bytes.',
+      ]),
+    })
+    expect(explained(kind, register, [3, 5], { events: events.filter((each) => each !== kill) }).why).toContain(
+      'In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes, and n1 became leader of term 2 at 5.500 s.',
+    )
+  },
+)
+
+const lostAtOnce = [op(0.5, 'write', 1), op(1, 'write', 2), read(6, 1), read(9, 1)]
+const candidate: SystemEvent = {
+  timeUs: 0,
+  type: 'trace',
+  node: 'n3',
+  event: { type: 'role', role: 'candidate', term: 1 },
+}
+
+test.each([
+  [0.9995, [], 'Between that request and its response, n2 became leader of term 2 at 1.000 s.'],
+  [
+    1.1,
+    [],
+    'In that time, n2 was first seen as leader of term 2 at 1.100 s, but may have been elected before 1.000 s.',
+  ],
+  [1.1, [candidate], 'In that time, n2 became leader of term 2 at 1.100 s.'],
+])('an election at %d s is not put after an acknowledgement at 1 s that it may precede', (atS, reports, sentence) => {
+  const { why } = explained(lost, lostAtOnce, [1, 3], { events: [...reports, leader(atS, 'n2', 2)] })
+  expect(why).toContain(`and first missing on n1 at 6.000 s. ${sentence}`)
+})
+
+test('a stale read is not explained by the faults that lost its value later', () => {
+  const history = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 1), read(3, 2), read(6, 1), read(9, 1)]
+  const death: SystemEvent = { type: 'node-dead', timeUs: 4e6, node: 'n1', wanted: true, how: 'SIGKILL' }
+  const { why, circumstances = [], explained: moment } = explained('stale read', history, [1, 2], { events: [death] })
+  expect([why, ...circumstances].join(' ')).toBe(
+    'The value was seen again on n1 at 3.000 s, but went missing on n1 at 6.000 s.',
+  )
+  expect(moment).toBeUndefined()
+})
+
+test('a stall that began before its liveness check is explained by what happened then, and by the logs', () => {
+  const failed = (atS: number): Matched => ({ invocation: op(atS, 'write', 3).invocation, completion: undefined })
+  const operations = [op(1, 'write', 2), failed(3), failed(21)]
+  const wait = { nodes: ['n2', 'n3'], absent: ['n1'], faults: [], fromUs: 20e6, toUs: 30e6, refusals: [] }
+  const death = (node: string, atS: number): SystemEvent => ({
+    type: 'node-dead',
+    timeUs: atS * 1e6,
+    node,
+    wanted: true,
+    how: 'SIGKILL',
   })
+  const origin = originOf(
+    { type: 'anomaly', timesUs: [30e6], anomaly: { class: 'no progress', core: [] } },
+    {
+      operations,
+      events: [...started, leader(0.1, 'n1', 1), death('n1', 1.2), death('n2', 19), death('n3', 19)],
+      faults: [fault('kill', 1.2, 2)],
+      examinations: [{ fromUs: 18e6, toUs: 30e6, absences: [wait] }],
+      logLines: () =>
+        [21, 22, 23].map((atS) => ({ node: 'n2', timeUs: atS * 1e6, text: `vote denied in term ${atS}` })),
+    },
+  )
+  expect(explain({ type: 'anomaly', origin })).toMatchObject({
+    why: 'The writes had already stopped at 1.000 s, before faultline took nodes away to check that. n1 became leader of term 1 at 0.100 s, and then died (SIGKILL) at 1.200 s.',
+    clues: { logged: { node: 'n2', count: 3, text: 'vote denied in term 21' } },
+  })
+})
+
+test.each([
+  [nodes, { count: 3, isOfAllNodes: true, text: 'Error: cannot apply 1' }],
+  [['n1', 'n2'], undefined],
+])('an error that %j repeat from the start is quoted only if these are all nodes', (loggers, logged) => {
+  const logLines = () =>
+    loggers.flatMap((node) => [1, 2, 3].map((at) => ({ node, timeUs: at, text: `Error: cannot apply ${at}` })))
+  const core = [register[1]!, register[5]!].map(shownOperation)
+  const { clues } = originOf(
+    { type: 'anomaly', timesUs: [], anomaly: { class: lost, core } },
+    { operations: register, events: started, faults: [], logLines },
+  )
+  expect(clues?.logged).toEqual(logged && expect.objectContaining(logged))
 })
 
 test('if only a follower lacks a value, its snapshot is named and the elections of others are not', () => {

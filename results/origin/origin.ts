@@ -15,7 +15,7 @@ import { earlierIncidentsOf, nodeIncidentsOf } from './node-incidents.ts'
 import { type Observed, type Records, recordsOf, responsesOf, type Symptom } from './records/records.ts'
 import { fateOf, otherKeyOf } from './records/values.ts'
 import { activeFault, claims, follower, lossBetween, memberChange, near, outdated, ownFault } from './responses.ts'
-import { changesBefore, recoveryFacts } from './stuck.ts'
+import { changesBefore, recoveryFacts, stalledSince } from './stuck.ts'
 import { suspectsIn, suspectsOf } from './suspects.ts'
 
 export function originOf(symptom: Symptom, observed: Observed): Origin {
@@ -47,7 +47,7 @@ const missedChanges: readonly KnownKind[] = [
 function factsOf(records: Records): Facts {
   const { type, kind, timesUs, crashed, events, invariant } = records
   const [timeUs] = timesUs
-  if (kind === 'no progress' && timeUs !== undefined) return [changesBefore(timeUs, records)]
+  if (kind === 'no progress' && timeUs !== undefined) return [stalledSince(records), changesBefore(timeUs, records)]
   if (type === 'anomaly') return anomalyFacts(records)
   if (type === 'recovery') return recoveryFacts(records)
   if (timeUs === undefined) return []
@@ -108,7 +108,12 @@ function traced(whole: Records): Trace {
   if (had === undefined || lacked === undefined) return { ...whole, isLost, shown }
   const records = isLost ? { ...whole, lastUs: lacked.timeUs } : whole
   const isUnconfirmed = !isConfirmed(had, lacking, records)
-  const loss = { ...lossBetween({ had, lacked }, records), ...(isUnconfirmed && { isUnconfirmed }) }
+  const isLater = !isLost && had.timeUs > whole.lastUs
+  const loss = {
+    ...lossBetween({ had, lacked }, records),
+    ...(isUnconfirmed && { isUnconfirmed }),
+    ...(isLater && { isLater }),
+  }
   const staleRead = isKind(kind, 'lost acknowledged write') ? onlyStaleRead(had, lacking, records) : undefined
   return { ...records, loss, isLost, staleRead }
 }
@@ -122,7 +127,8 @@ function onlyStaleRead(had: Response, lacking: readonly Response[], records: Rec
 
 /** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
 function factsAround(best: Fact | undefined, records: Records): Facts {
-  const blamed = best?.type === 'loss' ? best.lacked : best && 'response' in best ? best.response : undefined
+  const blamed =
+    best?.type === 'loss' && !best.isLater ? best.lacked : best && 'response' in best ? best.response : undefined
   const response = blamed ?? records.responses.at(-1)
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined

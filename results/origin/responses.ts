@@ -26,8 +26,12 @@ export function outdated(response: Response, records: Records): Fact | undefined
   const { own, other } = leadersAt(reigns, response)
   // Neither of two leaders of one term has replaced the other.
   const isShared = own !== undefined && reigns.some((each) => each.fromUs < timeUs && shareTerm(each, own))
-  const successor = own !== undefined && other !== undefined && shareTerm(own, other) ? undefined : other?.election
   const open = cutOff(records, node, timeUs)
+  const hasLed =
+    own !== undefined ||
+    ofNode(reigns, node).some((each) => each.fromUs < timeUs && each.toUs >= (open?.sinceUs ?? timeUs))
+  const isRival = own !== undefined && other !== undefined && shareTerm(own, other)
+  const successor = hasLed && !isRival ? other?.election : undefined
   if (open === undefined && (successor === undefined || own === undefined)) return undefined
   const cut = open ?? healedCut(records, node, timeUs)
   const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagUs
@@ -36,6 +40,7 @@ export function outdated(response: Response, records: Records): Fact | undefined
     type: 'outdated',
     response,
     isLeader,
+    ...(own !== undefined && !isLeader && { wasLeader: true }),
     ...(cut && { cut }),
     ...(cutWithHolds && { cutWithHolds }),
     ...(successor && { successor }),
@@ -124,7 +129,7 @@ export function memberChange({ node, timeUs }: Pick<Response, 'node' | 'timeUs'>
 
 /** What happened between the last operation that had a value and the first one that lacked it. */
 export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, records: Records): Loss {
-  const { faults, reigns } = records
+  const { faults, lagUs, reigns } = records
   const late = lateElection(lacked, records)
   const [fromUs, toUs] = [had.callUs, lacked.timeUs]
   const deaths = deathsIn(records, { fromUs, toUs })
@@ -143,6 +148,7 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, recor
     outages: deaths.toSorted((a, b) => Number(b.hadUnsyncedData) - Number(a.hadUnsyncedData)),
     elections: electionsOf(reigns).filter((each) => each === late || (fromUs <= each.timeUs && each.timeUs <= toUs)),
     faults: active.filter((each) => !(killers.includes(each.planned.fault) && hasKilled(each))).map(namedFault),
+    ...(lagUs > 0 && { lagUs }),
   }
 }
 

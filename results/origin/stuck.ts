@@ -1,6 +1,7 @@
 /** Explains a cluster that has stopped serving: when it did, how its members had changed, and what its nodes last reported. */
 import type { NodeStatus } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import { hasFailed } from '../../nemesis/plan/examination.ts'
 import { upgradeOf } from '../report/panels/versions.ts'
 import { shownOperation } from '../store/operations.ts'
 import type { Fact, LastReport } from '../store/origin.ts'
@@ -28,6 +29,17 @@ export function recoveryFacts(records: Records): (Fact | undefined)[] {
     nodes.length > 0 ? { type: 'last-reports', nodes, ...(isLeaderless && { leaderlessUs }) } : undefined,
     upgrade && { type: 'versions', upgrade },
   ]
+}
+
+/** The faults of a liveness check are not to blame for a stall that began before them. Clients must have tried in between. */
+export function stalledSince({ examinations = [], operations, reads = ['read'] }: Records): Fact | undefined {
+  const check = examinations.find(({ absences }) => absences.some(hasFailed))
+  const { lacksOnlyReads, toUs = 0 } = check?.absences.find(hasFailed) ?? {}
+  const writes = operations.filter(({ invocation }) => !reads.includes(invocation.f) && invocation.timeUs < toUs)
+  const lastOkUs = endOf(writes.filter(({ completion }) => completion?.type === 'ok'))
+  if (check === undefined || lacksOnlyReads || lastOkUs <= 0) return undefined
+  const hasTried = writes.some(({ invocation: { timeUs } }) => lastOkUs + nearUs < timeUs && timeUs < check.fromUs)
+  return hasTried ? { type: 'stalled-since', lastOkUs } : undefined
 }
 
 /** The last changes of members around the beginning of a stall. The tester may learn of a change only a little later. */

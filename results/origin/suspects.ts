@@ -38,8 +38,11 @@ export function suspectsOf(facts: readonly Fact[], records: Records): Suspect[] 
     return [{ node: crashed, timeUs, act: isRunaway ? 'ran-wild' : 'crashed' }]
   }
   if (kind === 'needless election') return lastAbsent(records, timeUs)
-  if (kind === 'no progress') return spansAt(records.reigns, timeUs - 1).map(({ node }) => ({ node, timeUs }))
-  return []
+  if (kind !== 'no progress') return []
+  const sinceUs = facts.find((fact) => fact.type === 'stalled-since')?.lastOkUs
+  return sinceUs === undefined
+    ? spansAt(records.reigns, timeUs - 1).map(({ node }) => ({ node, timeUs }))
+    : spansAt(records.reigns, sinceUs).map(({ node }) => ({ node, timeUs: sinceUs + nearUs }))
 }
 
 /** The follower of a standstill or else its leader, and a node that voted for two leaders. */
@@ -69,7 +72,7 @@ function writerOf({ example, operations }: Records, type: 'fail' | 'info'): Susp
 function respondersOf(facts: readonly Fact[], records: Records): Suspect[] {
   const responses = records.responses.toSorted((a, b) => b.timeUs - a.timeUs)
   const blamed = [...facts.filter(isAtWrongNode), ...facts].flatMap((fact) => {
-    if (fact.type === 'loss') return { ...responder(fact.lacked), sinceUs: fact.had.timeUs }
+    if (fact.type === 'loss') return fact.isLater ? [] : { ...responder(fact.lacked), sinceUs: fact.had.timeUs }
     return 'response' in fact ? responder(fact.response) : []
   })
   // A value that no read ever showed may have been acknowledged wrongly.

@@ -228,7 +228,7 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
   const never = all.filter(({ nextOkUs }) => nextOkUs === undefined).map(({ id, fault }) => `${id} ${fault}`)
   const times = all.flatMap(({ endedUs, nextOkUs }) => (nextOkUs === undefined ? [] : [nextOkUs - endedUs]))
   return [
-    outcome?.recovery === undefined ? [] : recoverySentence(outcome.recovery),
+    outcome?.recovery === undefined ? [] : recoverySentence(outcome.recovery, outcome.nodes),
     times.length === 0
       ? []
       : `After the end of a fault, the next operation succeeded within ${duration(Math.max(...times))}.`,
@@ -239,7 +239,8 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
 }
 
 /** How soon the system recovered after the last heal. */
-function recoverySentence({ servedMs, caughtUpMs, behind, boundMs, hung, stillServed }: Recovery): string {
+function recoverySentence(recovery: Recovery, statuses: Outcome['nodes'] = []): string {
+  const { servedMs, caughtUpMs, behind, boundMs, hung, stillServed } = recovery
   const bound = duration(boundMs * 1000)
   if (servedMs === undefined) {
     const others = stillServed ? ` ${stillServedText(stillServed)}.` : ''
@@ -248,6 +249,8 @@ function recoverySentence({ servedMs, caughtUpMs, behind, boundMs, hung, stillSe
   const served = `After the last heal, requests were served within ${duration(servedMs * 1000)}`
   if (hung && behind.length === 0)
     return `${served}, but ${hung.nodes.join(', ')} no longer ${hung.refusals ? 'served any' : 'responded'}.`
+  if (caughtUpMs !== undefined && statuses.length > 0 && statuses.every(({ applied }) => applied <= 0))
+    return `${served}, but no node reported any applied entry.`
   if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
   if (behind.length === 0) return `${served}.`
   return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`

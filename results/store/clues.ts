@@ -10,8 +10,8 @@ export interface Clues {
   readonly handling?: Handling
   /** The messages that show these three. */
   readonly quoted: readonly QuotedLine[]
-  /** The line that a node kept logging during the standstill. */
-  readonly logged?: QuotedLine & { readonly count: number }
+  /** The line that a node kept logging during a stall, or an error that all nodes kept logging before the failure. */
+  readonly logged?: QuotedLine & { readonly count: number; readonly isOfAllNodes?: true }
   /** The most telling comes first. */
   readonly sources: readonly Source[]
 }

@@ -117,6 +117,8 @@ export type Fact =
   | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean }
   /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
   | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
+  /** The writes had stopped at this time, well before the liveness check that proved the stall. */
+  | { readonly type: 'stalled-since'; readonly lastOkUs: number }
   /** `leaderlessUs`: when the last reign ended. Absent if a node led at the end, or if none was ever seen to lead. */
   | { readonly type: 'last-reports'; readonly nodes: readonly LastReport[]; readonly leaderlessUs?: number }
 
@@ -153,6 +155,9 @@ export interface Outdated {
   /** The same with the links that holds had blocked, if the run had any. Findings are grouped by `cut` alone. */
   readonly cutWithHolds?: Cut
   readonly isLeader: boolean
+  /** Its last known role was leader, but it may have stepped down just before. Absent if `isLeader` is true. */
+  readonly wasLeader?: true
+  /** Absent for a node that had not led since its partition began. */
   readonly successor?: Election
   /** The history suggests a lost write, but only reads at outdated nodes lacked its value. */
   readonly isOnlyWitness?: true
@@ -188,22 +193,37 @@ export interface Loss {
   readonly lacked: Response
   /** The reads that prove the loss may have been stale. */
   readonly isUnconfirmed?: boolean
+  /** The value returned after the example, and vanished only later. The period then says nothing about the example. */
+  readonly isLater?: true
   /** Power cuts that removed data come first. */
   readonly outages: readonly Deaths[]
   /** The election of the node of `lacked` may have been recorded just after the period, because roles are polled. */
   readonly elections: readonly Election[]
   /** The other faults that were active and took effect. */
   readonly faults: readonly NamedFault[]
+  /** The elections were recorded up to this much later than they happened. Default: 0. */
+  readonly lagUs?: number
 }
 
-/** The deaths that most likely lost a value: those that removed data, of all nodes or of the two that responded. */
-export function decisiveDeaths({ had, lacked, outages }: Loss): Deaths | undefined {
-  const weightOf = ({ areAll, hadUnsyncedData, nodes }: Deaths): number =>
-    8 * Number(hadUnsyncedData) +
-    4 * Number(areAll) +
-    2 * Number(nodes.includes(lacked.node)) +
-    Number(nodes.includes(had.node))
-  return outages.toSorted((a, b) => weightOf(b) - weightOf(a))[0]
+/** These faults can lose a value without a death. Slow links and disks only delay, and other faults come with deaths. */
+const separating = ['partition', 'pause', 'hold']
+
+/**
+ * The number of faults that could have lost a value. A single outage that removed data or hit all nodes explains the loss
+ * by itself, also during a partition.
+ */
+export function suspectedFaults({ faults, isLater, outages }: Loss): number {
+  if (isLater) return 0
+  const [first] = outages
+  if (outages.length === 1 && (first?.hadUnsyncedData || first?.areAll)) return 1
+  return (
+    outages.length + faults.filter(({ fault, effect }) => effect !== undefined || separating.includes(fault)).length
+  )
+}
+
+/** The deaths that lost a value, if no other fault can have. The node that shows a loss may only have passed the read on. */
+export function decisiveDeaths(loss: Loss): Deaths | undefined {
+  return suspectedFaults(loss) === 1 ? loss.outages[0] : undefined
 }
 
 /** Real processes that one fault kills are reported dead one after the other. */

@@ -4,10 +4,12 @@ import { join } from 'node:path'
 import type { Cause } from 'porcupine-ts/cli'
 import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { readRun } from '../../../results/store/load.ts'
 import { check } from '../../commands/recorded/check.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
+import { decideKeyValue } from './key-value.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-run-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -31,9 +33,11 @@ async function compared(plan: Plan) {
   const { dir } = await storeSimulated(plan, run, { root })
   const file = join(root, 'copy.jsonl')
   copyFileSync(join(dir, 'history.jsonl'), file)
+  // The run chooses its example by its faults, which the history does not have.
+  const example = decideKeyValue(readRun(dir).header!.model, readRun(dir).history).anomaly
   for (const path of [dir, file]) {
     const { kind, key, damage, text } = await causeOf(path)
-    expect([kind, key, damage, text]).toEqual([anomaly?.class, anomaly?.key, anomaly?.damage, anomaly?.sentence])
+    expect([kind, key, damage, text]).toEqual([anomaly?.class, example?.key, anomaly?.damage, example?.sentence])
   }
   return anomaly
 }

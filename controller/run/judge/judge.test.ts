@@ -334,7 +334,9 @@ describe('if a run has several problems', () => {
       const isOfSystem = (other: string) => ['illegal', 'node-crash', 'stuck'].includes(other)
       expect(judged.outcome).toBe(name)
       expect((judged.problems ?? []).map(({ outcome }) => outcome)).toEqual(names.filter(isOfSystem))
-      expect(lesser).toEqual(names.slice(1).filter((other) => !isOfSystem(other)))
+      // A proved failure needs no note about a fault without effect.
+      const isNoted = (other: string) => !isOfSystem(other) && !(other === 'vacuous' && isOfSystem(name))
+      expect(lesser).toEqual(names.slice(1).filter(isNoted))
     },
   )
 })

@@ -18,6 +18,7 @@ import { availabilityOf } from './availability.ts'
 import { crashProblems, expectedCrashes, runawayProblems } from './crashes.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
+import { withClearestExamples } from './examples.ts'
 import type { Verdict } from './key-value.ts'
 import type { Promising } from './liveness/excuses.ts'
 import { failoverOf } from './liveness/failover.ts'
@@ -28,6 +29,7 @@ import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortened
 import {
   absenceReasons,
   harnessReasons,
+  isAboutIdleFault,
   needlessFaults,
   reasonFor,
   recoveryProblems,
@@ -76,7 +78,9 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = matchedOperations(result.history)
   const { history, isInterrupted, repetitions } = result
-  const decided = withRepetitions(decide(guarantee, { events: history, recorded, isInterrupted }, limits), repetitions)
+  const outside = observedOf(plan, workload, { result, recorded, audited })
+  const checked = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const decided = withRepetitions(withClearestExamples(checked, outside), repetitions)
   const { problem, reason, isVacuous, notes = [], problems: anomalies = [], ...verdict } = decided
   const { durations, mistake: unmeasured } = measure(workload, recorded)
   const { evidence } = result
@@ -114,7 +118,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   // A killed controller leaves no record of when its faults began.
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
   const observed = {
-    ...observedOf(plan, workload, { result, recorded, audited }),
+    ...outside,
     sightings: rules.messages?.sightings,
     logErrors: conditions.logErrors,
     ...conditions.inside,
@@ -168,6 +172,8 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...reasons
         .slice(1)
         .filter((each) => !isProblem(each))
+        // A failure can end a run before its faults take effect. It is proved all the same.
+        .filter((each) => headline === undefined || !isAboutIdleFault(each))
         // A run with a proven failure is not vacuous, so these notes do not say so.
         .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
       ...rules.notes,

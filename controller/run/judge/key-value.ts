@@ -3,9 +3,9 @@
 import { adviseUnknown, type CheckOptions, type Examination, examine, unexaminedNote } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
-import { matchedOperations, shownOperation } from '../../../results/store/operations.ts'
+import { matchedOperations, type ShownOperation, shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
-import { anomalyProblem } from '../../../results/store/problems.ts'
+import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
 import { countsOf } from '../../../results/store/statistics.ts'
 import { runLimits } from '../../../workloads/checking/model.ts'
 
@@ -19,6 +19,16 @@ export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'probl
   readonly isVacuous?: boolean
   /** What else the check has to say, such as what it did not examine. */
   readonly notes?: readonly string[]
+  /** The other occurrences of a problem, the earliest first. */
+  readonly occurrencesOf?: (problem: Problem) => readonly Occurrence[]
+}
+
+export interface Occurrence {
+  readonly timeUs: number
+  /** The operations that its sentence mentions. */
+  readonly operations: readonly ShownOperation[]
+  /** Takes many further checks. */
+  diagnose(): Anomaly
 }
 
 /** Checks a history against the model with this name. `recorded` are the operations of the same events. */
@@ -31,16 +41,21 @@ export function decideKeyValue(
   const startMs = performance.now()
   const counts = countsOf(recorded)
   try {
-    const { verdict, anomalies, undecided, ...spent } = examine({ events, model }, { limits, recorded })
+    const { verdict, anomalies, undecided, ...spent } = examine(
+      { events, model },
+      { limits, recorded, listsOccurrences: true },
+    )
     const ms = performance.now() - startMs - spent.explainMs
     const problems = anomalies.map((each) => anomalyProblem(anomalyOf(each, recorded), each.times))
     const note = unexaminedNote(spent.unexamined)
     const anomaly = problems[0]?.anomaly
+    const occurrencesOf = (problem: Problem): Occurrence[] =>
+      occurrencesIn(anomalies[problems.indexOf(problem)], recorded)
     return {
       counts,
       verdict,
       checker: { configurations: spent.explored, ms, partitions: spent.partitionCount },
-      ...(anomaly && { anomaly, problems }),
+      ...(anomaly && { anomaly, problems, occurrencesOf }),
       ...(note !== undefined && { notes: [note] }),
       ...(verdict === 'unknown' && { undecided: undecided.map(adviseUnknown) }),
     }
@@ -51,7 +66,18 @@ export function decideKeyValue(
   }
 }
 
-function anomalyOf(found: Examination['anomalies'][number], recorded: readonly Matched[]): Anomaly {
+type Found = Examination['anomalies'][number]
+
+function occurrencesIn(found: Found | undefined, recorded: readonly Matched[]): Occurrence[] {
+  const byId = Map.groupBy(recorded, ({ invocation }) => invocation.index)
+  return (found?.occurrences ?? []).map(({ time, operations, diagnose }) => ({
+    timeUs: time,
+    operations: operations.flatMap(({ id }) => byId.get(id) ?? []).map(shownOperation),
+    diagnose: () => anomalyOf(diagnose(), recorded),
+  }))
+}
+
+function anomalyOf(found: Found, recorded: readonly Matched[]): Anomaly {
   const { key = '', kind, text, damage, shown, mentioned, core, confirmed, weaker, input } = found
   const proof = confirmed ? proofOf(input.model, core, shown) : undefined
   // In a core, part of a response may have been removed, so the operations are shown as recorded.

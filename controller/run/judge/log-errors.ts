@@ -1,18 +1,10 @@
 /** Finds the errors in the logs of the nodes, and tells those that began with the faults from those of a healthy cluster. */
-import { stripVTControlCharacters } from 'node:util'
 import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
-import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
-import { noMessage, ofFaults, patternOf } from '../../../results/origin/clues/log-lines.ts'
+import { errorIn, patternOf } from '../../../results/origin/clues/log-lines.ts'
 import { virtualStamp } from '../../../results/report/panels/log-clock.ts'
 import type { LogError, Outcome } from '../../../results/store/outcome.ts'
 
-/** A level or the name of an exception, but no part of a name such as `on-error`, and no field such as `error=`. */
-const errorMark = /(?<![\w/-])(\w*(error|exception)|fatal|panic(ked)?|critical|severe|assertion)(?![\w/=-]|\.\w|":)/i
-const lowLevel = /^.{0,60}?\b(trace|debug|info|notice|warn(ing)?)\b/i
-/** The short levels of glog, etcd 3.4, zerolog and NATS. */
-const shortLowLevel = /^[IW]\d{4} |^[^a-z]{0,40}[ [](TRC|DBG|INF|WRN|[DINW])[ \]]/
-const maxLength = 300
 const maxPatterns = 200
 const maxShown = 5
 
@@ -53,12 +45,4 @@ export function* simulatedLines(logs: Readonly<Record<string, string>> = {}): Ge
       const stamp = virtualStamp(line)
       if (stamp) yield { node, timeUs: stamp.timeUs, text: line.slice(stamp.end + 1) }
     }
-}
-
-function errorIn(line: string): string | undefined {
-  const text = line.includes('\u001b') ? stripVTControlCharacters(line) : line
-  const at = text.slice(0, maxLength).search(errorMark)
-  if (at < 0 || lowLevel.test(text.slice(0, at)) || shortLowLevel.test(text.slice(0, at))) return undefined
-  if (noMessage.test(text) || ofFaults.test(text)) return undefined
-  return readable(text.trim(), maxLength)
 }

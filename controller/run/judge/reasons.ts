@@ -280,6 +280,11 @@ export function vacuousReasons(
   })
 }
 
+/** Whether a reason says only that a fault had no effect, or that none began. */
+export function isAboutIdleFault({ outcome, title = '' }: Reason): boolean {
+  return outcome === 'vacuous' && /: (no fault began|the fault \S+ had no effect)$/.test(title)
+}
+
 /**
  * The faults of links that began in a run whose nodes sent each other no message. The tester carries all messages of such
  * a system, so the run shows that the nodes work without links. In other systems, the messages may have bypassed it.

@@ -15,10 +15,25 @@ export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: 
   const { invariant } = run.outcome
   const responses = (anomaly?.core ?? []).flatMap(({ node = '', returnUs: us }) => (us ? { node, us } : []))
   const failedUs = anomaly === undefined ? (timesUs[0] ?? Infinity) : Math.max(...responses.map(({ us }) => us))
-  const reader: Reader = { run, key: anomaly?.key, responses, failedUs, subjects: responses, fromUs: 0, toUs: 0 }
+  const reader: Reader = {
+    run,
+    key: anomaly?.key,
+    responses,
+    failedUs,
+    subjects: responses,
+    fromUs: 0,
+    shownUs: 0,
+    toUs: 0,
+  }
   // The sentence of an invariant is quoted, and may have several parts.
   const sentences = why.replace(invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/)
   return sentences.filter((sentence) => sentence !== '' && !isTrue(sentence.replace(/\.$/, ''), reader))
+}
+
+/** Whether each node that gave a response of the example was the leader at that moment, as far as it had reported. */
+export function isOnlyAtLeaders({ anomaly }: Problem, run: Records): boolean {
+  const reads = (anomaly?.core ?? []).filter(({ f }, at) => f === 'read' && (anomaly?.mentioned?.includes(at) ?? true))
+  return reads.every(({ node = '', returnUs: us = 0 }) => termLedAt(run, { node, us }) !== undefined)
 }
 
 interface Moment {
@@ -35,8 +50,9 @@ interface Reader {
   subjects: readonly Moment[]
   /** The node of the current story, and the moment that it leads up to. */
   story?: Moment
-  /** The period of the last loss. */
+  /** The period of the last loss, from the request that last showed the value. `shownUs` is its response. */
   fromUs: number
+  shownUs: number
   toUs: number
 }
 
@@ -44,15 +60,20 @@ function isTrue(sentence: string, reader: Reader): boolean {
   // The counts in parentheses have their own tests.
   const plain = sentence.replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
   const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
-  const [, events] = /^In that time, (.+)$/.exec(plain) ?? []
+  const [, when, events] = /^(In that time|Between that request and its response), (.+)$/.exec(plain) ?? []
+  const [fromUs, toUs] = when === 'In that time' ? [reader.shownUs, reader.toUs] : [reader.fromUs, reader.shownUs]
+  const timesUs = [...(events ?? '').matchAll(/ at (\S+) s/g)].map(([, time]) => usOf(time))
+  if (timesUs.some((us, at) => us < (timesUs[at - 1] ?? fromUs) - 500 || us > toUs + 500)) return false
   const clauses =
     act && story
       ? [act, ...story.split(/, and (?=then )/)]
-      : (events?.split(/, and (?=n\d)/) ?? plain.split(/, and (?=then )/))
+      : (events?.split(/, and (?=n\d|all nodes)/) ?? plain.split(/, and (?=then )/))
   return clauses.every((clause) => isTrueClause(clause.replace(/^then /, 'it '), reader))
 }
 
-function isTrueClause(plain: string, reader: Reader): boolean {
+function isTrueClause(clause: string, reader: Reader): boolean {
+  const [, plain = clause, node] = /^((?:When )?(n\d+) .+) and had last been seen as leader$/.exec(clause) ?? []
+  if (node && !about(reader, node, (at) => termLedAt(reader.run, at) !== undefined)) return false
   return forms.some(([form, check]) => {
     const found = new RegExp(`^${expanded(form)}$`, 'i').exec(plain)
     return found !== null && check(found.slice(1), reader)
@@ -66,7 +87,7 @@ function expanded(form: string): string {
     .replaceAll('CUT', '(isolated|partitioned from [n\\d, ]+?)')
     .replaceAll('NODE', '(n\\d+)')
     .replaceAll('TIME', '(-?[\\d.]+) s')
-    .replaceAll('SPAN', '([\\d.]+ [µm]?s|just)')
+    .replaceAll('SPAN', '(\\d+ min(?: \\d+ s)?|[\\d.]+ [µm]?s|just)')
 }
 
 /** How late a change of role may be recorded. */
@@ -175,6 +196,10 @@ const forms: readonly (readonly [string, Check])[] = [
   ['The value was (?:acknowledged|last read|last seen) on NODE at TIME, and first missing on NODE at TIME', isLoss],
   ['The newer value was seen again on NODE at TIME', isSeenAgain],
   [
+    'The value was seen again on NODE at TIME, but went missing on NODE at TIME',
+    (parts, reader) => usOf(parts[1]) >= reader.failedUs - 500 && isLoss(parts, { ...reader, failedUs: Infinity }),
+  ],
+  [
     '(all nodes|[n\\d, ]+) (lost power|died \\(.*\\)) at TIME( with unsynced data)?',
     ([who, what, time, unsynced], { run, fromUs, toUs }) => {
       const nodes = who?.toLowerCase() === 'all nodes' ? nodesOf(run) : (who?.split(', ') ?? [])
@@ -193,6 +218,28 @@ const forms: readonly (readonly [string, Check])[] = [
     'NODE became leader of term (\\d+) at TIME',
     (parts, { run, fromUs, toUs }) =>
       isElection(run, parts) && usOf(parts[2]) >= fromUs - 500 && usOf(parts[2]) <= toUs + 500,
+  ],
+  [
+    'NODE was first seen as leader of term (\\d+) at TIME, but may have been elected before TIME',
+    (parts, { run, shownUs }) =>
+      isElection(run, parts) && isAt(parts[3], shownUs) && usOf(parts[2]) - shownUs <= pollUs,
+  ],
+  [
+    '(?:Any|Either) of (\\d+) faults since the request may have lost it(, and not all data had been synced)?',
+    ([faults, unsynced], { run, fromUs, toUs }) => {
+      const deaths = run.events.filter(({ type, timeUs }) => type === 'node-dead' && fromUs <= timeUs && timeUs <= toUs)
+      if (unsynced && !deaths.some((each) => each.type === 'node-dead' && each.hadUnsyncedData)) return false
+      return Number(faults) > 1 && Number(faults) <= activeFaults(run, fromUs, toUs).length + deaths.length
+    },
+  ],
+  [
+    'The writes had already stopped at TIME, before faultline took nodes away to check that',
+    ([time], { run: { history, outcome } }) => {
+      const check = outcome.examinations?.find(({ absences }) => absences.some(({ servedBy }) => !servedBy))
+      const untilUs = check?.absences.at(-1)?.toUs ?? 0
+      const last = history.findLast(({ f, type, timeUs }) => type === 'ok' && f !== 'read' && timeUs < untilUs)
+      return isAt(time, last?.timeUs ?? Number.NaN) && usOf(time) < (check?.fromUs ?? 0)
+    },
   ],
   [
     'no election was seen and no fault took effect',
@@ -331,7 +378,7 @@ function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reade
         !shown(lacked).includes(word) &&
         (later.every((each) => !shown(each).includes(word)) ||
           sentAgain.some(({ value }) => wordsIn(value).includes(word)))
-      Object.assign(reader, { fromUs: had.invocation.timeUs, toUs: endOf(lacked) })
+      Object.assign(reader, { fromUs: had.invocation.timeUs, shownUs: endOf(had), toUs: endOf(lacked) })
       const hadWords = had.invocation.f === 'delete' ? ['null'] : [...shown(had), ...wordsIn(had.invocation.value)]
       return later.includes(lacked) && reader.toUs <= reader.failedUs && hadWords.some(isGone)
     }),
@@ -395,17 +442,24 @@ function isCut(run: Records, { node, us }: Moment, state = ''): boolean {
     if (each.type === 'link-cut') cut.add(`${each.link.from}>${each.link.to}`)
     if (each.type === 'link-healed') cut.delete(`${each.link.from}>${each.link.to}`)
   }
+  // A hold can stop all messages on its links.
+  for (const { planned, resolved, beganUs = Infinity, endedUs = Infinity } of run.evidence)
+    for (const { from, to } of planned.fault === 'hold' && beganUs <= us && us <= endedUs
+      ? (resolved?.links ?? [])
+      : [])
+      cut.add(`${from}>${to}`)
   const wasOutside = (peer: string) => run.events.some((each) => each.type === 'member' && each.node === peer)
   const others = nodesOf(run).filter((peer) => peer !== node && !wasOutside(peer))
   const peers = state === 'isolated' ? others : state.replace('partitioned from ', '').split(', ')
   return peers.every((peer) => cut.has(`${node}>${peer}`) || cut.has(`${peer}>${node}`))
 }
 
-/** Whether a link of the node was cut this long ago. */
+/** Whether a link of the node was cut this long ago, or a hold began. */
 function began({ events }: Records, { node, us }: Moment, span: string | undefined): boolean {
   return events.some(
     (each) =>
-      each.type === 'link-cut' && [each.link.from, each.link.to].includes(node) && isSpan(span, us - each.timeUs),
+      (each.type === 'message-held' || (each.type === 'link-cut' && [each.link.from, each.link.to].includes(node))) &&
+      isSpan(span, us - each.timeUs),
   )
 }
 
@@ -477,7 +531,8 @@ function isAt(seconds: string | undefined, us: number): boolean {
 /** Spans have three digits. */
 function isSpan(span: string | undefined, us: number): boolean {
   if (span === 'just') return us >= 0 && us < 1000
-  const [value, unit] = span?.split(' ') ?? []
+  const [value, unit, seconds = 0] = span?.split(' ') ?? []
+  if (unit === 'min') return Math.abs((60 * Number(value) + Number(seconds)) * 1e6 - us) <= 1e6
   const said = Number(value) * (unit === 's' ? 1e6 : unit === 'ms' ? 1e3 : 1)
   return Math.abs(said - us) <= said * 0.0051
 }

@@ -3,10 +3,13 @@ import { expect, test } from 'vitest'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
+import { causeOfProblem } from '../../../results/findings/origins.ts'
 import { explain } from '../../../results/report/headline/why.ts'
+import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import { falseSentences } from './true-causes.fixture.ts'
+import { withResponders } from './responses.ts'
+import { falseSentences, isOnlyAtLeaders } from './true-causes.fixture.ts'
 
 /**
  * Where a known bug fails blind: seeds of `simulate --system raft-kv-blind --set bug=NAME --scenarios --time 12`, and
@@ -63,6 +66,40 @@ test.each(cases)(
     }
   },
 )
+
+/** Bugs that campaigns find in most runs, and by different paths. */
+const frequentBugs = [
+  ...['ack-before-commit', 'append-no-prev-check', 'commit-minority', 'double-vote', 'follower-local-read'],
+  ...['leader-local-read', 'rpc-failure-counts-as-vote', 'vote-no-log-check'],
+]
+
+test.each(frequentBugs)(
+  'every sentence about the causes of %s is true, with the seeds of campaigns',
+  { tags: ['long'] },
+  async (bug) => {
+    let explained = 0
+    for (let number = 1; number <= 30 && explained < 15; number++) {
+      const seed = `v5-${number}`
+      const options = { system: 'raft-kv-blind', systemOptions: { bug }, isSimulated: true, seed, durationMs: 12_000 }
+      const simulated = await runSimulated(planOf(options))
+      const run = { ...simulated, history: withResponders(simulated).history }
+      for (const problem of run.outcome.problems ?? []) {
+        const { why = '', circumstances = [] } = explain({ ...problem, ...withoutClues(problem) })
+        expect.soft(falseSentences([why, ...circumstances].join(' '), problem, run), seed).toEqual([])
+        if (causeOfProblem(problem).name === 'stale-read-from-follower')
+          expect(isOnlyAtLeaders(problem, run), seed).toBe(false)
+        explained++
+      }
+    }
+    expect(explained).toBeGreaterThan(2)
+  },
+)
+
+/** The sentences about messages have their own tests. */
+function withoutClues({ origin }: Problem): Pick<Problem, 'origin'> {
+  const { clues: _clues, ...facts } = origin!
+  return { origin: facts }
+}
 
 test('the check refuses a cause with another node, time, term or fault', async () => {
   const run = await runSimulated(planFor('unconditional-truncate', 'plan'))

@@ -4,8 +4,9 @@ import type { NodeMessage, QuotedLine } from '../../../cluster/interfaces/system
 import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
 import type { Clues, Loop } from '../../store/clues.ts'
 import type { Fact } from '../../store/origin.ts'
+import type { Period } from '../../timeline/timeline.ts'
 import { brokenBefore, nearUs, type Records } from '../records/records.ts'
-import { repeatedLine } from './log-lines.ts'
+import { commonError, repeatedLine } from './log-lines.ts'
 import { type Stall, stallOf } from './stalls.ts'
 import { floodOf, standstillOf } from './standstill.ts'
 
@@ -17,19 +18,36 @@ export interface Seen extends Omit<Clues, 'quoted' | 'sources'> {
 const quotedAtMost = 4
 
 export function seenIn(facts: readonly Fact[], records: Records): Seen {
-  return stalled(records) ?? flooded(records) ?? handled(records) ?? voted(facts, records) ?? { messages: [] }
+  const seen = stalled(records) ?? flooded(records) ?? handled(records) ?? voted(facts, records) ?? { messages: [] }
+  const logged = seen.logged ?? (seen.standstill ? undefined : loggedInStall(records)) ?? loggedEverywhere(records)
+  return { ...seen, ...(logged && { logged }) }
 }
 
 export function quotesOf({ messages }: Seen): QuotedLine[] {
   return messages.slice(-quotedAtMost).map(({ id = 0, body, ...message }) => quoteOf({ ...message, id, body }))
 }
 
+/** The logs can explain a stall whose messages were not recorded, or not understood. */
+function loggedInStall(records: Records): Clues['logged'] {
+  const stall = stallOf(records)
+  return stall && repeatedLine(records.logLines?.() ?? [], { ...stall, healthy: healthyBefore(stall, records) })
+}
+
+/** The report of a crash quotes the log already. */
+function loggedEverywhere({ crashed, lastUs, logLines, nodes }: Records): Clues['logged'] {
+  return crashed === undefined ? commonError(logLines?.() ?? [], { nodes, toUs: lastUs }) : undefined
+}
+
+function healthyBefore({ fromUs }: Stall, { faults }: Records): Period {
+  return { fromUs: 0, toUs: Math.min(fromUs, ...faults.map(({ beganUs = Infinity }) => beganUs)) }
+}
+
 function stalled(records: Records): Seen | undefined {
-  const { traffic, logLines, faults } = records
+  const { traffic, logLines } = records
   const stall = traffic && stallOf(records)
   // The terms and indexes of several shards cannot be compared.
   if (stall === undefined || records.reigns.some(({ shard }) => shard !== undefined)) return undefined
-  const healthy = { fromUs: 0, toUs: Math.min(stall.fromUs, ...faults.map(({ beganUs = Infinity }) => beganUs)) }
+  const healthy = healthyBefore(stall, records)
   const shown = standstillOf(traffic?.flows() ?? [], stall, healthy)
   if (shown === undefined) return undefined
   const { standstill, exchange } = shown

@@ -41,13 +41,17 @@ export interface ClueLine {
 export function clueLines({ quoted = [], logged, sources = [] }: Partial<Clues> = {}): ClueLine[] {
   return [
     ...quoted.map((line) => ({ text: quotedText(line), messageId: line.messageId })),
-    ...(logged ? [{ text: `${logged.node} logged this ${count(logged.count)} times: ${logged.text}` }] : []),
+    ...(logged ? [{ text: loggedText(logged) }] : []),
     ...sources.map((source) => ({ text: sourceLine(source) })),
   ]
 }
 
 export function sourceLine(source: Source): string {
   return `${sourceEvent(source)} ${stackText(source.stack)}`
+}
+
+function loggedText({ node, count: times, isOfAllNodes, text }: NonNullable<Clues['logged']>): string {
+  return `${isOfAllNodes ? 'All nodes repeated this error, and ' : ''}${node} logged ${isOfAllNodes ? 'it' : 'this'} ${count(times)} times: ${text}`
 }
 
 function quotedText({ timeUs, node, to, text }: QuotedLine): string {

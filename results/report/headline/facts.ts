@@ -10,6 +10,7 @@ import {
   type Loss,
   type NearEvent,
   type Response,
+  suspectedFaults,
 } from '../../store/origin.ts'
 import type { Outcome } from '../../store/outcome.ts'
 import { isMembershipRule } from '../../store/problems.ts'
@@ -21,10 +22,11 @@ import { reportSentences } from './last-reports.ts'
 /** The first response that a fact is about, or the event that most likely lost a value. */
 export function explainedIn(facts: readonly Fact[]): Outcome['explained'] {
   const [first] = facts.flatMap((fact) => {
-    if (fact.type === 'loss') return turningPoint(fact)
+    if (fact.type === 'loss') return fact.isLater ? [] : turningPoint(fact)
+    if (fact.type === 'stalled-since') return { timeUs: fact.lastOkUs, what: 'the last write succeeded' }
     return 'response' in fact ? { timeUs: fact.response.timeUs, what: responseText(fact.response) } : []
   })
-  const loss = facts.find((fact) => fact.type === 'loss')
+  const loss = facts.filter((fact) => fact.type === 'loss').find(({ isLater }) => !isLater)
   return first && { ...first, ...(loss && { period: { fromUs: loss.had.callUs, toUs: loss.lacked.timeUs } }) }
 }
 
@@ -106,6 +108,10 @@ export function sentencesOf(fact: Fact): string[] {
       if (endUs - lastOkUs < 100_000) return [`Some other requests still succeeded at ${moment(lastOkUs)}`]
       return [`No operation succeeded after ${moment(lastOkUs)}, for the last ${duration(endUs - lastOkUs)} of the run`]
     }
+    case 'stalled-since':
+      return [
+        `The writes had already stopped at ${moment(fact.lastOkUs)}, before faultline took nodes away to check that`,
+      ]
     case 'last-reports':
       return reportSentences(fact)
     default:
@@ -116,7 +122,7 @@ export function sentencesOf(fact: Fact): string[] {
 const list = new Intl.ListFormat('en-GB')
 
 function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
-  const { response, isLeader, successor, cutWithHolds: cut = fact.cut } = fact
+  const { response, isLeader, wasLeader, successor, cutWithHolds: cut = fact.cut } = fact
   const before = (us: number): string => duration(response.timeUs - us)
   const cutText = ({ sinceUs, healedUs, ...each }: Cut): string => {
     const isInstant = response.timeUs - (healedUs ?? sinceUs) < 1000
@@ -126,7 +132,12 @@ function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] 
       ? `was ${cutState(each)} just as it responded`
       : `had been ${cutState(each)} for ${before(sinceUs)}`
   }
-  const states = [...(cut === undefined ? [] : [cutText(cut)]), ...(isLeader ? ['still acted as leader'] : [])]
+  const role = isLeader
+    ? ['still acted as leader']
+    : wasLeader && successor === undefined
+      ? ['had last been seen as leader']
+      : []
+  const states = [...(cut === undefined ? [] : [cutText(cut)]), ...role]
   const state = `${subjectOf(response)} ${states.join(' and ')}`
   if (successor === undefined) return [state]
   const { node, timeUs } = successor
@@ -136,38 +147,55 @@ function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] 
 
 /** The deaths and the election that most likely lost a value. */
 export function namedInLoss(loss: Loss): { deaths: Deaths | undefined; election: Election | undefined } {
-  return { deaths: decisiveDeaths(loss), election: loss.elections.at(-1) }
+  return { deaths: decisiveDeaths(loss), election: loss.isLater ? undefined : loss.elections.at(-1) }
 }
 
-/** The second sentence names the most likely events, and counts the others. */
+/** Names a fault only if no other one can have lost the value. The period begins with the request, but the sentence with its response. */
 function lossSentences(loss: Loss): string[] {
-  const { had, lacked, outages, elections, faults } = loss
+  const { had, lacked, elections, faults } = loss
   const at = ({ node, timeUs }: Response): string => `on ${node} at ${moment(timeUs)}`
+  if (loss.isLater) return [`The value was seen again ${at(had)}, but went missing ${at(lacked)}`]
   const last = had.isRead ? 'last read' : had.f === 'cas' || had.transaction ? 'last seen' : 'acknowledged'
   const period = `The value was ${last} ${at(had)}, and first missing ${at(lacked)}`
   const { deaths, election } = namedInLoss(loss)
-  const among = (all: readonly unknown[], what: string): string =>
-    all.length > 1 ? ` (${what.replace('#', count(all.length))})` : ''
-  // No incident shows what the faults of the user did.
-  const own = faults.flatMap(({ fault, target, effect }) =>
-    effect === undefined ? [] : `${fault} on ${target} (${effect})`,
-  )
-  const distinct = [...new Set(own)].slice(0, namedAtMost)
+  const ofElections = elections.length > 1 ? ` (the last of ${count(elections.length)} elections)` : ''
   const events = [
-    ...(deaths ? [`${outageText(deaths)}${among(outages, 'one of # outages')}`] : []),
-    ...(election ? [`${electionText(election, loss)}${among(elections, 'the last of # elections')}`] : []),
-    ...(distinct.length === 1 ? [`the fault ${distinct[0]} was active`] : []),
-    ...(distinct.length > 1 ? [`these faults were active: ${distinct.join(', ')}`] : []),
+    ...(deaths ? [{ timeUs: deaths.timeUs, text: outageText(deaths) }] : []),
+    ...(election ? [{ timeUs: election.timeUs, text: `${electionText(election, loss)}${ofElections}` }] : []),
+  ].sort((a, b) => a.timeUs - b.timeUs)
+  const between = (fromUs: number, toUs: number): string[] =>
+    events.flatMap(({ timeUs, text }) => (fromUs <= timeUs && timeUs < toUs ? text : []))
+  const suspects = suspectedFaults(loss)
+  const ofData = loss.outages.some(({ hadUnsyncedData }) => hadUnsyncedData) ? ', and not all data had been synced' : ''
+  // No incident shows what a fault of the user did.
+  const own = faults.flatMap(({ fault, target, effect }) =>
+    effect === undefined || suspects > 1 ? [] : `the fault ${fault} on ${target} (${effect}) was active`,
+  )
+  const sentence = (start: string, clauses: readonly string[]): string[] =>
+    clauses.length === 0 ? [] : [`${start}${clauses.join(', and ')}`]
+  return [
+    period,
+    ...sentence('Between that request and its response, ', between(-Infinity, had.timeUs)),
+    ...sentence('In that time, ', [...between(had.timeUs, lacked.timeUs + 1), ...own]),
+    ...(isAmbiguous(loss)
+      ? [
+          `${suspects === 2 ? 'Either' : 'Any'} of ${count(suspects)} faults since the request may have lost it${ofData}`,
+        ]
+      : []),
+    ...between(lacked.timeUs + 1, Infinity),
   ]
-  return events.length === 0 ? [period] : [period, `In that time, ${events.join(', and ')}`]
 }
 
-/** Of each list in the period of a loss, this many entries are named. */
-const namedAtMost = 3
+/** Whether a cause that named one of the faults would be a guess. */
+export function isAmbiguous(loss: Loss): boolean {
+  return suspectedFaults(loss) > 1
+}
+
 const listedAtMost = 10
 
 /** Any event of the period may have lost the value, so the page lists those that `lossSentences` has only counted. */
 export function otherLossSentences(loss: Loss): string[] {
+  if (loss.isLater) return []
   const { deaths, election } = namedInLoss(loss)
   return [
     ...loss.outages.filter((each) => each !== deaths).map((each) => ({ ...each, text: outageText(each) })),
@@ -182,14 +210,18 @@ function outageText(deaths: Deaths): string {
   return `${deathsText(deaths)} at ${moment(deaths.timeUs)}${lostText(deaths)}`
 }
 
-function electionText({ node, term, timeUs }: Election, { lacked }: Loss): string {
-  return timeUs > lacked.timeUs
-    ? `${node} was first seen as leader${ofTerm(term)} just afterwards, at ${moment(timeUs)}`
+function electionText({ node, term, timeUs }: Election, { had, lacked, lagUs = 0 }: Loss): string {
+  const seen = `${node} was first seen as leader${ofTerm(term)}`
+  if (timeUs > lacked.timeUs) return `${seen} just afterwards, at ${moment(timeUs)}`
+  const mayBeEarlier = had.timeUs <= timeUs && timeUs - lagUs < had.timeUs
+  return mayBeEarlier
+    ? `${seen} at ${moment(timeUs)}, but may have been elected before ${moment(had.timeUs)}`
     : `${node} became leader${ofTerm(term)} at ${moment(timeUs)}`
 }
 
 export function calmSentences(fact: Fact): string[] {
-  const isCalm = fact.type === 'loss' && fact.elections.length + fact.faults.length + fact.outages.length === 0
+  const isCalm =
+    fact.type === 'loss' && !fact.isLater && fact.elections.length + fact.faults.length + fact.outages.length === 0
   return isCalm ? ['In that time, no election was seen and no fault took effect'] : []
 }
 

@@ -73,6 +73,16 @@ test.each<[string, Partial<Situation>, string]>([
     { events: role('n2', 1, 7), operations: [op('stock', 'n1', 10)], reads: ['stock'] },
     'n1 was not the leader. n2 had been leader for 3 s.',
   ],
+  [
+    'an isolated follower answers a read, and was never replaced',
+    { events: [...role('n2', 1, 1), ...cut('n1', 9)] },
+    'n1 had been isolated for 1 s.',
+  ],
+  [
+    'an isolated leader answers a read, and the next poll shows that it has stepped down',
+    { events: [...role('n1', 1, 1), ...cut('n1', 9), ...role('n1', 1, 10.1, 'follower')] },
+    'n1 had been isolated for 1 s and had last been seen as leader.',
+  ],
   ['a follower answers a read', { events: role('n2', 1, 7) }, 'n1 was not the leader. n2 had been leader for 3 s.'],
   [
     'a node dies after a write, and a follower answers a read',
@@ -190,7 +200,7 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'two nodes lead the same term',
     { events: [...role('n1', 2, 5), ...cut('n1', 7), ...role('n2', 2, 8)] },
-    'Term 2 had two leaders, n1 from 5.000 s and n2 from 8.000 s. n1 had been isolated for 3 s.',
+    'Term 2 had two leaders, n1 from 5.000 s and n2 from 8.000 s. n1 had been isolated for 3 s and had last been seen as leader.',
   ],
   [
     'a member vanished before',

@@ -16,13 +16,14 @@ import {
   type Incident,
   isAtWrongNode,
   type NodeIncidents,
+  type Origin,
   togetherUs,
 } from '../../store/origin.ts'
 import type { Outcome } from '../../store/outcome.ts'
 import { isAboutLiveness, type Problem } from '../../store/problems.ts'
 import { traitsOf } from '../../store/traits.ts'
 import { handlingSentence, standstillSentence, votesSentence } from './clues.ts'
-import { calmSentences, explainedIn, namedInLoss, otherLossSentences, sentencesOf } from './facts.ts'
+import { calmSentences, explainedIn, isAmbiguous, namedInLoss, otherLossSentences, sentencesOf } from './facts.ts'
 import { asSentence } from './headline.ts'
 import { minorSentences, storySentences } from './incidents.ts'
 
@@ -37,15 +38,20 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   const { kind, facts, stories = [], clues } = origin
   const needsCause = type === 'anomaly' && stories.length === 0 && !isAboutLiveness(anomaly?.class)
   const isUnknown = needsCause && kind === 'unknown' && !facts.some((fact) => fact.type === 'invariant')
-  const told = stories.length === 0 ? facts : facts.flatMap((fact) => beside(stories, fact))
+  const told = stories.length === 0 ? facts : facts.flatMap((fact) => beside(fact, origin))
   const untold = stories.map((story) => ({
     ...story,
     incidents: story.incidents.filter((incident) => !told.some((fact) => tells(fact, story.node, incident))),
   }))
-  const { decisive, others } = rankedSentences(told, untold, clues)
+  const [aside, main] = [
+    untold.filter((each) => isBystander(each, told)),
+    untold.filter((each) => !isBystander(each, told)),
+  ]
+  const { decisive, others } = rankedSentences(told, main, clues, { hasStories: stories.length > 0 })
   const ranked = [...new Set([...(isUnknown ? ['The cause is unknown'] : []), ...decisive, ...others])]
   const minor = [
     ...told.flatMap((fact) => (fact.type === 'loss' ? otherLossSentences(fact) : [])),
+    ...aside.flatMap(storySentences),
     ...untold.flatMap(minorSentences),
   ]
   const all = [...new Set([...ranked, ...minor].map(asSentence))]
@@ -61,20 +67,36 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   }
 }
 
+/**
+ * Whether the past of a responding node would only suggest a culprit. If several faults may have lost a value, no fault is
+ * named. If one death has, the node that lacked the value matters only as the next leader.
+ */
+function isBystander({ act, node }: NodeIncidents, facts: readonly Fact[]): boolean {
+  const loss = facts.find((fact) => fact.type === 'loss')
+  if (loss === undefined || (act !== 'served' && act !== 'acknowledged') || facts.some(isAtWrongNode)) return false
+  const { deaths, election } = namedInLoss(loss)
+  return isAmbiguous(loss) || (deaths !== undefined && !deaths.nodes.includes(node) && election?.node !== node)
+}
+
 /** A sentence counts at its first place. */
-function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents[], clues: Partial<Clues> = {}) {
-  const { standstill, handling, votes } = clues
+function rankedSentences(
+  facts: readonly Fact[],
+  stories: readonly NodeIncidents[],
+  clues: Partial<Clues> | undefined,
+  { hasStories }: { hasStories: boolean },
+) {
+  const { standstill, handling, votes } = clues ?? {}
   const ofFacts = (isWanted: (fact: Fact) => boolean): string[] =>
-    facts
-      .filter(isWanted)
-      .flatMap((fact) => [...sentencesOf(fact), ...(stories.length === 0 ? calmSentences(fact) : [])])
+    facts.filter(isWanted).flatMap((fact) => [...sentencesOf(fact), ...(hasStories ? [] : calmSentences(fact))])
   const ofStories = (...acts: NodeIncidents['act'][]): string[] =>
     stories.filter(({ act }) => acts.includes(act)).flatMap(storySentences)
-  const isOfCluster = ({ type }: Fact): boolean =>
-    ['member-change', 'returned', 'versions', 'no-fault', 'last-reports'].includes(type)
+  const isOfCluster = (fact: Fact): boolean =>
+    ['member-change', 'returned', 'versions', 'no-fault', 'last-reports'].includes(fact.type) ||
+    (fact.type === 'loss' && fact.isLater === true)
   const broken = facts.find((fact) => fact.type === 'invariant')?.invariant
   const decisive = [
     ...(standstill ? [standstillSentence(standstill), ...ofStories('stalled')] : []),
+    ...ofFacts(({ type }) => type === 'stalled-since'),
     ...(handling ? [handlingSentence(handling)] : []),
     ...ofFacts(({ type }) => type === 'two-leaders' && broken === undefined),
     ...ofFacts(isAtWrongNode),
@@ -83,7 +105,7 @@ function rankedSentences(facts: readonly Fact[], stories: readonly NodeIncidents
     ...ofStories('broke-rule', 'crashed', 'ran-wild', 'refused'),
   ]
   const others = [
-    ...ofFacts((fact) => fact.type === 'loss' && !fact.isUnconfirmed),
+    ...ofFacts((fact) => fact.type === 'loss' && !fact.isUnconfirmed && !fact.isLater),
     ...(facts.some(isAtWrongNode) ? ofStories('served').slice(0, 1) : []),
     ...ofFacts((fact) => !isOfCluster(fact)),
     ...ofStories('served', 'acknowledged', 'left-open'),
@@ -100,13 +122,14 @@ function openingOf({ standstill, quoted: [first] = [] }: Partial<Clues> = {}): O
 }
 
 /** Leaves out what merely happened at the same time. */
-function beside(suspects: readonly NodeIncidents[], fact: Fact): Fact[] {
+function beside(fact: Fact, { stories: suspects = [], facts }: Origin): Fact[] {
   // Any node would have shown a write that was wrongly refused.
   if (['follower', 'near', 'outdated'].includes(fact.type) && suspects.some(({ act }) => act === 'refused')) return []
   if (fact.type === 'fault' && !fact.isOwn) return []
   if (fact.type !== 'loss' || !fact.isUnconfirmed) return [fact]
-  // A read that may be stale depends on the other nodes only if its own node had taken over.
-  if (fact.elections.at(-1)?.node === fact.lacked.node) return [fact]
+  // The read of a follower may be stale, whatever happened to the other nodes. Any other node may have passed it on.
+  const isAtFollower = fact.elections.length > 0 || facts.some(({ type }) => type === 'follower' || type === 'outdated')
+  if (fact.elections.at(-1)?.node === fact.lacked.node || !isAtFollower) return [fact]
   return [{ ...fact, outages: fact.outages.filter(({ hadUnsyncedData }) => hadUnsyncedData), elections: [] }]
 }
 

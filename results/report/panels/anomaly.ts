@@ -1,14 +1,16 @@
 /** The picture of a failure, in order of time: the faults, the leaders, and the operations or events that show it. */
 import { corePicture } from 'porcupine-ts/visualize'
+import { hasFailed } from '../../../nemesis/plan/examination.ts'
 import { failureOf } from '../../store/messages.ts'
 import { actorOf, type ShownOperation } from '../../store/operations.ts'
+import type { Fact } from '../../store/origin.ts'
 import { type Anomaly, isDeathOutcome, type Outcome } from '../../store/outcome.ts'
 import { isAboutLiveness } from '../../store/problems.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { duration, moment, momentsOf } from '../wording/figures.ts'
 import { type Html, html } from '../wording/html.ts'
 import { responseLines } from '../wording/responses.ts'
-import { bandsOf } from './bands.ts'
+import { type Band, bandsOf } from './bands.ts'
 import { type Step, withContext } from './context.ts'
 
 /** Holds only for linearizability. Other guarantees may allow a read to miss an acknowledged write. */
@@ -24,10 +26,20 @@ export function failurePicture(run: LoadedRun, endUs: number): Html | undefined 
   const steps = eventSteps(run, outcome, endUs)
   if (steps.length === 0) return undefined
   // A system that is stuck shows it long after the last fault.
-  const lastFaults = outcome.outcome === 'stuck' ? bandsOf(run, endUs).slice(-3) : []
+  const lastFaults = outcome.outcome === 'stuck' ? lastFaultsOf(run, endUs) : []
   const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
   const whole = withContext(run, { steps, focus, at: moment }, endUs)
-  return whole.rows.length > 1 ? corePicture({ label: 'timeline of the failure', at: moment, ...whole }, []) : undefined
+  return whole.rows.some(({ kind }) => kind !== 'event')
+    ? corePicture({ label: 'timeline of the failure', at: moment, ...whole }, [])
+    : undefined
+}
+
+/** Those up to the first one that left the cluster without service. Later faults met a cluster that was stuck already. */
+function lastFaultsOf(run: LoadedRun, endUs: number): Band[] {
+  const bands = bandsOf(run, endUs)
+  const servedUs = run.history.findLast(({ type }) => type === 'ok')?.timeUs ?? endUs
+  const [next] = bands.filter(({ fromUs }) => fromUs > servedUs)
+  return bands.filter(({ fromUs }) => fromUs <= (next?.fromUs ?? endUs)).slice(-3)
 }
 
 function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
@@ -40,13 +52,16 @@ function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const { timeUs: explainedUs, period } = run.outcome?.explained ?? {}
   const moments = explainedUs === undefined ? operations.flatMap(({ fromUs, toUs }) => [fromUs, toUs]) : [explainedUs]
   const focus = [...moments, ...broken.map(({ fromUs }) => fromUs)]
-  const steps = [...operations, ...lossSteps(run.outcome, core, at), ...broken]
-  const whole = {
-    label: 'timeline of the anomaly',
-    at,
-    ...withContext(run, { steps, focus, period, at }, endUs),
-    caption: `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`,
-  }
+  const facts = run.outcome?.problems?.find((each) => each.anomaly !== undefined)?.origin?.facts ?? []
+  const stall = stallSteps(run, anomaly, facts)
+  const steps = [...operations, ...lossSteps(facts, core, at), ...stall, ...broken]
+  const context = withContext(
+    run,
+    { steps, focus: stall.length > 0 ? stall.map(({ toUs }) => toUs) : focus, period, at },
+    endUs,
+  )
+  const ofBars = `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`
+  const whole = { label: 'timeline of the anomaly', at, ...context, caption: `${ofBars} ${context.caption}`.trim() }
   const [heading, ...responses] = responseLines(core)
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
   return html`${corePicture(whole, arrows, proof)}
@@ -56,16 +71,26 @@ ${heading && html`<details><summary>Raw responses</summary><pre class="output">$
 }
 
 /** The operations between which a value was lost, unless the core has them. */
-function lossSteps(outcome: Outcome | undefined, core: readonly ShownOperation[], at: (us: number) => string): Step[] {
-  const facts = outcome?.problems?.find(({ anomaly }) => anomaly !== undefined)?.origin?.facts
-  const loss = facts?.find((fact) => fact.type === 'loss')
-  if (loss === undefined) return []
+function lossSteps(facts: readonly Fact[], core: readonly ShownOperation[], at: (us: number) => string): Step[] {
+  const loss = facts.find((fact) => fact.type === 'loss')
+  if (loss === undefined || loss.isLater) return []
   return [
     { ...loss.had, text: 'showed the value for the last time' },
     { ...loss.lacked, text: 'lacked the value for the first time' },
   ]
     .filter(({ callUs, timeUs }) => !core.some((each) => each.callUs === callUs && each.returnUs === timeUs))
     .map(({ node, timeUs, text }) => eventStep(timeUs, { name: node, text }, at))
+}
+
+/** The beginning of a stall. Its operations are only the last ones that failed, and the faults of that time explain nothing. */
+function stallSteps({ outcome }: LoadedRun, anomaly: Anomaly, facts: readonly Fact[]): Step[] {
+  const wait = outcome?.examinations?.flatMap(({ absences }) => absences).find(hasFailed)
+  if (anomaly.class !== 'no progress' || wait === undefined) return []
+  const sinceUs = facts.find((fact) => fact.type === 'stalled-since')?.lastOkUs
+  return [
+    ...(sinceUs === undefined ? [] : [eventStep(sinceUs, { name: '', text: 'last acknowledged write' })]),
+    eventStep(wait.fromUs, { name: '', text: `the wait for the majority ${wait.nodes.join(', ')} began` }),
+  ]
 }
 
 /** Microseconds are needed only to tell the times of different operations apart. Each row says how long its own took. */

@@ -1,4 +1,5 @@
 /** The faults of a run as the coloured bands of its charts. */
+import { isOfExamination } from '../../../nemesis/plan/examination.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { hasLink, spansAt, type Timeline, timelineOf } from '../../timeline/timeline.ts'
@@ -12,6 +13,8 @@ export interface Band {
   /** The nodes or links that the fault affected: `n3 (the leader)`. */
   readonly target: string
   readonly effect?: string
+  /** A liveness check has taken these nodes away. */
+  readonly isOfCheck?: true
   /** Number of its colour, from 0 to 3. Faults of one kind share a colour. */
   readonly tint: number
 }
@@ -25,7 +28,14 @@ export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
       const { id, fault, target } = planned
       if (beganUs === undefined) return []
       const toUs = healedUs(each, evidence, timeline) ?? endUs
-      const band = { id, fault, fromUs: beganUs, toUs, target: resolved?.text ?? target.pick }
+      const band = {
+        id,
+        fault,
+        fromUs: beganUs,
+        toUs,
+        target: resolved?.text ?? target.pick,
+        ...(isOfExamination(each) && { isOfCheck: true as const }),
+      }
       return [effect === undefined ? band : { ...band, effect }]
     })
     .sort((a, b) => a.fromUs - b.fromUs)

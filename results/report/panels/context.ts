@@ -2,9 +2,10 @@
 import type { Row } from 'porcupine-ts/visualize'
 import type { LoadedRun } from '../../store/run.ts'
 import { hasTerms, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
-import { endedAt, type Period } from '../../timeline/timeline.ts'
-import { moment } from '../wording/figures.ts'
+import { endedAt, overlap, type Period } from '../../timeline/timeline.ts'
+import { moment, plural } from '../wording/figures.ts'
 import { type Band, bandsOf } from './bands.ts'
+import { lanesOf } from './lanes.ts'
 
 /** An operation or event of the failure. */
 export interface Step {
@@ -32,12 +33,12 @@ const nearUs = 1_000_000
 /** An election is related to a fault that ended at most this long before it. */
 const electionUs = 2_000_000
 
-/** All rows in the order of their beginnings, and the time of the first one. */
+/** All rows in the order of their beginnings, then the lanes of the nodes. `caption` counts the faults that have no row. */
 export function withContext(
   { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
   { steps, focus, period, at }: Picture,
   endUs: number,
-): { readonly rows: Row[]; readonly from: number } {
+): { readonly rows: Row[]; readonly from: number; readonly caption: string } {
   const lastUs = Math.max(...steps.map(({ toUs }) => toUs), ...focus)
   const away = ({ fromUs, toUs }: Period) => Math.min(...focus.map((us) => Math.max(0, fromUs - us, us - toUs)))
   const isInPeriod = ({ fromUs, toUs }: Period) => period && fromUs <= period.toUs && toUs >= period.fromUs
@@ -71,7 +72,14 @@ export function withContext(
     ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, context)),
     ...steps,
   ]
-  return { rows: all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row), from }
+  const shown = { fromUs: from, toUs: Math.max(...steps.map(({ toUs }) => toUs)) }
+  const omitted = effective.filter((band) => overlap(band, shown) && !faults.includes(band)).length
+  const rows = all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row)
+  const caption =
+    omitted === 0
+      ? ''
+      : `This period has ${plural(omitted, 'more fault')} without a row. The lanes of the nodes are complete.`
+  return { rows: [...rows, ...lanesOf({ events, evidence }, shown)], from, caption }
 }
 
 interface RowContext extends Pick<Picture, 'steps' | 'at'> {
@@ -82,8 +90,10 @@ interface RowContext extends Pick<Picture, 'steps' | 'at'> {
   readonly hasTerms: boolean
 }
 
-function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, { endUs, at }: RowContext): Step {
-  const facts = [`fault ${id}`, toUs > fromUs && until(toUs, endUs), effect === undefined && 'no effect observed']
+function faultStep({ id, fault, target, effect, isOfCheck, fromUs, toUs }: Band, { endUs, at }: RowContext): Step {
+  const isIdle = effect === undefined && toUs < endUs
+  const name = `fault ${id}${isOfCheck ? ' of a liveness check' : ''}`
+  const facts = [name, toUs > fromUs && until(toUs, endUs), isIdle && 'no effect observed']
   const bars = [{ start: fromUs, end: toUs, text: fault, title: `${fault}: ${target}` }]
   const detail = facts.filter(Boolean).join(', ')
   return { fromUs, toUs, row: { kind: 'fault', when: at(fromUs), name: fault, text: target, detail, bars } }

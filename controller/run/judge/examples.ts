@@ -1,0 +1,71 @@
+/**
+ * Chooses the example of each anomaly. The checker takes the first illegal key, whose damage may show long after its cause.
+ * The fewer faults precede an example, the fewer can be blamed wrongly. So the example is the earliest occurrence, unless
+ * several faults could have caused it and a later one leaves fewer.
+ */
+import { causeOfProblem } from '../../../results/findings/origins.ts'
+import { originOf } from '../../../results/origin/origin.ts'
+import type { Observed } from '../../../results/origin/records/records.ts'
+import { suspectedFaults } from '../../../results/store/origin.ts'
+import type { Anomaly } from '../../../results/store/outcome.ts'
+import { namedSentence, type Problem, withFaults } from '../../../results/store/problems.ts'
+import type { Occurrence, Verdict } from './key-value.ts'
+
+/** The cause of so many of the earliest occurrences is looked for, and of as many that span the fewest faults. */
+const mostCompared = 4
+
+export function withClearestExamples({ occurrencesOf, ...verdict }: Verdict, observed: Observed): Verdict {
+  if (occurrencesOf === undefined || observed.events.length === 0) return verdict
+  const problems = (verdict.problems ?? []).map((each) => withClearestExample(each, occurrencesOf(each), observed))
+  const anomaly = problems[0]?.anomaly
+  return { ...verdict, ...(anomaly && { anomaly }), problems }
+}
+
+interface Reading {
+  /** The name of its finding. */
+  readonly cause: string
+  readonly suspects: number
+  readonly timeUs: number
+}
+
+/** Stored findings and known issues depend on the name of the cause, so the new example must have the same one. */
+function withClearestExample(problem: Problem, others: readonly Occurrence[], observed: Observed): Problem {
+  const { anomaly: given } = problem
+  if (given === undefined || others.length === 0) return problem
+  const read = (anomaly: Anomaly): Reading => readingOf({ ...problem, anomaly }, observed)
+  const own = read(given)
+  const { mentioned: _mentioned, ...ofKind } = given
+  const [best] = worthComparing(others, observed)
+    .filter(({ timeUs }) => own.suspects > 1 || timeUs < own.timeUs)
+    .map((each) => ({ ...each, ...read({ ...ofKind, core: each.operations }) }))
+    .filter((each) => each.cause === own.cause && clearestFirst(each, own) < 0)
+    .sort(clearestFirst)
+  const anomaly = best?.diagnose()
+  const isAlike = anomaly?.class === given.class && anomaly !== undefined && (anomaly.confirmed || !given.confirmed)
+  return isAlike && read(anomaly).cause === own.cause ? { ...problem, anomaly, cause: namedSentence(anomaly) } : problem
+}
+
+function clearestFirst(a: Reading, b: Reading): number {
+  return a.suspects - b.suspects || a.timeUs - b.timeUs
+}
+
+function readingOf(problem: Problem, observed: Observed): Reading {
+  const origin = originOf(problem, observed)
+  const loss = origin.facts.find((fact) => fact.type === 'loss')
+  const { core = [], mentioned } = problem.anomaly ?? {}
+  const shown = core.filter((_each, at) => mentioned?.includes(at) ?? true)
+  return {
+    cause: causeOfProblem({ ...withFaults(problem, observed.faults), origin }).name,
+    suspects: Math.max(1, loss ? suspectedFaults(loss) : 0),
+    timeUs: Math.max(...shown.map(({ callUs, returnUs = callUs }) => returnUs)),
+  }
+}
+
+function worthComparing(all: readonly Occurrence[], { faults }: Observed): Occurrence[] {
+  const spanned = ({ operations, timeUs }: Occurrence): number => {
+    const fromUs = Math.min(...operations.map(({ callUs }) => callUs))
+    return faults.filter(({ beganUs = Infinity }) => fromUs <= beganUs && beganUs <= timeUs).length
+  }
+  const shortest = all.map((each) => ({ each, faults: spanned(each) })).sort((a, b) => a.faults - b.faults)
+  return [...new Set([...all.slice(0, mostCompared), ...shortest.slice(0, mostCompared).map(({ each }) => each)])]
+}
