@@ -31,10 +31,10 @@ import { annotate, isOnGitHub, showProgress } from '../terminal/display.ts'
 import { DiskLimit } from './disk-limit.ts'
 import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
-import { HintExamples } from './hint-examples.ts'
 import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
+import { ValidExamples } from './valid-examples.ts'
 import { Budget } from './work/budget.ts'
 import { CampaignFindings } from './work/campaign-findings.ts'
 import { type QueueOptions, WorkQueue } from './work/queue.ts'
@@ -42,7 +42,7 @@ import { type QueueOptions, WorkQueue } from './work/queue.ts'
 export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOptions {
   /** Does the runs. Default: this machine. */
   readonly doRuns?: DoRuns
-  /** Otherwise valid runs only leave their line in the list of runs, except one for each hint. */
+  /** Otherwise valid runs only leave their line in the list of runs, except those of `ValidExamples`. */
   readonly keepsValid?: boolean
   /** Limits the size of all runs and nightly campaigns. Default: no limit. */
   readonly maxBytes?: number
@@ -69,7 +69,7 @@ export class Campaign {
   /** Results that could not be repeated or stored. */
   readonly #problems = new Set<string>()
   readonly #responses: ResponseTests
-  readonly #hintExamples: HintExamples
+  readonly #validExamples: ValidExamples
   readonly #site: SiteWriter
   readonly #disk: DiskLimit | undefined
   #crash: unknown
@@ -85,7 +85,7 @@ export class Campaign {
     this.#disk = maxBytes === undefined ? undefined : new DiskLimit({ root, dir, maxBytes, needed, runsAtOnce })
     this.results = new CampaignResults({ ...options, maxListed: this.#disk?.maxListed, known: () => findings.all })
     this.results.canary = options.canary
-    this.#hintExamples = new HintExamples(this.results.hints, options.root)
+    this.#validExamples = new ValidExamples(this.results, options.root)
     this.#responses = new ResponseTests(options.signal)
     this.#site = new SiteWriter({ dir, root, maxReportBytes: this.#disk?.siteBytes })
     this.#queue = new WorkQueue(
@@ -129,7 +129,7 @@ export class Campaign {
       mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#queue.pending(budget))
       mayGoOn &&= mode === 'real' || (this.results.notSimulated === undefined && this.#crash === undefined)
     }
-    await this.#hintExamples.store(this.#options.signal).catch((error: unknown) => this.fail(error))
+    await this.#storeValidExamples().catch((error: unknown) => this.fail(error))
     const unused = this.results.left > 0 && !this.#options.signal.aborted ? budget.unusedText() : undefined
     if (unused !== undefined) console.log(unused)
   }
@@ -209,7 +209,7 @@ export class Campaign {
             this.#write() // A campaign that is killed now still shows the reproducer.
           }
           // With a time limit, the examples cannot wait until the end.
-          if (run.hints && Number.isFinite(budget.leftMs)) await this.#hintExamples.store(this.#options.signal)
+          if (run.outcome === 'valid' && Number.isFinite(budget.leftMs)) await this.#storeValidExamples()
         },
       })
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
@@ -222,6 +222,11 @@ export class Campaign {
     }
   }
 
+  #storeValidExamples(): Promise<void> {
+    const { keepGoing = true, signal } = this.#options
+    return this.#validExamples.store(signal, { wantsPassedRun: keepGoing || this.#failed === 0 })
+  }
+
   /** Removes old results if the limit calls for that. No run may be in progress. */
   async makeRoom(): Promise<void> {
     await this.#disk?.whileIdle().catch((error: unknown) => this.fail(error))
@@ -232,7 +237,7 @@ export class Campaign {
   }
 
   #neededRuns(): string[] {
-    const examples = this.results.hints.rows().flatMap(({ dir }) => dir ?? [])
+    const examples = [...this.results.hints.rows(), ...this.results.passedRuns].flatMap(({ dir }) => dir ?? [])
     return [...this.#queue.failedRuns.dirs(), ...examples].map((dir) => basename(dir))
   }
 
@@ -261,12 +266,12 @@ export class Campaign {
     const { run } = finished
     this.results.add(run)
     if (finished.functions) this.results.functions.add(finished.functions)
-    this.#hintExamples.add(finished)
+    this.#validExamples.add(finished)
     if (run.mode === 'real') this.#list([run], appendFileSync)
     const isFirst = this.#queue.failedRuns.add(finished)
     if (isFirst || run.mode === 'real' || performance.now() - this.#writtenMs > writeEveryMs) this.#write()
     const { root, keepsValid = true } = this.#options
-    const isKept = keepsValid || this.results.hints.needs(run.id)
+    const isKept = keepsValid || this.#validExamples.needs(run.id)
     if (!isKept && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
       removeRun(root, readRow(root, basename(run.dir)))
     if (run.mode === 'sim' && !isFirst) return undefined

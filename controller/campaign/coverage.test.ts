@@ -150,9 +150,7 @@ test('nothing is held after a run whose messages could not be read', { tags: ['s
   expect(imagined(raftStore, 8).runs.slice(1).flatMap(holdsOf)).not.toEqual([])
   const { runs, table } = imagined(raftStore, 8, { idle: 'hold', understood: 0 })
   expect(runs.slice(1).flatMap(holdsOf)).toEqual([])
-  expect(table).toContainEqual(
-    expect.stringMatching(/^never: hold, after-snapshot.* \| No message between the nodes could be read/),
-  )
+  expect(table).toContainEqual(expect.stringMatching(/^never: hold \| No message between the nodes could be read/))
 })
 
 test('a combination with default faults that there was no time for does not fail a campaign, but a named one does', () => {
@@ -198,7 +196,7 @@ test('clusters that run side by side share their minutes', () => {
   const coverage = new CampaignCoverage()
   for (const [at, endMs] of [30_000, 30_000, 60_000].entries()) coverage.add({ ...run, id: `run ${at}` }, endMs)
   const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}
-  expect([faults > 0, pace]).toEqual([true, { seconds: 60, faultsPerMinute: faults }])
+  expect([faults > 0, pace]).toEqual([true, { runs: 3, operations: 300, seconds: 60, faultsPerMinute: faults }])
 })
 
 test('a simulation of one run plays all named faults', { tags: ['slow'] }, async () => {

@@ -70,6 +70,7 @@ export class CampaignCoverage {
       ...(real.runs > 0 && { real: paceOf(real, Math.round(this.#realSeconds * 1000) / 1000) }),
       ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
       rows,
+      ...(tally.checkedRules && { checkedRules: tally.checkedRules }),
       ...diskCoverage(tally),
     }
     return { situations: situationRows(totals, rows), coverage }

@@ -54,24 +54,43 @@ test('an interrupted campaign does not read as a pass', () => {
   expect(linesOf({ exitCode: 2 }, 80, true)[1]).toBe('The campaign was interrupted.')
 })
 
-test('a pass says what it tested', () => {
-  expect(linesOf({ findings: [finding(1, { status: 'known', issue: '7' })] }, 80)).toEqual([
+const earlier = many(3, (at) => ({ name: `a${at}`, exitCode: at % 2, runs: 40, operations: 1000, faults: 7 }))
+
+test('a pass says what it tested, what it survived, what it does not cover, and how it compares', () => {
+  const facts = {
+    system: 'kv.yaml',
+    mode: 'real',
+    earlier,
+    findings: [finding(1, { status: 'gone', hits: 0 })],
+  } as const
+  expect(linesOf(facts, 80)).toEqual([
     '40 runs: 40 valid; summaries in results/campaigns/b',
-    'tested      1,200 operations, 0 workloads, 7 confirmed faults of 1 kind, 0 scenarios',
-    'checklist   ✓ logs truncated 2',
-    '            ✕ disk steps hit 0, which needs the fault disk-step',
-    'not reached 1: pause',
-    'left out    30: other-0, other-1, other-2, other-3, other-4, other-5, other-6, …',
-    'hints       hint-0 in 1 run: Odd.',
-    '            hint-1 in 1 run: Odd.',
-    '            hint-2 in 1 run: Odd.',
-    '            and 6 more on the page',
-    '',
-    'seen again  store/illegal/cause-1, known issue 7  3 of 40 runs',
-    '',
+    'tested      kv.yaml: 40 real runs with 1,200 operations',
+    'survived    7 faults: process kills 7',
+    'not covered No process pauses took effect.',
+    '              Run `npx faultline campaign --system kv.yaml --faults pause --for 10m`',
+    'earlier     2 of the 3 campaigns before passed, including the last one. This on…',
+    '9 hints     hint-0 in 1 run: Odd.',
+    'gone      store/illegal/cause-1  0 of 40 runs',
     'page        results/campaigns/b/index.html',
   ])
 })
+
+test.each([60, 80, Number.POSITIVE_INFINITY])(
+  'a pass with much to say leaves one of twelve rows to its start, at %i columns',
+  (columns) => {
+    const situations = [{ name: 'leader-change', hits: 0, runs: 40, advice: 'Add `leads` to the definition.' }] as const
+    const findings = many(9, (at) => finding(at, { status: 'known', issue: '7' }))
+    const coverage = { operations: 9, checkedRules: [], rows: [], sim: { faults: 0, seconds: 1, faultsPerMinute: 0 } }
+    const lines = linesOf(
+      { system: 'kv.yaml', earlier, findings, situations, coverage, setupWarnings: ['Odd.'] },
+      columns,
+    )
+    expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / columns) || 1), 0)).toBeLessThanOrEqual(11)
+    expect(lines).toContain('not covered No planned fault took effect.')
+    expect(lines.join()).not.toContain('survived')
+  },
+)
 
 const remedy = `the audit of messages was limited, because no entry had a term. ${'Add this line. '.repeat(10)}Done`
 const blindSpots = [{ note: `${remedy}. It did not check ${many(14, () => 'a-long-rule').join(', ')}`, runs: 2 }]
@@ -96,20 +115,7 @@ test.each([[[]], [[finding(1)]]])(
     const rare = many(5, (at) => ({ name: `hint-${at}`, text: 'Odd.' }))
     for (const hints of [[shared], [shared, ...rare]]) tally.add({ id: '1', hints } as unknown as CampaignRun)
     expect(linesOf({ findings, hints: tally.rows() }, 80)).toContain(
-      `hints       shared-file in 2 runs: ${shared.text}`,
+      `6 hints     shared-file in 2 runs: ${shared.text}`,
     )
   },
 )
-
-test('the totals do not deny faults that were cut short, or that belong to examinations', () => {
-  const coverage = { operations: 9, examinations: 2, rows: [{ kind: 'fault', name: 'kill', times: 0 }] } as const
-  expect(linesOf({ coverage }, Infinity)[1]).toMatch(
-    / no confirmed fault, 0 scenarios, 2 examinations with their own faults$/,
-  )
-})
-
-test('a campaign without faults does not list each fault and scenario as left out', () => {
-  const kinds = ['workload', 'fault', 'scenario'] as const
-  const rows = kinds.map((kind) => ({ kind, name: `a-${kind}`, times: 0, isLeftOut: true }) as const)
-  expect(linesOf({ coverage: { operations: 9, rows } }, Infinity)).toContain('left out    1: a-workload')
-})

@@ -23,13 +23,13 @@ import { clueLines } from '../../results/report/headline/clues.ts'
 import { count, plural, shortened } from '../../results/report/wording/figures.ts'
 import { visible } from '../../results/report/wording/html.ts'
 import { siteFiles } from '../../results/site/files.ts'
-import { briefRows, missingText } from '../../results/situations/table.ts'
+import { missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
-import { neverRanTexts } from '../../results/summaries/functions.ts'
 import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
 import { unstoredText } from '../../results/summaries/notable-runs.ts'
-import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
+import type { CampaignSummary } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
+import { gapsAtMost, overviewOf } from '../../results/summaries/overview.ts'
 import { wrapped } from '../terminal/display.ts'
 
 export interface Ending {
@@ -51,9 +51,9 @@ interface Line {
 }
 
 const maxLines = 25
-const maxHints = 3
+/** With the line that begins a campaign, a pass has twelve. */
+const maxLinesOfPass = 11
 const maxBlindSpots = 3
-const maxFunctions = 4
 const maxClosed = 3
 const maxOthers = 3
 /** The width to which lists are shortened in a wide terminal. */
@@ -68,12 +68,44 @@ const blindSpotLength = 320
  * or a file has infinitely many columns, and gets every line whole.
  */
 export function endingText(ending: Ending, columns = process.stdout.columns || Number.POSITIVE_INFINITY): string {
-  const { summary, root } = ending
+  const { findings = [] } = ending.summary
+  const layout = new Layout(columns, findings)
+  const lines = findings.some(isOpen) ? linesWithFindings(ending, layout) : linesWithoutFindings(ending, layout)
+  return lines.map(({ text, colour = String }) => colour(visible(text))).join('\n')
+}
+
+/** The first gap matters more than a finding that needs no attention, and that matters more than the other gaps. */
+function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
+  const { summary, dir, isInterrupted } = ending
+  const { findings = [] } = summary
+  const linesWith = (gaps: number, listed: number): Line[] => [
+    ...resultLines(ending, layout),
+    ...overviewLines(summary, layout, { gaps, hasOpen: false, isOver: !isInterrupted }),
+    ...hintLines(summary, layout, false),
+    ...findings.slice(0, listed).map((row) => layout.heading(row)),
+    ...omittedLines(findings.slice(listed)),
+    { text: labelled('page', join(dir, siteFiles.index)) },
+  ]
+  const fits = (lines: readonly Line[]): boolean =>
+    layout.heightOf(lines) <= (summary.passed ? maxLinesOfPass : maxLines)
+  const first = Number(fits(linesWith(1, 0)))
+  const listed = mostThatFit(Math.min(findings.length, maxClosed), (each) => fits(linesWith(first, each)))
+  return linesWith(
+    mostThatFit(gapsAtMost, (each) => fits(linesWith(each, listed))),
+    listed,
+  )
+}
+
+function linesWithFindings(ending: Ending, layout: Layout): Line[] {
+  const { summary, root, isInterrupted } = ending
   const { findings = [] } = summary
   const open = findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
   const closed = findings.filter((row) => !isOpen(row))
-  const layout = new Layout(columns, findings)
-  const head = [...resultLines(ending, layout), ...testedLines(summary, layout, open.length > 0)]
+  const head = [
+    ...resultLines(ending, layout),
+    ...overviewLines(summary, layout, { gaps: 1, hasOpen: true, isOver: !isInterrupted }),
+    ...hintLines(summary, layout, true),
+  ]
   const foot = [
     { text: '' },
     { text: labelled('page', join(ending.dir, siteFiles.index)) },
@@ -82,7 +114,7 @@ export function endingText(ending: Ending, columns = process.stdout.columns || N
   const room = maxLines - layout.heightOf([...head, ...foot])
   const shown = [...open, ...closed.slice(0, maxClosed)]
   const bodyWith = (listed: number, detailed: number): Line[] => [
-    ...(findings.length > 0 ? [{ text: '' }] : []),
+    { text: '' },
     ...(kindsText(findings) === '' ? [] : [{ text: layout.oneLine(kindsText(findings)) }]),
     ...shown
       .slice(0, listed)
@@ -93,8 +125,6 @@ export function endingText(ending: Ending, columns = process.stdout.columns || N
   const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
   const detailed = mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
   return [...head, ...bodyWith(listed, detailed), ...foot]
-    .map(({ text, colour = String }) => colour(visible(text)))
-    .join('\n')
 }
 
 function mostThatFit(total: number, fits: (count: number) => boolean): number {
@@ -153,7 +183,6 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
     setupWarnings && `${plural(setupWarnings.length, 'warning')} about the setup, listed in ${summaryFiles.markdown}`,
-    summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `canary: ${canary.text}`,
     notSimulated && `The system cannot be simulated: ${notSimulated}`,
     onlySimulated && `No real runs: ${onlySimulated}`,
@@ -182,30 +211,47 @@ function vacuousLines({ findings = [], runs, tooFewResults }: CampaignSummary, l
   ]
 }
 
-/**
- * A pass is worth only as much as it has tested. Beside open findings, the totals are enough, and the rules of the audit
- * that were off: they might have named the cause.
- */
-function testedLines(summary: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
-  const { hints = [], blindSpots, functions } = summary
-  const rows = briefRows(summary).map(([label, text], at) => ({
-    text: layout.oneLine(labelled(label, text), at === 0 ? maxColumns : 0),
-  }))
-  if (functions?.neverRanCount) {
-    const share = `${count(functions.neverRanCount)} of ${plural(functions.total, 'function')}`
-    rows.push({
-      text: layout.oneLine(labelled('never ran', `${share}: ${neverRanTexts(functions, maxFunctions).join(', ')}`)),
-    })
-  }
-  const unaudited = firstOf('not audited', blindSpotLines(blindSpots), layout.isTerminal ? 1 : maxBlindSpots)
-  const shown = hasOpen ? hints.filter(isAboutSetup) : hints
-  const notes = [
-    ...unaudited.map((text) => layout.oneLine(text, blindSpotLength)),
-    ...firstOf('hints', shown.map(hintText), maxHints).map((text, at) =>
-      layout.oneLine(text, at === 0 && shown.some(isAboutSetup) ? blindSpotLength : 0),
-    ),
+/** The overview with so many gaps. Beside open findings, the rules of the audit that were off come first: they might have named the cause. */
+function overviewLines(summary: CampaignSummary, layout: Layout, { gaps: most, hasOpen, isOver }: Shown): Line[] {
+  const { amounts, comparison, faultsText, gaps, hasSurvived, subject } = overviewOf(summary, { isOver })
+  if (summary.coverage === undefined) return []
+  const row = (label: string, text: string, minLength = 0): Line[] =>
+    text === '' ? [] : [{ text: layout.oneLine(labelled(label, text), minLength) }]
+  const unaudited = hasOpen ? blindSpotLines(summary.blindSpots).slice(0, layout.isTerminal ? 1 : maxBlindSpots) : []
+  const uncovered =
+    unaudited.length > 0
+      ? unaudited.flatMap((text, at) => row(at === 0 ? 'not audited' : '', text, blindSpotLength))
+      : gaps
+          .slice(0, most)
+          .flatMap(({ text, fix }, at) => [
+            ...row(at === 0 ? 'not covered' : '', text),
+            ...row('', `  ${fix}`, blindSpotLength),
+          ])
+  return [
+    ...row('tested', `${subject && `${subject}: `}${amounts.join(', and ')}`, maxColumns),
+    ...row(hasSurvived ? 'survived' : 'injected', faultsText),
+    ...uncovered.map((line) => ({ ...line, colour: pc.yellow })),
+    ...row('earlier', comparison),
   ]
-  return [...(hasOpen ? rows.slice(0, 1) : rows), ...notes.map((text) => ({ text, colour: pc.yellow }))]
+}
+
+interface Shown {
+  readonly gaps: number
+  readonly hasOpen: boolean
+  readonly isOver: boolean
+}
+
+/** The first hint, and the number of the others. Beside open findings, only a doubt about the setup is worth its room. */
+function hintLines({ hints = [] }: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
+  const [first] = hasOpen ? hints.filter(isAboutSetup) : hints
+  if (first === undefined) return []
+  const label = hints.length > 1 ? `${hints.length} hints` : 'hint'
+  return [
+    {
+      text: layout.oneLine(labelled(label, hintText(first)), isAboutSetup(first) ? blindSpotLength : 0),
+      colour: pc.yellow,
+    },
+  ]
 }
 
 function firstOf(label: string, texts: readonly string[], most: number): string[] {

@@ -20,14 +20,17 @@ import { type Revision, versionText } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
 import { writeCampaignSummaries } from '../../results/summaries/campaign-files.ts'
+import { earlierCampaigns } from '../../results/summaries/earlier.ts'
 import { FunctionTally, lcovFile } from '../../results/summaries/functions.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
 import {
+  type BriefCampaign,
   type CampaignFacts,
   type CampaignOrigin,
   type CampaignSummary,
   type Canary,
   campaignSummary,
+  type PassedRun,
   readCampaign,
 } from '../../results/summaries/of-campaign.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
@@ -73,10 +76,12 @@ export class CampaignResults implements Results {
   /** What an earlier process has done of this campaign. */
   readonly #before: CampaignSummary | undefined
   readonly #passes: readonly PassedCampaign[]
+  readonly #earlierCampaigns: readonly BriefCampaign[]
   #revision: Revision | undefined
   readonly name: string
   readonly earlier: readonly Finding[]
   readonly hints = new HintTally()
+  readonly passedRuns: PassedRun[] = []
   readonly functions = new FunctionTally()
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
@@ -112,7 +117,8 @@ export class CampaignResults implements Results {
     const { startedAt, command, ...versions } = describeEnvironment('real')
     this.#before = readCampaign(options.dir)
     const { startedAt: first = startedAt } = this.#before ?? {}
-    this.#origin = { startedAt: first, version: versionText(versions), command }
+    this.#origin = { startedAt: first, version: versionText(versions), command, system: options.system }
+    this.#earlierCampaigns = this.#before ? (this.#before.earlier ?? []) : earlierCampaigns(options.dir, this.#origin)
     this.#passes = readPasses(options.root)
     this.#revision = this.#before ? this.#before.revision : options.revision?.()
   }
@@ -307,6 +313,8 @@ export class CampaignResults implements Results {
       ...(functions && { functions }),
       ...(blindSpots.length > 0 && { blindSpots }),
       ...(hints.length > 0 && { hints }),
+      ...(this.passedRuns.length > 0 && { passedRuns: this.passedRuns }),
+      ...(this.#earlierCampaigns.length > 0 && { earlier: this.#earlierCampaigns }),
       runs: runs.map((run) => withNamesOfFindings(run, findings)),
       planned: this.finished + missing,
       onlyCounted: this.#onlyCounted,

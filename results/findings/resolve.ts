@@ -7,10 +7,11 @@ import { isRunName, resolveRun } from '../store/load.ts'
 import { type Problem, problemsOf } from '../store/problems.ts'
 import { files, type LoadedRun } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
-import { focusedOn } from './failures.ts'
+import { failuresOf, focusedOn } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { findingCalled } from './findings.ts'
 import { isOwn } from './grouping.ts'
+import { failureNamed, originalSignatureOf, word } from './signatures.ts'
 import { readFindings } from './store.ts'
 
 /** The help for such an argument. */
@@ -52,6 +53,17 @@ export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   // A report expects the problem of its headline first.
   const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)
   return { ...run, outcome: { ...focused, problems: problemsOf(focused).toSorted((a, b) => rankOf(a) - rankOf(b)) } }
+}
+
+/** The run once for each failure that is not its headline. A link with the anchor opens the report with that failure. */
+export function otherFailuresOf(run: LoadedRun): { readonly anchor: string; readonly run: LoadedRun }[] {
+  const failures = run.outcome ? failuresOf(run.plan.system.name, run.outcome) : []
+  return failures.slice(1).map(({ signature }) => ({ anchor: anchorOf(signature), run: headedBy({ signature }, run) }))
+}
+
+export function anchorOf(signature: string): string {
+  const { cause, outcome } = failureNamed({ signature: originalSignatureOf(signature) })
+  return `failure-${word(cause || outcome)}`
 }
 
 /** Whether a word names a run or a finding. Commands that also take files ask this first. */

@@ -25,9 +25,20 @@ import { experimentsHeading, reproducerLines } from './wording/experiments.ts'
 import { count, duration, moment, plural, shortened } from './wording/figures.ts'
 import { type Html, html, trusted } from './wording/html.ts'
 import { notesOf } from './wording/notes.ts'
+import { withWholeFlags } from './wording/shell.ts'
+
+/** The run with another of its failures as the headline. */
+interface OtherFailure {
+  readonly anchor: string
+  readonly run: LoadedRun
+}
 
 /** The whole page. The same run and program always give the same bytes. */
-export function reportHtml(run: LoadedRun, program: string = pageProgram()): string {
+export function reportHtml(
+  run: LoadedRun,
+  program: string = pageProgram(),
+  others: readonly OtherFailure[] = [],
+): string {
   const { outcome, events } = run
   const endUs = endOfRun(run)
   const broke = brokeAt(outcome, events, endUs)
@@ -49,6 +60,7 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram()): str
 <main class="tone-${lookOf(outcome?.outcome).tone}">
 ${contents(shown, audit !== undefined)}
 ${verdictPanel(run, endUs)}
+${others.map((other) => otherFailurePanel(other, run, endUs))}
 ${audit}
 ${messagesPanel(shown.diagram)}
 ${programPanel(program, 'moment', 'State of the nodes', 'Choose a message, a log line or an operation to move all panels to its moment.')}
@@ -88,14 +100,14 @@ function contents({ diagram, logs }: PageData, hasAudit: boolean): Html {
 }
 
 function verdictPanel(run: LoadedRun, endUs: number): Html {
-  const { outcome, environment, plan } = run
+  const { outcome, environment } = run
   const { sign, tone } = lookOf(outcome?.outcome)
   const headline = headlineOf(outcome)
   const notes = notesOf(run)
   // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
   const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
   return html`<section class="panel verdict tone-${tone}" id="outcome">
-<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${plan.system.name}${plan.system.bug && ` with the bug ${plan.system.bug}`} · workload ${plan.workload.name} · seed ${plan.seed}</span></p>
+<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${settingsText(run)}</span></p>
 <h1>${headline.title}</h1>
 ${leadOf(headline, '')}
 ${circumstanceList(run)}
@@ -103,10 +115,27 @@ ${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`
 ${failurePicture(run, endUs)}
 ${experimentList(run)}${problemList(run)}
 <h2>Repeat this run</h2>
-<div class="repeat"><pre id="repeat">${commandOf(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
+<div class="repeat"><pre id="repeat">${withWholeFlags(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
 <p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
 ${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${outcome?.setupWarnings?.includes(note) ? html`<b>Warning:</b> ${note}` : asSentence(note)}</li>`)}</ul>`}
 </section>`
+}
+
+/** It takes the place of the verdict if the address has its anchor, so that the link of a finding opens with that finding. */
+function otherFailurePanel({ anchor, run }: OtherFailure, whole: LoadedRun, endUs: number): Html {
+  const { sign, tone } = lookOf(run.outcome?.outcome)
+  const headline = headlineOf(run.outcome)
+  return html`<section class="panel verdict other-failure tone-${tone}" id="${anchor}">
+<p><span class="badge"><span aria-hidden="true">${sign}</span>${run.outcome?.outcome}</span> <span class="class">${settingsText(run)}</span></p>
+<h1>${headline.title}</h1>
+${leadOf(headline, '')}
+${failurePicture(run, endUs)}
+<p class="note">This run has a further failure, at which the panels below open: <a href="">${headlineOf(whole.outcome).title}</a>.</p>
+</section>`
+}
+
+function settingsText({ plan: { seed, system, workload } }: LoadedRun): string {
+  return `${system.name}${system.bug ? ` with the bug ${system.bug}` : ''} · workload ${workload.name} · seed ${seed}`
 }
 
 function circumstanceList({ outcome }: LoadedRun): Html | undefined {
@@ -129,11 +158,6 @@ function problemList({ outcome }: LoadedRun): Html | undefined {
     return html`<li><b>${title}</b> <span class="note">${when}</span>${example && html`<br>${example}`}${printed}</li>`
   })
   return items.length === 0 ? undefined : html`<h2>${problemsHeading}</h2><ol id="problems">${items}</ol>`
-}
-
-/** A browser would break a line between the hyphens of a flag and its name. */
-function commandOf(command: string): Html {
-  return html`${command.split(/(?<= )(--[\w-]+)/).map((part, at) => (at % 2 === 0 ? part : html`<span class="flag">${part}</span>`))}`
 }
 
 function logsHint({ logs }: PageData): Html {

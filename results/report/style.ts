@@ -5,10 +5,11 @@ export const style = `${common}
 :root { --tint0: #c2574a; --tint1: #4f6fb5; --tint2: #5b8a3c; --tint3: #a06a9c }
 @media screen and (prefers-color-scheme: dark) { :root { --tint0: #e2796c; --tint1: #7f9fe6; --tint2: #93c26d; --tint3: #cf97ca } }
 .picture { --stale: color-mix(in srgb, var(--bad) 22%, var(--card)) }
-.repeat .flag { white-space: nowrap }
+.flag { white-space: nowrap }
 .contents { position: sticky; top: 0; z-index: 2; display: flex; align-items: center; gap: 14px; height: 34px; margin: -10px 0 -12px; padding: 0 4px; background: var(--paper); font-size: 13px; white-space: nowrap }
 .contents div { flex: 1; display: flex; gap: 16px; overflow-x: auto; scrollbar-width: none } .contents a { padding: 6px 0; text-decoration: none }
 html:has(.contents) { scroll-padding-top: 38px }
+.other-failure:not(:target), main:has(.other-failure:target) #outcome { display: none } .other-failure { scroll-margin-top: 100vh }
 .quiet { color: var(--soft) }
 .good { color: var(--good) } .bad { color: var(--bad) }
 .output { margin: 8px 0; padding: 8px 14px; border-radius: 9px; background: var(--ground); font: 12px/1.6 var(--mono); overflow-x: auto }

@@ -1,25 +1,28 @@
-/** The page of a campaign: its result, the findings that need attention, the other findings, and what it has tested. */
+/** The page of a campaign. Its first screen has the result and the overview. The findings and the details follow. */
+import { findingTitle } from '../findings/advice.ts'
+import type { CampaignRun } from '../findings/finding.ts'
 import { isOpen, statusWord } from '../findings/rows.ts'
 import { asSentence } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { type Html, html, type Part } from '../report/wording/html.ts'
-import { missingText, tableHeads, tableRows } from '../situations/table.ts'
+import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
-import { revisionText } from '../store/run.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
 import { functionsHeading, lcovFile, neverRanTexts } from '../summaries/functions.ts'
 import { hintText } from '../summaries/hints.ts'
 import {
   type CampaignSummary,
-  noFailoverText,
   notSimulatedText,
   onlySimulatedText,
   setupWarningLines,
+  systemOf,
   timeText,
 } from '../summaries/of-campaign.ts'
-import { briefCard, findingCard } from './finding-cards.ts'
+import { gapsAtMost, type Overview, overviewOf } from '../summaries/overview.ts'
+import { briefCard, findingCard, frequencyText } from './finding-cards.ts'
 import { runsTable } from './finding-page.ts'
-import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
+import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf, withCode } from './frame.ts'
+import { gapList, overviewPanels } from './overview.ts'
 import { runName, runsWithoutResult, type ShownFinding } from './shown.ts'
 
 /** `unfinished`: the campaign was running when a static page was written, and may have been killed since. */
@@ -31,34 +34,70 @@ interface ShownCampaign {
   readonly state: CampaignState
 }
 
+/** The head names so many findings. Their cards follow the overview. */
+const findingsInHead = 4
+
 export function campaignPage(campaign: ShownCampaign, place: Place): Page {
   const { summary, findings, state } = campaign
-  const { name, startedAt, revision, finished, planned } = summary
+  const { links } = place
   const open = findings.filter(({ row }) => isOpen(row))
   const others = findings.filter(({ row }) => !isOpen(row))
-  const { tone, text } = resultOf(summary, state)
+  const overview = overviewOf(summary, { isOver: state === 'ended' })
   const headline = headlineOf(campaign, open)
-  const about = [
-    `campaign ${name}`,
-    startedAt && `${timeText(startedAt)} UTC`,
-    revision && `revision ${revisionText(revision)}`,
-  ]
-  const body = html`<section class="panel verdict tone-${tone}">
-<p><span class="badge">${text}</span> <span class="class">${about.filter(Boolean).join(' · ')}</span></p>
-<h1>${headline}</h1>
-<p class="figures"><b>${finished === planned ? '' : `${count(finished)} of `}${plural(planned, 'run')}</b>${Object.entries(summary.outcomes).map(([outcome, times]) => html`<span><b>${count(times)}</b> ${outcome}</span>`)}</p>
-${notices(campaign).map((notice) => html`<p class="notice">${notice.split('\n').map((line) => html`${line}\n`)}</p>`)}
-</section>
+  const body = html`${head(campaign, { overview, headline, links })}
+${overviewPanels(summary, overview, links)}
 ${open.map((finding) => findingCard(finding, place))}
 ${others.length === 0 ? undefined : html`<h2 class="group">Findings that do not fail this campaign</h2>`}
-${others.map((finding) => briefCard(finding, place.links))}
-${hintsPanel(summary, place.links)}
-${inconclusivePanel(summary, place.links)}
-${coveragePanel(summary, open.length === 0)}
-${functionsPanel(summary, open.length === 0)}
+${others.map((finding) => briefCard(finding, links))}
+<h2 class="group" id="details">Details</h2>
+${inconclusivePanel(summary, links)}
+${overview.gaps.length > gapsAtMost ? folded('Further gaps', gapList(overview.gaps.slice(gapsAtMost)), false) : undefined}
+${hintsPanel(summary, links)}
+${passedPanel(summary, links)}
+${coveragePanel(summary)}
+${scenariosPanel(summary)}
+${functionsPanel(summary)}
 ${originPanel(summary)}
 ${open.length === 0 ? undefined : commandsNote(place.root)}`
-  return { title: `${name}: ${headline}`, body }
+  return { title: `${summary.name}: ${headline}`, body }
+}
+
+/** The result, and what was tested. */
+function head(
+  campaign: ShownCampaign,
+  { overview, headline, links }: { overview: Overview; headline: string; links: Links },
+): Html {
+  const { summary, findings, state } = campaign
+  const { name, startedAt, finished, planned, outcomes: counts, hints = [] } = summary
+  const { tone, text } = resultOf(summary, state)
+  const named = findings
+    .filter(({ row }) => isOpen(row))
+    .slice(0, findingsInHead)
+    .map(
+      ({ row }) =>
+        html`<li>${linked(links.finding(row.signature), findingTitle(row))} <span class="quiet">${statusWord(row.status)}, in ${frequencyText(row)}</span></li>`,
+    )
+  const figures = [
+    ...Object.entries(counts).map(([outcome, times]) => html`<span><b>${count(times)}</b> ${outcome}</span>`),
+    finished < planned ? html`<span><b>${count(planned - finished)}</b> planned, but not run</span>` : undefined,
+    hints.length > 0 ? html`<a href="#details">${plural(hints.length, 'hint')}</a>` : undefined,
+    passedRunLinks(summary, links),
+  ]
+  return html`<section class="panel verdict tone-${tone}">
+<p><span class="badge">${text}</span> <span class="class">campaign ${name}${startedAt && html` · <time>${timeText(startedAt)} UTC</time>`}</span></p>
+<h1>${headline}</h1>
+${named.length === 0 ? undefined : html`<ul class="named">${named}</ul>`}
+<p id="tested"><b>Tested</b> ${overview.subject && `${overview.subject}: `}${overview.amounts.join(', and ')}.</p>
+<p class="figures">${figures}</p>
+${notices(campaign).map((notice) => html`<p class="notice">${notice.split('\n').map((line) => html`${line}\n`)}</p>`)}
+</section>`
+}
+
+function passedRunLinks({ passedRuns = [] }: CampaignSummary, links: Links): Part {
+  return passedRuns.map((run) => {
+    const href = links.report(runName(run))
+    return href && html`<a href="${href}">Open a passed ${run.mode === 'sim' ? 'simulated' : 'real'} run</a>`
+  })
 }
 
 /** Only a campaign that has ended can have passed. */
@@ -70,17 +109,19 @@ function resultOf({ passed, exitCode }: CampaignSummary, state: CampaignState): 
 }
 
 function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly ShownFinding[]): string {
+  const system = systemOf(summary)
+  const inSystem = system === undefined ? '' : ` in ${system}`
   if (open.length > 0) {
     const statuses = [...Map.groupBy(open, ({ row }) => statusWord(row.status))]
     const parts = statuses.map(([status, { length }]) =>
       statuses.length > 1 ? `${count(length)} ${status}` : length > 1 ? `all ${status}` : status,
     )
-    return `${plural(open.length, 'finding needs', 'findings need')} attention: ${parts.join(', ')}`
+    return `${plural(open.length, 'finding')}${inSystem} need${open.length === 1 ? 's' : ''} attention: ${parts.join(', ')}`
   }
   if (summary.finished === 0) return 'No run has finished'
   // The oldest summaries have no findings.
   if (summary.exitCode === 1) return 'Some runs have failed'
-  const text = findings.length === 0 ? 'No findings' : 'No finding needs attention'
+  const text = findings.length === 0 ? `No findings${inSystem}` : `No finding${inSystem} needs attention`
   if (state !== 'ended') return `${text} so far`
   return summary.passed ? text : `${text}, but the campaign proves too little`
 }
@@ -94,7 +135,6 @@ function notices({ summary, state }: ShownCampaign): string[] {
     state === 'interrupted' && 'The campaign was interrupted.',
     mistake,
     ...setupWarningLines(summary),
-    summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `Canary: ${canary.text}.`,
     state === 'ended' && asSentence(missingText(summary) ?? ''),
     exitCode > outcomes.harness.exitCode && !mistake && 'An error ended the campaign. Its output has the details.',
@@ -116,25 +156,36 @@ function inconclusivePanel(summary: CampaignSummary, links: Links): Part {
   return folded(`${plural(runs.length, 'run')} without a result`, runsTable(runs, links), explainsResult)
 }
 
-function coveragePanel(summary: CampaignSummary, isUnfolded: boolean): Part {
-  const withCode = (text: string): Part =>
-    text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${part}</code>` : part))
+/** Each run has the command that repeats it, and a link if its report is stored. */
+function passedPanel({ runs, passedRuns = [], outcomes: { valid = 0 } }: CampaignSummary, links: Links): Part {
+  const stored = (run: CampaignRun): CampaignRun => ({ ...run, ...passedRuns.find(({ id }) => id === run.id) })
+  const passed = runs.filter(({ outcome }) => outcome === 'valid').map(stored)
+  return passed.length === 0 ? undefined : folded(plural(valid, 'passed run'), runsTable(passed, links), false)
+}
+
+function coveragePanel(summary: CampaignSummary): Part {
   const rows = tableRows(summary).map((row) => row.map(withCode))
   const blindSpots = blindSpotLines(summary.blindSpots).map((line) => html`<p class="notice">${withCode(line)}</p>`)
   if (rows.length + blindSpots.length === 0) return undefined
-  return folded(
-    'What was tested',
-    html`${blindSpots}<div class="tested">${tableOf(tableHeads, rows)}</div>`,
-    isUnfolded,
-  )
+  return folded('What was tested', html`${blindSpots}<div class="tested">${tableOf(tableHeads, rows)}</div>`, false)
 }
 
-function functionsPanel({ functions }: CampaignSummary, isUnfolded: boolean): Part {
+function scenariosPanel(summary: CampaignSummary): Part {
+  const rows = scenarioRows(summary).map(([name, ...texts]) => [html`<code>${name}</code>`, ...texts.map(withCode)])
+  return rows.length === 0
+    ? undefined
+    : folded('Scenarios', html`<div class="tested">${tableOf(scenarioHeads, rows)}</div>`, false)
+}
+
+function functionsPanel({ functions }: CampaignSummary): Part {
   if (functions === undefined) return undefined
   const items = neverRanTexts(functions).map((text) => html`<li><code>${text}</code></li>`)
   const note = `The campaign says nothing about code that never ran. Files that no node has loaded are not counted. ${lcovFile} has all functions.`
-  const content = html`<p class="note">${note}</p><ul class="functions">${items}</ul>`
-  return folded(functionsHeading(functions), content, isUnfolded && items.length > 0)
+  return folded(
+    functionsHeading(functions),
+    html`<p class="note">${note}</p><ul class="functions">${items}</ul>`,
+    false,
+  )
 }
 
 function originPanel({

@@ -1,9 +1,12 @@
 /** The list of findings. Each card says what broke, whether it is new, and what to run. */
+import { join } from 'node:path'
 import { findingTitle, nextSteps } from '../findings/advice.ts'
 import type { Confirmation, Sighting } from '../findings/finding.ts'
+import { anchorOf } from '../findings/resolve.ts'
 import { revisionsText } from '../findings/revisions.ts'
 import {
   backText,
+  cluesOf,
   confirmationText,
   detailsOf,
   exampleText,
@@ -12,18 +15,21 @@ import {
   issueText,
   statusWord,
 } from '../findings/rows.ts'
+import { sourceLine } from '../report/headline/clues.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { type Html, html, type Part } from '../report/wording/html.ts'
 import { lookOf } from '../store/outcome.ts'
 import { timeText } from '../summaries/of-campaign.ts'
 import { commandBox, definitions, type Links, linked, type Place } from './frame.ts'
-import { isNew, lastSeen, runName, type ShownFinding } from './shown.ts'
+import { hasDirectory, isNew, lastSeen, runName, type ShownFinding } from './shown.ts'
 
 export const sightingsAtMost = 14
 
 export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
   const { row } = finding
   const [next] = nextSteps(row, root)
+  const [source] =
+    (hasDirectory(root, runName(row)) && cluesOf({ ...row, dir: join(root, runName(row)) })?.sources) || []
   const facts = definitions({
     seen: [seenSince(finding, links), issueText(row)],
     back: backText(row),
@@ -31,7 +37,11 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
     reproducer: reproducerText(row, links),
     next: next && [`${next.purpose}:`, commandBox(next.command)],
   })
-  return card(finding, links, html`<p class="story">${withoutOutput(detailsOf(row))}</p>${facts}`)
+  return card(
+    finding,
+    links,
+    html`<p class="story">${withoutOutput(detailsOf(row))}</p>${source && html`<p class="output clues">${sourceLine(source)}</p>`}${facts}`,
+  )
 }
 
 /** Leaves out a quoted log, with the sentence that introduces it. */
@@ -83,10 +93,16 @@ export function seenSince(finding: ShownFinding, links: Links): Html {
   return html`in ${frequencyText(last)} of ${last.campaign}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
 }
 
+/** The report of the reproducer, which opens with this finding even if the run has a worse one. */
+export function reportOfFinding(row: FindingRow, links: Links): string | undefined {
+  const report = links.report(runName(row))
+  return report && `${report}#${anchorOf(row.signature)}`
+}
+
 export function reproducerText(row: FindingRow, links: Links): Part {
   const { confirmation, dir, isShrunk } = row
   if (dir === undefined) return 'none is stored'
-  const href = links.report(runName(row))
+  const href = reportOfFinding(row, links)
   const size = exampleText(row)
   return [
     href === undefined ? 'no report' : linked(href, 'report'),

@@ -21,7 +21,15 @@ import { type Html, html } from '../report/wording/html.ts'
 import { commandOn } from '../report/wording/shell.ts'
 import { revisionText } from '../store/run.ts'
 import { timeText } from '../summaries/of-campaign.ts'
-import { frequencyText, reproducerText, seenSince, sightingsAtMost, statusBadge, toneOf } from './finding-cards.ts'
+import {
+  frequencyText,
+  reportOfFinding,
+  reproducerText,
+  seenSince,
+  sightingsAtMost,
+  statusBadge,
+  toneOf,
+} from './finding-cards.ts'
 import {
   badge,
   commandBox,
@@ -47,7 +55,7 @@ ${story(row, excerpt, links.report(runName(row)))}
 ${facts(finding, links)}
 ${nextSteps(row, root).map(step)}
 </section>
-${excerpt && reproducerPanel(excerpt, links.report(runName(row)))}
+${excerpt && reproducerPanel(excerpt, reportOfFinding(row, links))}
 ${historyPanel(finding, links)}
 ${runsPanel(finding, links)}
 <section class="panel"><h2>Other steps</h2>${otherSteps(row, root).map(step)}</section>

@@ -2,6 +2,7 @@
 
 import { policyFor } from '../report/program.ts'
 import { type Html, html, type Part, trusted } from '../report/wording/html.ts'
+import { withWholeFlags } from '../report/wording/shell.ts'
 import { lookOf, type OutcomeName } from '../store/outcome.ts'
 import { icon, siteStyle } from './style.ts'
 
@@ -67,6 +68,11 @@ ${body}
 /** Plain text if there is no address. */
 export function linked(href: string | undefined, text: Part): Part {
   return href === undefined ? text : html`<a href="${href}">${text}</a>`
+}
+
+/** Backticks enclose code. */
+export function withCode(text: string): Part {
+  return text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${withWholeFlags(part)}</code>` : part))
 }
 
 /** Leaves out the names that have no value. */

@@ -113,7 +113,7 @@ export class SiteWriter {
       ...[...open, ...findings].map(({ row }) => runName(row)),
       ...open.flatMap(({ row }) => row.confirmation?.run ?? []),
       ...open.flatMap(({ runs }) => few(runs)),
-      ...(summary.hints ?? []).map(runName),
+      ...[...(summary.passedRuns ?? []), ...(summary.hints ?? [])].map(runName),
       ...few(runsWithoutResult(summary)),
     ])
     let leftBytes = this.#maxReportBytes
@@ -180,8 +180,11 @@ export class SiteWriter {
   }
 }
 
-function runsIn({ findings = [], hints = [], runs }: CampaignSummary): Set<string> {
-  return new Set([...findings.flatMap((row) => namesOfRuns({ row, runs: [] })), ...[...hints, ...runs].map(runName)])
+function runsIn({ findings = [], hints = [], passedRuns = [], runs }: CampaignSummary): Set<string> {
+  return new Set([
+    ...findings.flatMap((row) => namesOfRuns({ row, runs: [] })),
+    ...[...hints, ...passedRuns, ...runs].map(runName),
+  ])
 }
 
 function namesOfRuns({ row, runs }: Pick<ShownFinding, 'row' | 'runs'>): string[] {

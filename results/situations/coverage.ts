@@ -36,8 +36,11 @@ export interface CoverageRow extends Pick<CoverageItem, 'kind' | 'name' | 'field
   readonly advice?: string
 }
 
-/** The effective faults of one part of a campaign. */
+/** The planned runs and the effective faults of one part of a campaign. */
 export interface Pace {
+  /** Both are absent in summaries of older releases. */
+  readonly runs?: number
+  readonly operations?: number
   readonly faults: number
   /** Simulated time, or the time in which at least one cluster ran. */
   readonly seconds: number
@@ -52,6 +55,8 @@ export interface Coverage {
   readonly real?: Pace
   readonly sim?: Pace
   readonly rows: readonly CoverageRow[]
+  /** The rules that the audit of messages has checked in any run. Absent if no run was audited. */
+  readonly checkedRules?: readonly string[]
   /** The number of distinct disk steps, and those at which no node died. Absent if no run saw one. */
   readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
 }
@@ -95,7 +100,13 @@ export function countOf({ kind, name, picks }: CoverageItem, tally: Tally): Coun
 
 export function paceOf(tally: Tally, seconds: number): Pace {
   const faults = sumOf(Object.values(tally.faults)).effects
-  return { faults, seconds, faultsPerMinute: seconds === 0 ? 0 : Math.round((faults / seconds) * 600) / 10 }
+  return {
+    runs: tally.runs,
+    operations: tally.operations,
+    faults,
+    seconds,
+    faultsPerMinute: seconds === 0 ? 0 : Math.round((faults / seconds) * 600) / 10,
+  }
 }
 
 export function diskCoverage({ diskSteps }: Tally): Pick<Coverage, 'diskSteps'> {

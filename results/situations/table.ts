@@ -1,9 +1,10 @@
-/** The table of what a campaign has tested. `summary.md` and the pages show it whole, and the terminal in brief. */
+/** The tables of what a campaign has tested, in `summary.md` and on its page. */
 import { count, plural } from '../report/wording/figures.ts'
 import { outcomes } from '../store/outcome.ts'
 import { isOfRaft, situationTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { SituationRow } from './rows.ts'
+import { scenarioText } from './scenario-texts.ts'
 
 /** The summaries of older versions have no coverage, and the oldest ones no situations either. */
 export interface Tested {
@@ -23,7 +24,7 @@ const beyondDefaults =
 
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
 export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
-  const { rows = [] } = coverage ?? {}
+  const rows = (coverage?.rows ?? []).filter(({ kind }) => kind !== 'scenario')
   const titled = titledRows(situations)
   const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
@@ -31,8 +32,7 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
     ...(coverage ? [['operations', `${count(coverage.operations)} checked`] as const] : []),
     ...reached('workloads', ofKind('workload')),
     ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
-    ...reached('scenarios', ofKind('scenario')),
-    ...(coverage?.examinations ? [['examinations', count(coverage.examinations)] as const] : []),
+    ...(coverage?.examinations ? [['liveness checks', count(coverage.examinations)] as const] : []),
     ...reached(
       'situations',
       titled.filter(({ isOnChecklist }) => !isOnChecklist),
@@ -53,48 +53,18 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
   ]
 }
 
-/** The table in at most eight rows, without reasons. The first row sums it up. */
-export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
-  if (coverage === undefined) return []
-  const { rows, operations, examinations, diskSteps } = coverage
-  const titled = titledRows(situations)
-  const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind && row.times > 0)
-  const faults = ofKind('fault').reduce((sum, { times }) => sum + times, 0)
-  const hasNoFaults = rows.every(({ kind, isLeftOut }) => kind === 'workload' || isLeftOut)
-  // A fault counts only with evidence of its effect, which is missing if the run ended before the fault did.
-  const confirmed = `${plural(faults, 'confirmed fault')} of ${plural(ofKind('fault').length, 'kind')}`
-  const totals = [
-    plural(operations, 'operation'),
-    plural(ofKind('workload').length, 'workload'),
-    faults === 0 ? 'no confirmed fault' : confirmed,
-    plural(ofKind('scenario').length, 'scenario'),
-    ...(examinations
-      ? [`${plural(examinations, 'examination')} with ${examinations === 1 ? 'its' : 'their'} own faults`]
-      : []),
-  ]
-  const cases = checklist(
-    titled.filter(({ isOnChecklist }) => isOnChecklist),
-    diskSteps,
-  ).map(([, line]) => line)
-  const byMark = [...Map.groupBy(cases, (line) => line[0]).values()]
-  const others = titled.filter(({ isOnChecklist }) => !isOnChecklist)
-  const fields = rows.flatMap(({ field, name }) => (field === undefined ? [] : [[name, field] as const]))
-  const named = (what: string, items: readonly Item[]): TableRow[] =>
-    items.length === 0 ? [] : [[what, `${items.length}: ${namesOf(items)}`]]
-  return [
-    ['tested', totals.join(', ')],
-    ...reached('situations', others),
-    ...byMark.map((lines, at): TableRow => [at === 0 ? 'checklist' : '', lines.join('  ')]),
-    ...named(
-      'not reached',
-      rows.filter(({ times, isLeftOut }) => times === 0 && !isLeftOut),
-    ),
-    ...named(
-      'left out',
-      rows.filter(({ kind, isLeftOut }) => isLeftOut && (kind === 'workload' || !hasNoFaults)),
-    ),
-    ...(fields.length > 0 ? [['to enable', fieldsText(Object.fromEntries(fields))] as const] : []),
-  ]
+export const scenarioHeads = ['scenario', 'what happens', 'played'] as const
+
+/** The cells below `scenarioHeads`. Those that were played come first, and those that were left out last. */
+export function scenarioRows({ coverage }: Tested): (readonly [name: string, text: string, played: string])[] {
+  const rows = (coverage?.rows ?? []).filter(({ kind }) => kind === 'scenario')
+  return rows
+    .toSorted((a, b) => b.times - a.times || Number(a.isLeftOut ?? false) - Number(b.isLeftOut ?? false))
+    .map(({ name, times, advice = '' }) => [
+      name,
+      scenarioText(name),
+      times > 0 ? plural(times, 'time') : `never. ${advice}`.trim(),
+    ])
 }
 
 /** `fields` has the field of a definition that each fault needs. */
@@ -147,14 +117,15 @@ function reached(what: string, items: readonly Item[], more = ''): TableRow[] {
 
 /** The hard cases of a Raft store, and the disk steps of any store, each in its own row. */
 function checklist(items: readonly Item[], steps: Coverage['diskSteps']): TableRow[] {
-  const lines = items.map(({ name, times }) =>
-    times === undefined ? `? ${name}` : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`,
+  // Those that cannot be observed have their own row.
+  const lines = items.flatMap(({ name, times }) =>
+    times === undefined ? [] : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`,
   )
   if (steps) {
     const { seen, missed } = steps
     const example = missed.length > 0 ? `, but not \`${missed[0]}\`` : ''
     lines.push(`${missed.length > 0 ? '✕' : '✓'} disk steps hit ${seen - missed.length} of ${seen}${example}`)
-  } else if (lines.length > 0) lines.push('✕ disk steps hit 0, which needs the fault disk-step')
+  } else if (items.length > 0) lines.push('✕ disk steps hit 0, which needs the fault disk-step')
   return lines.map((line, at) => [at === 0 ? 'checklist' : '', line])
 }
 

@@ -1,12 +1,13 @@
 /** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
 
+import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
 import { isHold } from '../../nemesis/faults/hold-fault.ts'
 import { isOfExamination } from '../../nemesis/plan/examination.ts'
 import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { nameIn } from '../../nemesis/registry.ts'
-import { type Outcome, outcomes } from '../store/outcome.ts'
+import { type AuditCoverage, type Outcome, outcomes } from '../store/outcome.ts'
 
 /** The faults that each scenario needs, by its name. */
 export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly string[] }>>
@@ -27,6 +28,8 @@ export interface Tally {
   readonly examinationFaults?: readonly string[]
   /** The messages that the audit has read as those of Raft. Absent if no run was audited. */
   readonly understood?: number
+  /** The rules that it has checked. Absent like `understood`, and in summaries of older releases. */
+  readonly checkedRules?: readonly string[]
   readonly diskSteps?: FaultEvidence['diskSteps']
 }
 
@@ -68,7 +71,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     scenarios: sumByName(plays),
     ...examinationCount(run.outcome.examinations?.length),
     ...examinationFaults(effectiveKinds(run.evidence.filter(isOfExamination))),
-    ...(audited && { understood: audited.understood }),
+    ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
     ...allDiskSteps(run.evidence),
   }
 }
@@ -89,8 +92,15 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     ...((sum.understood ?? run.understood) !== undefined && {
       understood: (sum.understood ?? 0) + (run.understood ?? 0),
     }),
+    ...((sum.checkedRules ?? run.checkedRules) && {
+      checkedRules: [...new Set([sum, run].flatMap((each) => each.checkedRules ?? []))].sort(),
+    }),
     ...allDiskSteps([sum, run]),
   }
+}
+
+function checkedRulesOf({ understood, uncheckedRules }: AuditCoverage): string[] {
+  return understood === 0 ? [] : messageRules.filter((rule) => !uncheckedRules.includes(rule)).sort()
 }
 
 export function sumOf(counts: readonly Count[]): Count {

@@ -17,6 +17,7 @@ export function writeCampaignSummaries(
     ...facts,
     findings: findings.map((row) => relativeTo(dir, row)),
     ...(facts.hints && { hints: facts.hints.map((row) => relativeTo(dir, row)) }),
+    ...(facts.passedRuns && { passedRuns: facts.passedRuns.map((run) => relativeTo(dir, run)) }),
     runs: facts.runs.map((run) => relativeTo(dir, run)),
   })
   writeSummaries(dir, {

@@ -20,7 +20,7 @@ import { asSentence } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { visible } from '../report/wording/html.ts'
 import { commandOn } from '../report/wording/shell.ts'
-import { missingText, tableHeads, tableRows } from '../situations/table.ts'
+import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
 import { campaignIndex, files } from '../store/run.ts'
 import { defaultRoot } from '../store/store.ts'
@@ -31,13 +31,13 @@ import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.
 import { notableRunsMarkdown } from './notable-runs.ts'
 import {
   type CampaignSummary,
-  noFailoverText,
   notSimulatedText,
   onlySimulatedText,
   originText,
   setupWarningLines,
   tallyOf,
 } from './of-campaign.ts'
+import { gapsAtMost, overviewOf } from './overview.ts'
 
 /** `root` holds the directories of the runs, as commands take it. With `artifacts`, links lead to this page. */
 export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, artifacts?: string): string {
@@ -58,11 +58,11 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
     ...setupWarningLines(summary).flatMap((line) => ['', blindSpotMarkdown(line)]),
-    ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
     ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
     ...(summary.onlySimulated === undefined ? [] : ['', escapeMarkdown(onlySimulatedText(summary.onlySimulated))]),
+    ...overviewMarkdown(summary),
     ...(findings.length === 0
       ? []
       : [
@@ -85,6 +85,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       ]),
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
+    ...scenariosMarkdown(summary),
     ...(summary.functions ? functionsMarkdown(summary.functions) : []),
     ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', blindSpotMarkdown(line)]),
     ...(summary.hints
@@ -100,6 +101,25 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(rows.length === 0 ? [] : ['', ...table(['workload and faults', 'runs', 'mean time', 'outcomes'], rows)]),
     ...(onlyCounted === 0 ? [] : ['', `Not in this table: ${plural(onlyCounted, 'more valid run')}.`]),
   ].join('\n')}\n`
+}
+
+function overviewMarkdown(summary: CampaignSummary): string[] {
+  const { amounts, comparison, faultsText, gaps, hasSurvived, subject } = overviewOf(summary)
+  if (summary.coverage === undefined) return []
+  const items = gaps.slice(0, gapsAtMost).map(({ text, fix }) => `  - ${blindSpotMarkdown(`${text} ${fix}`)}`)
+  return [
+    '',
+    `- **Tested:** ${escapeMarkdown(`${subject && `${subject}: `}${amounts.join(', and ')}`)}.`,
+    `- **${hasSurvived ? 'Survived' : 'Injected'}:** ${escapeMarkdown(faultsText)}.`,
+    ...(items.length === 0 ? [] : ['- **Not covered:**', ...items]),
+    ...(comparison === '' ? [] : [`- **Earlier:** ${escapeMarkdown(comparison)}`]),
+  ]
+}
+
+function scenariosMarkdown(summary: CampaignSummary): string[] {
+  const rows = scenarioRows(summary).map((row) => row.map(escapeAroundCode))
+  if (rows.length === 0) return []
+  return ['', '<details><summary>Scenarios</summary>', '', ...table(scenarioHeads, rows), '', '</details>']
 }
 
 function functionsMarkdown(functions: FunctionSummary): string[] {

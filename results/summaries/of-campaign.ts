@@ -29,8 +29,28 @@ export interface CampaignOrigin {
   /** The version of faultline, with its commit. */
   readonly version?: string
   readonly command?: string
+  /** As `--system` takes it. Read it with `systemOf`. */
+  readonly system?: string
   /** The revision of the tested store at the start. It is also `dirty` if the store changed during the campaign. */
   readonly revision?: Revision
+}
+
+/** An earlier campaign, as far as a later one compares itself with it. */
+export interface BriefCampaign {
+  readonly name: string
+  readonly startedAt?: string
+  readonly exitCode: number
+  readonly runs: number
+  /** Absent if an older release has not counted them. */
+  readonly operations?: number
+  readonly faults?: number
+}
+
+/** A valid run that is kept as an example. */
+export interface PassedRun {
+  readonly id: string
+  readonly mode: 'real' | 'sim'
+  readonly dir: string
 }
 
 export interface CampaignSummary extends CampaignOrigin {
@@ -73,6 +93,10 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly blindSpots?: readonly BlindSpotRow[]
   /** What the valid runs showed without failing. Absent if there is nothing to say. */
   readonly hints?: readonly HintRow[]
+  /** At most one of each mode. */
+  readonly passedRuns?: readonly PassedRun[]
+  /** The last campaigns with the same system and command, the oldest first. Absent if there were none. */
+  readonly earlier?: readonly BriefCampaign[]
   readonly runs: readonly CampaignRun[]
   /** Number of further `valid` runs that are not listed in `runs`. */
   readonly onlyCounted?: number
@@ -95,6 +119,12 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
     const { findings, runs, startedAt = '', endedAt = '', setupWarnings = [] } = summary
     if (typeof startedAt !== 'string' || typeof endedAt !== 'string') return undefined
     if (!setupWarnings.every((each) => typeof each === 'string')) return undefined
+    if (
+      summary.earlier?.some(
+        ({ name, exitCode, runs }) => typeof name !== 'string' || typeof (exitCode + runs) !== 'number',
+      )
+    )
+      return undefined
     return {
       ...summary,
       runs: runs.map(translatedCampaignRun),
@@ -103,6 +133,13 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
   } catch {
     return undefined
   }
+}
+
+/** Older releases stored the system only as a flag of their command. */
+export function systemOf({ command, system }: CampaignOrigin): string | undefined {
+  if (system !== undefined || typeof command !== 'string' || command.includes(' --resume')) return system
+  const [, inQuotes, plain = 'raft-kv'] = / --system[= ](?:'([^']*)'|(\S+))/.exec(command) ?? []
+  return inQuotes ?? plain
 }
 
 export function setupWarningLines({ setupWarnings = [] }: CampaignSummary): string[] {
@@ -121,9 +158,6 @@ export function originText(origin: CampaignOrigin): string {
   const store = revision ? `, with the store at ${revisionText(revision)}` : ''
   return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC)${store}, by faultline ${version}: ${command}`
 }
-
-export const noFailoverText =
-  'No failover was ever seen: without its leader, the system acknowledged no write. If it should fail over, add `promises: { progress: clean-partitions }`.'
 
 export function notSimulatedText(why: string): string {
   return `The campaign went on with real processes only. The system cannot be simulated: ${why}`

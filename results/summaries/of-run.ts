@@ -5,6 +5,8 @@ import { join, parse } from 'node:path'
 import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
+import type { FindingName } from '../findings/finding.ts'
+import { headedBy, otherFailuresOf } from '../findings/resolve.ts'
 import { exampleWithOutput, headlineOf } from '../report/headline/headline.ts'
 import { type ListedProblem, listedProblems, problemLines } from '../report/headline/problems.ts'
 import { withLinksKept } from '../report/links.ts'
@@ -34,16 +36,22 @@ export const summaryFiles = { json: 'summary.json', junit: 'junit.xml', markdown
 
 /**
  * Writes the report of a run as a page and as text, and its summaries. All are made from the run's files alone. Returns
- * the text. Throws a `StoreError` if a file cannot be written.
+ * the text. With a `finding`, the page and the text open with its failure. Throws a `StoreError` if a file cannot be written.
  */
-export function writeReport(dir: string, run = readRun(dir)): string {
-  const text = reportText(run)
+export function writeReport(dir: string, run = readRun(dir), finding?: FindingName): string {
+  const shown = finding ? headedBy(finding, run) : run
+  const text = reportText(shown)
   const summary = summaryOf(run)
-  writeSummaries(dir, { json: summary, junit: runJunit(summary), markdown: runMarkdown(summary, text) })
+  const markdown = runMarkdown(summary, shown === run ? text : reportText(run))
+  writeSummaries(dir, { json: summary, junit: runJunit(summary), markdown })
   writeAtomically(dir, files.text, text)
   const page = join(dir, files.page)
   const replaced = lstatSync(page, { throwIfNoEntry: false })?.isFile() ? readFileSync(page, 'utf8') : ''
-  writeAtomically(dir, files.page, withLinksKept({ report: reportHtml(run), replaced }))
+  writeAtomically(
+    dir,
+    files.page,
+    withLinksKept({ report: reportHtml(shown, undefined, otherFailuresOf(shown)), replaced }),
+  )
   return text
 }
 

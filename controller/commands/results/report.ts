@@ -1,6 +1,5 @@
 import { Command } from 'commander'
 import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
-import { reportText } from '../../../results/report/text.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { writeReport } from '../../../results/summaries/of-run.ts'
@@ -15,10 +14,8 @@ export function reportCommand(): Command {
     .action((given: string, { root }: { root: string }) => {
       const { dir, finding } = resolveRunOrFinding(root, given)
       const run = readJudged(dir)
-      const stored = writeReport(dir, run)
-      // The files keep the headline of the run, which may be that of another finding.
+      const text = writeReport(dir, run, finding)
       const shown = finding ? headedBy(finding, run) : run
-      const text = shown.outcome === run.outcome ? stored : reportText(shown)
       console.log(shown.outcome === undefined ? text : coloured(text, shown.outcome.outcome))
       process.exitCode = run.outcome ? outcomes[run.outcome.outcome].exitCode : outcomes.unknown.exitCode
     })

@@ -90,7 +90,11 @@ export async function simulatedExample(
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const outcome = withFacts(run.outcome, shrunk, 'sim')
   const stored = oldCode?.withOwnName(smallest) ?? smallest
-  const { dir } = await storeSimulated(stored, { ...run, outcome }, { root: trials.root, oldCode, ...own })
+  const { dir } = await storeSimulated(
+    stored,
+    { ...run, outcome },
+    { root: trials.root, oldCode, finding: sought.finding, ...own },
+  )
   if (smallest !== plan || original !== given) writeOriginal(dir, original)
   const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
   return search.isForProof ? { ...example, isShrunk: false } : example
@@ -114,7 +118,7 @@ export async function realExample(
     return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, shrunk)
   writeOutcome(dir, withFacts(hit.outcome, shrunk, 'real'))
   writeOriginal(dir, originalOf(run) ?? run.plan)
-  writeReport(dir)
+  writeReport(dir, undefined, sought.finding)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
 }

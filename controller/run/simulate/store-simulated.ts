@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { FindingName } from '../../../results/findings/finding.ts'
 import { endOfRun } from '../../../results/report/page.ts'
 import { failureTimes } from '../../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
@@ -23,6 +24,8 @@ import { runSimulated, type SimulatedRun } from './simulate.ts'
 interface StoreOptions extends DirectoryOptions, Pick<Environment, 'repeatsPlanFile'> {
   /** The run had this code instead of today's. */
   readonly oldCode?: OldCode | undefined
+  /** The report opens with the failure of this finding. Default: with the worst one. */
+  readonly finding?: FindingName
 }
 
 export async function storeSimulated(
@@ -61,7 +64,7 @@ export async function storeSimulated(
   if (outcome !== run.outcome) stored.writeOutcome(outcome)
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
-  return { dir: stored.dir, text: writeReport(stored.dir) }
+  return { dir: stored.dir, text: writeReport(stored.dir, undefined, options.finding) }
 }
 
 /** Puts the code of a failed run into the cache. */

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf } from '../../../../nemesis/plan/plan.ts'
 import { coverageRows } from '../../../../results/situations/coverage.ts'
-import { briefRows } from '../../../../results/situations/table.ts'
+import { fieldsText } from '../../../../results/situations/table.ts'
 import { emptyTally } from '../../../../results/situations/tally.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { repertoireOf } from '../repertoire.ts'
@@ -102,11 +102,11 @@ test.each<[Changed, string | undefined]>([
   [{ leads: null, applied: null }, 'move-leader needs `leads`, wipe needs `applied`'],
   [{ promises: null, vary: '{ exclude: { wipe: it keeps no copies } }' }, undefined],
   [{ members: null, moveLeader: null, promises: null, nodes: '1' }, undefined],
-])("with the changed fields %j, the row 'to enable' of a campaign's summary is %s", (changed, expected) => {
+])("with the changed fields %j, a campaign's summary says: %s", (changed, expected) => {
   const system = definitionWith(changed)
   for (const isSimulated of [false, true]) {
     const rows = coverageRows(repertoireOf({ system, isSimulated, seed: 'v4-1' }), emptyTally, allScenarios)
-    const summary = briefRows({ coverage: { operations: 0, rows } })
-    expect(summary.find(([label]) => label === 'to enable')?.[1]).toBe(expected)
+    const fields = Object.fromEntries(rows.flatMap(({ field, name }) => (field ? [[name, field]] : [])))
+    expect(fieldsText(fields) || undefined).toBe(expected)
   }
 })

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readSmallFiles, resolveRun } from '../../results/store/load.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
+import type { PassedRun } from '../../results/summaries/of-campaign.ts'
 import { simulate } from '../run/parallel/finished-run.ts'
 import { runSimulated } from '../run/simulate/simulate.ts'
 import { storeSimulated } from '../run/simulate/store-simulated.ts'
-import { HintExamples } from './hint-examples.ts'
 import { simulatedRuns } from './schedule/planned-runs.ts'
+import { ValidExamples } from './valid-examples.ts'
 
 test('each hint keeps the run with its lowest seed, unless it is an error of a healthy cluster', {
   tags: ['slow'],
@@ -23,7 +24,7 @@ test('each hint keeps the run with its lowest seed, unless it is an error of a h
     { hints: [{ name: 'logged-error', pattern: 'ERROR #', text: 'ERROR 1' }] },
   ]
   const tally = new HintTally()
-  const examples = new HintExamples(tally, root)
+  const examples = new ValidExamples({ hints: tally, passedRuns: [] }, root)
   for (const at of [2, 1, 0]) {
     const finished = await simulate(planned.at(at))
     const run = { ...finished.run, ...shown[at] }
@@ -45,10 +46,31 @@ test('`latest` stays on the run that was stored before the example of a hint', a
   const finished = await simulate(planned.at(0))
   const run = { ...finished.run, hints: [{ name: 'commit-lags', text: 'n1 lags.' }] }
   const tally = new HintTally()
-  const examples = new HintExamples(tally, root)
+  const examples = new ValidExamples({ hints: tally, passedRuns: [] }, root)
   tally.add(run)
   examples.add({ ...finished, run })
   await examples.store(new AbortController().signal)
   expect(tally.rows()[0]?.dir).toBeDefined()
   expect(resolveRun(root, 'latest')).toBe(realpathSync(dir))
 })
+
+test.each([
+  [4, true, ['9']],
+  [3, true, []],
+  [4, false, []],
+])(
+  'of %i valid simulations, if a passed run is wanted (%s), these seeds are stored: %j',
+  async (runs, wantsPassedRun, seeds) => {
+    const root = mkdtempSync(join(tmpdir(), 'faultline-'))
+    onTestFinished(() => rmSync(root, { recursive: true }))
+    const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, runs)
+    const passedRuns: PassedRun[] = []
+    const examples = new ValidExamples({ hints: new HintTally(), passedRuns }, root)
+    for (let at = runs - 1; at >= 0; at--) {
+      const { run, ...finished } = await simulate(planned.at(at))
+      examples.add({ ...finished, run: { ...run, outcome: 'valid' } })
+    }
+    for (const _again of [1, 2]) await examples.store(new AbortController().signal, { wantsPassedRun })
+    expect(passedRuns.map(({ dir }) => readSmallFiles(dir).plan.seed)).toEqual(seeds)
+  },
+)

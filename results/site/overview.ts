@@ -1,0 +1,72 @@
+/** The three panels below the head of a campaign's page: its faults, its gaps, and the earlier campaigns. */
+import { count, plural } from '../report/wording/figures.ts'
+import { type Html, html, type Part } from '../report/wording/html.ts'
+import { type Compared, comparedCampaigns } from '../summaries/earlier.ts'
+import type { Gap } from '../summaries/gaps.ts'
+import { type CampaignSummary, timeText } from '../summaries/of-campaign.ts'
+import { gapsAtMost, type Overview } from '../summaries/overview.ts'
+import { type Links, withCode } from './frame.ts'
+
+export function overviewPanels(summary: CampaignSummary, overview: Overview, links: Links): Part {
+  if (summary.coverage === undefined) return undefined
+  return html`<div class="overview">${faultsPanel(overview)}${gapsPanel(summary, overview)}${earlierPanel(summary, overview, links)}</div>`
+}
+
+function faultsPanel({ faults, hasSurvived }: Overview): Html {
+  const total = faults.reduce((sum, { times }) => sum + times, 0)
+  const most = faults[0]?.times ?? 1
+  const bars = faults.map(
+    ({ name, title, times }) =>
+      html`<li title="--faults ${name}"><span>${title}</span><i style="--share:${percent(times / most)}"></i><b>${count(times)}</b></li>`,
+  )
+  const heading = hasSurvived ? `Survived ${plural(total, 'fault')}` : `${plural(total, 'fault')} took effect`
+  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul></section>`
+}
+
+function gapsPanel({ passed }: CampaignSummary, { gaps }: Overview): Html {
+  const content =
+    gaps.length === 0
+      ? html`<p class="note">No gap is known. A bug can still be too rare for this amount of testing.</p>`
+      : gapList(gaps.slice(0, gapsAtMost))
+  const more = gaps.length > gapsAtMost ? html` <a href="#details">and ${gaps.length - gapsAtMost} more</a>` : undefined
+  return html`<section class="panel" id="gaps"><h2>Not covered${passed ? ' by this pass' : ''}${more}</h2>${content}</section>`
+}
+
+export function gapList(gaps: readonly Gap[]): Html {
+  return html`<ol class="gaps">${gaps.map(({ text, fix }) => html`<li><b>${withCode(text)}</b> <span>${withCode(fix)}</span></li>`)}</ol>`
+}
+
+function earlierPanel(summary: CampaignSummary, { comparison }: Overview, links: Links): Html {
+  const all = comparedCampaigns(summary)
+  const [first] = all
+  if (all.length < 2 || first === undefined)
+    return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2><p class="note">None is recorded for this system and command.</p></section>`
+  const most = Math.max(1, ...all.map(({ operations = 0 }) => operations))
+  const thin = all.some(({ isThin }) => isThin) ? html` <span class="warn">▾ much less than usual</span>` : undefined
+  return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2>
+<div class="columns">${all.map((each) => column(each, most, each === all.at(-1) ? undefined : links.campaign(each.name)))}</div>
+<p class="ends"><span>${timeText(first.startedAt).slice(0, 10)}</span><b>this one</b></p>
+<p class="legend">Height: operations. <span class="good">✓ passed</span> <span class="bad">✕ failed</span>${thin}</p>
+<p>${comparison}</p></section>`
+}
+
+function column(
+  { name, exitCode, runs, operations, faults, isThin }: Compared,
+  most: number,
+  href: string | undefined,
+): Html {
+  const [tone, sign, result] =
+    exitCode === 0 ? ['good', '✓', 'passed'] : exitCode === 1 ? ['bad', '✕', 'failed'] : ['warn', '○', 'not passed']
+  const amounts = [
+    plural(runs, 'run'),
+    operations !== undefined && plural(operations, 'operation'),
+    faults !== undefined && plural(faults, 'fault'),
+    isThin && 'much less than usual',
+  ]
+  const text = `${name}: ${result}, ${amounts.filter(Boolean).join(', ')}`
+  return html`<a class="tone-${tone}"${href && html` href="${href}"`} title="${text}" aria-label="${text}">${isThin ? html`<em>▾</em>` : undefined}<i style="--share:${(operations ?? 0) / most}"></i>${sign}</a>`
+}
+
+function percent(share: number): string {
+  return `${(100 * share).toFixed(1)}%`
+}

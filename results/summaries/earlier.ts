@@ -1,0 +1,100 @@
+/** Compares a campaign with the earlier ones of its system and command. Each summary carries them on, so they outlast their files. */
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { count, plural } from '../report/wording/figures.ts'
+import { faultCountOf } from '../situations/fault-kinds.ts'
+import { isLocked } from '../store/disk.ts'
+import { type BriefCampaign, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
+import { summaryFiles } from './of-run.ts'
+
+/** With the campaign itself, these are two weeks of nights. */
+const mostEarlier = 13
+/** A summary can have many megabytes. */
+const mostRead = 40
+
+/** The campaigns beside the one in `dir`, the oldest first. */
+export function earlierCampaigns(dir: string, own: Pick<CampaignSummary, 'command' | 'system'>): BriefCampaign[] {
+  const found: BriefCampaign[] = []
+  for (const other of newestBeside(dir).slice(0, mostRead)) {
+    const summary = isLocked(other) ? undefined : readCampaign(other)
+    if (!summary?.finished || systemOf(summary) !== own.system || commandIn(summary) !== commandIn(own)) continue
+    found.unshift(...(summary.earlier ?? []), ...briefIfWhole(summary))
+    if (summary.earlier !== undefined || found.length >= mostEarlier) break
+  }
+  return found.slice(-mostEarlier)
+}
+
+function newestBeside(dir: string): string[] {
+  const parent = dirname(dir)
+  return (existsSync(parent) ? readdirSync(parent, { withFileTypes: true }) : [])
+    .filter((entry) => entry.isDirectory() && entry.name !== basename(dir))
+    .map(({ name }) => join(parent, name))
+    .map((other) => ({ other, ms: statSync(join(other, summaryFiles.json), { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .sort((a, b) => b.ms - a.ms || (a.other < b.other ? 1 : -1))
+    .map(({ other }) => other)
+}
+
+function commandIn({ command }: Pick<CampaignSummary, 'command'>): string | undefined {
+  return typeof command === 'string' ? / (nightly|campaign|simulate)\b/.exec(command)?.[1] : undefined
+}
+
+/** A damaged summary of another campaign must not end this one. */
+function briefIfWhole(summary: CampaignSummary): BriefCampaign[] {
+  try {
+    return [briefOf(summary)]
+  } catch {
+    return []
+  }
+}
+
+function briefOf({ name, startedAt, exitCode, finished, coverage }: CampaignSummary): BriefCampaign {
+  const amounts = coverage && { operations: coverage.operations, faults: faultCountOf(coverage) }
+  return { name, ...(startedAt && { startedAt }), exitCode, runs: finished, ...amounts }
+}
+
+export interface Compared extends BriefCampaign {
+  /** It has less than half of the usual operations or faults. */
+  readonly isThin: boolean
+}
+
+/** The earlier campaigns, and then this one. */
+export function comparedCampaigns(summary: CampaignSummary): Compared[] {
+  const all = [...(summary.earlier ?? []), briefOf(summary)]
+  return all.map((each) => ({ ...each, isThin: thinAmount(each, all) !== undefined }))
+}
+
+type Amount = 'operations' | 'faults'
+
+function thinAmount(own: BriefCampaign, all: readonly BriefCampaign[]): Amount | undefined {
+  return (['operations', 'faults'] as const).find((amount) => 2 * (own[amount] ?? Infinity) < usual(amount, own, all))
+}
+
+/** The median of the other campaigns. One alone shows nothing usual. */
+function usual(amount: Amount, own: BriefCampaign, all: readonly BriefCampaign[]): number {
+  const others = all.flatMap((each) => (each === own ? [] : (each[amount] ?? []))).sort((a, b) => a - b)
+  return others.length < 2 ? 0 : (others[(others.length - 1) >> 1] ?? 0)
+}
+
+/** `11 of the 13 campaigns before passed, but the last one failed. This one tested about as much as usual.` Empty for a first one. */
+export function comparisonText(summary: CampaignSummary, { isOver = true } = {}): string {
+  const { earlier = [] } = summary
+  const last = earlier.at(-1)
+  if (last === undefined) return ''
+  const passed = earlier.filter(({ exitCode }) => exitCode === 0).length
+  const ofLast = last.exitCode === 0 ? 'passed' : last.exitCode === 1 ? 'failed' : 'proved too little'
+  const ofLatest = last.exitCode === 0 ? ', including the last one' : `. The last one ${ofLast}`
+  const results =
+    earlier.length === 1
+      ? `The campaign before ${ofLast}.`
+      : `${count(passed)} of the ${plural(earlier.length, 'campaign')} before passed${passed === earlier.length ? '' : ofLatest}.`
+  const own = briefOf(summary)
+  const all = [...earlier, own]
+  const thin = thinAmount(own, all)
+  const amount = thin ?? 'operations'
+  const usually = usual(amount, own, all)
+  if (!isOver || own[amount] === undefined || usually === 0) return results
+  const figures = `${count(own[amount])} ${amount}, usually ${count(usually)}`
+  return thin
+    ? `This campaign tested much less than usual: ${figures}. ${results}`
+    : `${results} This one had ${figures}.`
+}

@@ -1,0 +1,202 @@
+/** What the result of a campaign does not cover, the most important first. Each gap says how to close it. */
+import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
+import { nameIn } from '../../nemesis/registry.ts'
+import { count, plural } from '../report/wording/figures.ts'
+import { quoted } from '../report/wording/shell.ts'
+import { isOfRaft, type SituationName } from '../situations/count.ts'
+import type { CoverageRow } from '../situations/coverage.ts'
+import { faultCountOf, faultTitle } from '../situations/fault-kinds.ts'
+import { neverRanTexts } from './functions.ts'
+import { type CampaignSummary, systemOf } from './of-campaign.ts'
+
+export interface Gap {
+  /** One sentence. */
+  readonly text: string
+  /** One line. Backticks enclose a command, or a line of the definition. */
+  readonly fix: string
+}
+
+export const noFailover: Gap = {
+  text: 'No failover was ever seen: without its leader, the system acknowledged no write.',
+  fix: 'If it should fail over, add `promises: { progress: clean-partitions }`.',
+}
+
+type Finder = (summary: CampaignSummary) => Gap | undefined
+
+/** These find most bugs, and every replicated store meets them. */
+const basicFaults = ['partition', 'kill', 'pause', 'power']
+
+const finders: readonly Finder[] = [
+  noFaults,
+  ({ lacksFailover }) => lacksFailover && noFailover,
+  noRuleChecked,
+  (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
+  (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
+  (summary) => missedSituation(summary, 'leader-change', 'change of leader'),
+  noRealRuns,
+  (summary) => missedSituation(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
+  someRulesUnchecked,
+  (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
+  unplayedScenarios,
+  uncalledFunctions,
+  lackingFields,
+  noAudit,
+  (summary) => unavailableFault(summary, (row) => isBasic(row) && isExcluded(row)),
+]
+
+/** There are none if no run has finished, or if an older release has not counted what was tested. */
+export function gapsOf(summary: CampaignSummary): Gap[] {
+  return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
+}
+
+const list = new Intl.ListFormat('en-GB')
+const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
+
+function noFaults(summary: CampaignSummary): Gap | undefined {
+  if (summary.coverage === undefined || faultCountOf(summary.coverage) > 0) return undefined
+  return { text: 'No planned fault took effect.', fix: fixOr(summary, runLine(summary, '--for 10m')) }
+}
+
+/** Summaries of older releases have only the notes. */
+function noRuleChecked(summary: CampaignSummary): Gap | undefined {
+  const { blindSpots = [], coverage, finished } = summary
+  const isNoted = blindSpots.some(({ note, runs }) => runs >= finished && note.includes('did not check any rule'))
+  const hasNone = coverage?.checkedRules ? coverage.checkedRules.length === 0 : isNoted
+  return hasNone ? auditGap(summary, 'no rule of Raft') : undefined
+}
+
+function someRulesUnchecked(summary: CampaignSummary): Gap | undefined {
+  const { length = 0 } = summary.coverage?.checkedRules ?? {}
+  const isPartial = length > 0 && length < messageRules.length
+  return isPartial ? auditGap(summary, `only ${length} of its ${messageRules.length} rules of Raft`) : undefined
+}
+
+/** The most frequent note has the reason, and then the remedy. */
+function auditGap({ blindSpots = [] }: CampaignSummary, checked: string): Gap {
+  const { note = '' } = blindSpots.find((each) => !/^(for some time|from some moment)/.test(each.note)) ?? {}
+  const [, why, remedy] =
+    /because (.*?)(?:\. (.*))?$/s.exec(note.replace(/\. The audit (did not|checked) .*/s, '')) ?? []
+  return {
+    text: `The audit of messages checked ${checked}${why ? `, because ${why}` : ''}.`,
+    fix: remedy ?? 'Name the fields of your messages, as in `audit: { fields: { term: FIELD } }`',
+  }
+}
+
+function noAudit(summary: CampaignSummary): Gap | undefined {
+  const { coverage, situations = [] } = summary
+  const isAudited = coverage?.checkedRules !== undefined || situations.some(({ name }) => isOfRaft(name))
+  if (isAudited || !isDefinitionFile(systemOf(summary) ?? '')) return undefined
+  return {
+    text: 'Only the clients were checked, not the messages between the nodes.',
+    fix: 'If the store uses Raft, add `protocol: raft`',
+  }
+}
+
+function missedFaults(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
+  const rows = neverEffective(summary).filter(isMeant)
+  if (rows.length === 0 || noFaults(summary)) return undefined
+  const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
+  const where = rows.some(({ isInExaminations }) => isInExaminations) ? ' outside of liveness checks' : ''
+  return { text: `No ${titlesOf(rows)} took effect${where}.`, fix: fixOr(summary, command) }
+}
+
+function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
+  const rows = neverEffective(summary).filter((row) => isUnavailable(row) && isMeant(row))
+  const { advice = '' } = rows[0] ?? {}
+  const same = rows.filter((row) => row.advice === advice)
+  if (same.length === 0) return undefined
+  const names = same.map(({ name }) => name).join(',')
+  const fix = same.some(isExcluded)
+    ? `The definition excludes them. ${runLine(summary, `--faults ${names} --for 10m`)}`
+    : advice
+  return { text: `No ${titlesOf(same)} were tried.`, fix }
+}
+
+function lackingFields(summary: CampaignSummary): Gap | undefined {
+  const rows = neverEffective(summary).filter(({ field }) => field !== undefined)
+  if (rows.length === 0) return undefined
+  const fields = list.format(rows.map(({ field }) => `\`${field}\``))
+  return {
+    text: `No ${titlesOf(rows)} were tried.`,
+    fix: `If the store supports them, add ${fields} to the definition`,
+  }
+}
+
+function missedSituation({ situations = [] }: CampaignSummary, name: SituationName, noun: string): Gap | undefined {
+  const { advice, times } = situations.find((row) => row.name === name) ?? {}
+  // Nothing can close the gap of a system that lacks the ability.
+  if (!advice?.includes('`')) return undefined
+  return {
+    text: times === undefined ? `It is not known whether any ${noun} occurred.` : `No ${noun} occurred.`,
+    fix: advice,
+  }
+}
+
+function noRealRuns(summary: CampaignSummary): Gap | undefined {
+  if (summary.coverage?.real !== undefined || summary.coverage?.sim === undefined) return undefined
+  return {
+    text: 'No run used real processes, sockets and disks.',
+    fix: summary.onlySimulated ?? runLine({ ...summary, mode: 'real' }, '--for 10m'),
+  }
+}
+
+function unplayedScenarios(summary: CampaignSummary): Gap | undefined {
+  const drawn = (summary.coverage?.rows ?? []).filter(({ kind, isLeftOut }) => kind === 'scenario' && !isLeftOut)
+  const missed = drawn.filter(({ times }) => times === 0)
+  if (missed.length === 0) return undefined
+  const { startedAt = '', endedAt = '' } = summary
+  const minutes = Math.max(10, 4 * Math.ceil((Date.parse(endedAt) - Date.parse(startedAt)) / 60_000) || 0)
+  const longer = minutes < 120 ? `${minutes}m` : `${Math.ceil(minutes / 60)}h`
+  return {
+    text: `${count(missed.length)} of ${plural(drawn.length, 'fault scenario')} never played to the end.`,
+    fix: fixOr(summary, runLine(summary, `--for ${longer}`)),
+  }
+}
+
+function uncalledFunctions({ functions }: CampaignSummary): Gap | undefined {
+  if (!functions?.neverRanCount) return undefined
+  const share = `${count(functions.neverRanCount)} of ${plural(functions.total, 'function')}`
+  return {
+    text: `${share} of the store never ran, such as ${neverRanTexts(functions, 1)[0]}.`,
+    fix: 'If it waits for a threshold, lower that, as in `vary: { options: { NAME: [10, 100] } }`',
+  }
+}
+
+function neverEffective({ coverage }: CampaignSummary): CoverageRow[] {
+  const faults = (coverage?.rows ?? []).filter(({ kind }) => kind === 'fault')
+  const effective = faults.flatMap(({ name, times }) => (times > 0 ? nameIn(name) : []))
+  return faults.filter(({ name }) => !effective.includes(nameIn(name)))
+}
+
+function isBasic({ name }: CoverageRow): boolean {
+  return basicFaults.includes(nameIn(name))
+}
+
+/** A flag can bring back every other fault that was left out. */
+function isUnavailable(row: CoverageRow): boolean {
+  return isExcluded(row) || /^(Not supported|A cluster that already runs|The nodes sent)/.test(row.advice ?? '')
+}
+
+/** The store does not claim to survive it. */
+function isExcluded({ advice = '' }: CoverageRow): boolean {
+  return /^(Excluded|Not in `vary)/.test(advice)
+}
+
+function titlesOf(rows: readonly CoverageRow[]): string {
+  return alternatives.format(new Set(rows.map(({ name }) => faultTitle(name))))
+}
+
+/** More time does not help while failures end the runs. */
+function fixOr({ exitCode }: CampaignSummary, fix: string): string {
+  return exitCode === 1 ? `Fix the findings first, because a failure ends its run. Then r${fix.slice(1)}` : fix
+}
+
+/** A campaign of the same system with the same options. Only `simulate` and `campaign` take `--faults`. */
+function runLine(summary: CampaignSummary, flags: string): string {
+  const { command = '', mode } = summary
+  const system = systemOf(summary)
+  const options = command.match(/--(set|bug)[= ]('[^']*'|\S)+/g) ?? []
+  const name = mode === 'sim' ? 'simulate' : mode === 'real' || flags.includes('--faults') ? 'campaign' : 'nightly'
+  return `Run \`${['npx faultline', name, ...(system ? [`--system ${quoted(system)}`] : []), ...options, flags].join(' ')}\``
+}

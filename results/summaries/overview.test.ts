@@ -1,0 +1,143 @@
+import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import type { CoverageRow } from '../situations/coverage.ts'
+import { freshRoot } from '../store/list/runs.fixture.ts'
+import { campaignMarkdown } from './campaign-markdown.ts'
+import { comparedCampaigns, earlierCampaigns } from './earlier.ts'
+import { type CampaignFacts, campaignSummary } from './of-campaign.ts'
+import { overviewOf } from './overview.ts'
+
+const fault = (name: string, times: number, more: Partial<CoverageRow> = {}): CoverageRow => ({
+  kind: 'fault',
+  name,
+  times,
+  ...more,
+})
+const pace = { runs: 20, operations: 600, faults: 5, seconds: 60, faultsPerMinute: 5 }
+const basic = [fault('partition', 9), fault('kill', 30), fault('pause', 2), fault('power', 1)]
+const command = "npx faultline nightly --system 'my kv.yaml' --set size=3 --for 8h"
+
+function summaryOf(facts: Partial<CampaignFacts> = {}, coverage: Partial<CampaignFacts['coverage']> = {}) {
+  const situations = [{ name: 'log-truncated', times: 1, hits: 1, runs: 40 }] as const
+  const whole = { operations: 1200, real: pace, sim: pace, rows: basic, ...coverage }
+  return campaignSummary({
+    name: 'b',
+    exitCode: 0,
+    planned: 40,
+    onlyCounted: 40,
+    runs: [],
+    command,
+    situations,
+    coverage: whole,
+    ...facts,
+  })
+}
+
+test('the overview names the system, both modes, and the faults in the words of the field', () => {
+  const times = { startedAt: '2026-01-01T00:00:00Z', endedAt: '2026-01-01T08:00:00Z' }
+  const rows = [...basic, fault('disk:full', 2), fault('disk:slow', 3), fault('compact', 4)]
+  expect(overviewOf(summaryOf({ ...times, revision: { commit: 'abc', dirty: false } }, { rows }))).toMatchObject({
+    subject: 'my kv.yaml at abc, for 8.0 h',
+    amounts: ['20 simulated runs with 600 operations', '20 real runs with 600 operations'],
+    faultsText:
+      '51 faults: process kills 30, network partitions 9, disk faults 5, compact 4, process pauses 2, power cuts 1',
+    hasSurvived: true,
+    gaps: [],
+  })
+})
+
+const blind = 'the audit of messages did not check any rule, because they are encrypted. Switch TLS off'
+const excluded = { isLeftOut: true, advice: 'Excluded: it never syncs.' } as const
+const unsupported = { isLeftOut: true, advice: 'Not supported: install strace.' } as const
+
+test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, string, string]>([
+  [
+    'no rule',
+    { blindSpots: [{ note: blind, runs: 9 }] },
+    { checkedRules: [] },
+    'checked no rule of Raft, because they are encrypted.',
+    'Switch TLS off',
+  ],
+  [
+    'no rule, in an older summary',
+    { blindSpots: [{ note: blind, runs: 40 }] },
+    {},
+    'checked no rule',
+    'Switch TLS off',
+  ],
+  ['no failover', { lacksFailover: true } as Partial<CampaignFacts>, {}, 'No failover', '`promises: {'],
+  [
+    'no pause',
+    {},
+    { rows: basic.with(2, fault('pause', 0)) },
+    'No process pauses',
+    "`npx faultline campaign --system 'my kv.yaml' --set size=3 --faults pause --for 10m`",
+  ],
+  [
+    'no strace',
+    {},
+    { rows: basic.with(3, fault('power', 0, unsupported)) },
+    'No power cuts were tried',
+    'install strace',
+  ],
+  [
+    'no members',
+    {},
+    { rows: [...basic, fault('membership', 0, { isLeftOut: true, field: 'members' })] },
+    'No membership changes',
+    '`members`',
+  ],
+  ['no protocol', { situations: [] }, {}, 'Only the clients', '`protocol: raft`'],
+])('a pass with %s says so first, and how to close the gap', (_name, facts, coverage, text, fix) => {
+  const rows = [...(coverage?.rows ?? basic)].map((row) =>
+    row.name === 'partition' ? fault('partition', 0, excluded) : row,
+  )
+  const { gaps } = overviewOf(summaryOf(facts, { ...coverage, rows }))
+  expect(gaps[0]).toEqual({ text: expect.stringContaining(text), fix: expect.stringContaining(fix) })
+  expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
+})
+
+const night = (at: number, operations = 1200, faults = 42) => ({
+  name: `n${at}`,
+  exitCode: 0,
+  runs: 40,
+  operations,
+  faults,
+})
+
+test.each([
+  [[night(1), night(2)], false],
+  [[night(1, 2500), night(2, 2600), night(3, 10)], true],
+  [[night(1, 1200, 90), night(2, 1200, 90)], true],
+  [[night(1, 9000)], false],
+])('after %j, a campaign counts as thin: %s', (earlier, isThin) => {
+  expect(comparedCampaigns(summaryOf({ earlier })).at(-1)?.isThin).toBe(isThin)
+  expect(overviewOf(summaryOf({ earlier })).comparison.includes('much less than usual')).toBe(isThin)
+})
+
+test('earlier campaigns are those of the same system and command, also of older releases and after their deletion', () => {
+  const top = freshRoot()
+  onTestFinished(() => rmSync(top, { recursive: true }))
+  const stored = {
+    old: summaryOf({ name: 'old', earlier: [night(1)] }),
+    older_release: summaryOf({ name: 'older_release', exitCode: 1 }),
+    simulated: summaryOf({ command: command.replace('nightly', 'simulate') }),
+    other: summaryOf({ system: 'etcd' }),
+    damaged: { ...summaryOf(), coverage: 7 },
+  }
+  for (const [at, [name, summary]] of Object.entries(stored).entries()) {
+    mkdirSync(join(top, name))
+    writeFileSync(join(top, name, 'summary.json'), JSON.stringify(summary))
+    utimesSync(join(top, name, 'summary.json'), at + 1, at + 1)
+  }
+  const earlier = earlierCampaigns(join(top, 'new'), { command, system: 'my kv.yaml' })
+  expect(earlier.map(({ name, exitCode }) => `${name} ${exitCode}`)).toEqual(['n1 0', 'old 0', 'older_release 1'])
+})
+
+test('`summary.md` has the four answers in order, and describes each scenario that it names', () => {
+  const rows = [...basic, { kind: 'scenario', name: 'laggard', times: 0 } as const]
+  expect(campaignMarkdown(summaryOf({ earlier: [night(1)] }, { rows }))).toMatch(
+    /Tested:.*Survived:.*Not covered:.*1 of 1 fault scenario.*Earlier:.*\| laggard \| followers miss writes/s,
+  )
+})
