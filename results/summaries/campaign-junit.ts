@@ -15,9 +15,8 @@ import { plural } from '../report/wording/figures.ts'
 import { missingText } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
 import { blindSpotLines } from './blind-spots.ts'
-import { noFailover } from './gaps.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
-import { type CampaignSummary, setupWarningLines } from './of-campaign.ts'
+import { type CampaignSummary, noFailoverText, setupWarningLines } from './of-campaign.ts'
 
 /**
  * One test case for each finding, which is skipped if a known issue explains it, and one for the other runs of each group.
@@ -69,7 +68,7 @@ export function campaignJunit(summary: CampaignSummary): string {
   const hasFailure = [...found, ...others].some(({ outcome }) => ['failure', 'error'].includes(resultOf(outcome)))
   const output = [
     ...setupWarningLines(summary),
-    ...(summary.lacksFailover ? [`${noFailover.text} ${noFailover.fix}`] : []),
+    ...(summary.lacksFailover ? [noFailoverText] : []),
     ...blindSpotLines(summary.blindSpots),
   ]
   return junitXml(name, [

@@ -41,6 +41,9 @@ interface VerifyCommandOptions {
 /** The longest time between two lines of progress, if the output is no terminal. */
 const progressMs = 30_000
 
+/** Storing so many simulated failures takes no noticeable time. */
+const fewFailures = 2
+
 const answers = {
   fixed: { exitCode: 0, colour: pc.green },
   'still failing': { exitCode: 1, colour: pc.red },
@@ -123,6 +126,8 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
   // Storing a try takes another simulation, for which the answer need not wait.
   const afterwards = { trials, forMs: timeLeft(options.for), print: (text: string) => console.log(visible(text)) }
+  if (!isFromFile && mode === 'sim' && verification.others.length > fewFailures)
+    console.log('Storing a run for each other failure. This can exceed the time limit.')
   if (!isFromFile) storeMoved(reproducer, verification, afterwards)
   const remaining = isFromFile ? [] : await storeRemaining(verification, afterwards)
   await searched?.store(campaign)

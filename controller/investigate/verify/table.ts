@@ -34,7 +34,9 @@ export function tableOf(state: State): string[] {
     const known = isOnlyAside(now, signature) ? 'in a nearby plan' : `remains${trend}`
     const status = newer.includes(signature) ? 'new' : known
     const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''
-    return [labelOf(signature), cell(rateIn(old), before.some(has)), cell(orAll(rateIn(later), has), false), remark]
+    // The old code has not run the nearby plans.
+    const ofOld = isOnlyAside(now, signature) && !before.some(has) ? '-' : cell(rateIn(old), before.some(has))
+    return [labelOf(signature), ofOld, cell(orAll(rateIn(later), has), false), remark]
   })
   const rows = [
     ['', 'before', 'now'],

@@ -129,6 +129,7 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
   const rows: readonly Row[] = [
     ['passes', failure && reproducer.isFromFile ? '' : standingText(verification)],
     ...[...useless].map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
+    ['nearby', answer === 'fixed' ? untestedText(verification) : ''],
     ['code', codeText(verification)],
     ['options', setFlags(changes)],
     ['reproducer', reproducerText(reproducer, verification)],
@@ -163,6 +164,15 @@ function shownText({ count: tries, plan }: Verification): string {
     nearby.length > 0 ? `, and above ${excludedRate(nearby.length)} in ${plural(nearby.length, 'nearby plan')}` : ''
   const ofOwn = `above ${excludedRate(own.length)} in ${plural(own.length, 'try', 'tries')} of the reproducer`
   return `Excludes a failure rate ${ofOwn}${ofNearby}. ${faults.length > 0 ? `Faults: ${faults.join(', ')}.` : 'No fault took effect.'}`
+}
+
+/** Explains why the line under `fixed` counts fewer nearby plans than have run. */
+function untestedText({ count: tries }: Verification): string {
+  const nearby = tries.filter(isNearby)
+  const untested = nearby.filter(({ result }) => result !== 'passed').length
+  return untested === 0
+    ? ''
+    : `${count(untested)} of ${plural(nearby.length, 'plan')} could not have shown the failure, and do not count`
 }
 
 /** With a higher rate, so many passes in a row have a chance below 5 %. */
@@ -224,7 +234,7 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
       .slice(0, 1)
       .map(
         (other) =>
-          `${other.isAside ? 'A nearby plan had another failure' : 'The old code had this failure too'}: ${otherText(other)}`,
+          `${other.isAside ? 'A nearby plan had another failure' : 'The old code had this failure too'}: ${otherText(other).split('\n')[0]}`,
       ),
   ]
 }
