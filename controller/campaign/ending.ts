@@ -27,7 +27,7 @@ import { missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
 import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
 import { unstoredText } from '../../results/summaries/notable-runs.ts'
-import type { CampaignSummary } from '../../results/summaries/of-campaign.ts'
+import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { gapsAtMost, overviewOf } from '../../results/summaries/overview.ts'
 import { wrapped } from '../terminal/display.ts'
@@ -183,6 +183,7 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
     setupWarnings && `${plural(setupWarnings.length, 'warning')} about the setup, listed in ${summaryFiles.markdown}`,
+    summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `canary: ${canary.text}`,
     notSimulated && `The system cannot be simulated: ${notSimulated}`,
     onlySimulated && `No real runs: ${onlySimulated}`,

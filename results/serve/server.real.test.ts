@@ -147,7 +147,9 @@ test('the first page begins with the open findings of all campaigns, and folds t
     expect(open).toContain(`npx faultline verify raft-kv/illegal/stale-read --root ${root}<`)
     expect(open).toMatch(/1 open finding<.*stale-read">Stale read<.*monday: 3 of 40 runs.*tuesday: not seen/s)
     expect(folded).toMatch(/1 finding gone, or explained by a known issue<.*lost-update.*issue 123.*5 runs</s)
-    expect((await get('/findings/raft-kv/illegal/stale-read')).body).toMatch(/<h1>Stale read<.*href="\/runs\/one\/"/s)
+    expect((await get('/findings/raft-kv/illegal/stale-read')).body).toMatch(
+      /<h1>Stale read<.*href="\/runs\/one\/#failure-stale-read"/s,
+    )
     expect((await get('/findings/raft-kv/illegal/other')).status).toBe(404)
     expect((await get('/?outcome=valid')).body).not.toContain('open finding')
   } finally {

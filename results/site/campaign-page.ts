@@ -12,6 +12,7 @@ import { functionsHeading, lcovFile, neverRanTexts } from '../summaries/function
 import { hintText } from '../summaries/hints.ts'
 import {
   type CampaignSummary,
+  noFailoverText,
   notSimulatedText,
   onlySimulatedText,
   setupWarningLines,
@@ -135,6 +136,7 @@ function notices({ summary, state }: ShownCampaign): string[] {
     state === 'interrupted' && 'The campaign was interrupted.',
     mistake,
     ...setupWarningLines(summary),
+    summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `Canary: ${canary.text}.`,
     state === 'ended' && asSentence(missingText(summary) ?? ''),
     exitCode > outcomes.harness.exitCode && !mistake && 'An error ended the campaign. Its output has the details.',

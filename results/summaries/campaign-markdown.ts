@@ -31,6 +31,7 @@ import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.
 import { notableRunsMarkdown } from './notable-runs.ts'
 import {
   type CampaignSummary,
+  noFailoverText,
   notSimulatedText,
   onlySimulatedText,
   originText,
@@ -58,6 +59,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
     ...setupWarningLines(summary).flatMap((line) => ['', blindSpotMarkdown(line)]),
+    ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
     ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),

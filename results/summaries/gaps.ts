@@ -17,11 +17,6 @@ export interface Gap {
   readonly fix: string
 }
 
-export const noFailover: Gap = {
-  text: 'No failover was ever seen: without its leader, the system acknowledged no write.',
-  fix: 'If it should fail over, add `promises: { progress: clean-partitions }`.',
-}
-
 type Finder = (summary: CampaignSummary) => Gap | undefined
 
 /** These find most bugs, and every replicated store meets them. */
@@ -29,7 +24,6 @@ const basicFaults = ['partition', 'kill', 'pause', 'power']
 
 const finders: readonly Finder[] = [
   noFaults,
-  ({ lacksFailover }) => lacksFailover && noFailover,
   noRuleChecked,
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),

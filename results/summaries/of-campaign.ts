@@ -159,6 +159,9 @@ export function originText(origin: CampaignOrigin): string {
   return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC)${store}, by faultline ${version}: ${command}`
 }
 
+export const noFailoverText =
+  'No failover was ever seen: without its leader, the system acknowledged no write. If it should fail over, add `promises: { progress: clean-partitions }`.'
+
 export function notSimulatedText(why: string): string {
   return `The campaign went on with real processes only. The system cannot be simulated: ${why}`
 }

@@ -66,7 +66,6 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
     'checked no rule',
     'Switch TLS off',
   ],
-  ['no failover', { lacksFailover: true } as Partial<CampaignFacts>, {}, 'No failover', '`promises: {'],
   [
     'no pause',
     {},
