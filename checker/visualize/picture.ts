@@ -96,7 +96,7 @@ function drawBar({ start, end = start, text = '', title = text, state, ink, grou
   const isOpen = end === Number.POSITIVE_INFINITY
   const shape = `${start < axis.first ? ' earlier' : ''}${isOpen ? ' open' : end > axis.last ? ' later' : ''}`
   const colours = `${ink === undefined ? '' : `;color:${ink}`}${ground === undefined ? '' : `;background:${ground}`}`
-  return html`<i class="bar${shape}${state && ` is-${state}`}" style="left:${percent(left)};width:${percent(axis.x(end) - left)}${colours}" title="${title}">${isOpen && text === '' ? '?' : text}</i>`
+  return html`<i class="bar${shape}${state && ` is-${state}`}" style="left:${percent(left)};width:${percent(axis.x(end) - left)}${colours}" title="${title}">${state ? html`<span>${text}</span>` : isOpen && text === '' ? '?' : text}</i>`
 }
 
 /** A tick for each moment that has room for its label. On a phone, only the first and the last one have. */

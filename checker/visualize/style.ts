@@ -59,6 +59,7 @@ h3 { font-size: 15px; font-weight: 600; margin: 20px 0 2px }
 .node-lane { background: var(--ground) } .row.node-lane :is(.what, .when) { padding-block: 2px } .node-lane .says { color: var(--soft); font-size: 12.5px }
 .node-lane .track { min-height: 24px } .node-lane .bar { top: 3px; text-indent: 5px; font-size: 11px; color: var(--ink) }
 .node-lane .is-leader { background: color-mix(in srgb, var(--good) 34%, var(--card)) } .node-lane .is-candidate { background: color-mix(in srgb, var(--info) 30%, var(--card)) }
+.node-lane .bar { container-type: inline-size } @container (width < 68px) { .node-lane .bar span { display: none } }
 .node-lane .is-dead { background: var(--bad); color: var(--card) } .node-lane .is-paused { background: var(--soft); color: var(--card) }
 .node-lane .bar.is-isolated { top: 19px; height: 4px; border-radius: 0; background: repeating-linear-gradient(90deg, var(--fail) 0 5px, transparent 5px 8px) }
 .copy .bar { border-left: 2px solid var(--soft); border-radius: 0; background: var(--ground); color: var(--ink); text-indent: 5px; text-align: left; font-family: var(--mono); font-weight: 400 }

@@ -106,7 +106,7 @@ function networkFaults(node: NodeId, records: Records): Incident[] {
 }
 
 /** Real links are cut and healed one by one, within about this time. */
-const oneByOneUs = 50_000
+export const oneByOneUs = 50_000
 
 function roleChanges(node: NodeId, { dead, reigns }: Records): Incident[] {
   const own = ofNode(reigns, node)

@@ -46,7 +46,7 @@ test.each([lost, 'non-monotonic read'])(
     ]
     expect(explained(kind, register, [3, 5], { events })).toMatchObject({
       kind: 'power-cut',
-      why: `${period} In that time, n1 became leader of term 2 at 5.500 s. Either of 2 faults since the request may have lost it, and not all data had been synced.`,
+      why: `${period} In that time, n1 became leader of term 2 at 5.500 s. Either of 2 faults in that period may have lost it, and not all data had been synced.`,
       circumstances: expect.arrayContaining([
         'n2 died (SIGKILL) at 3.500 s.',
         'All nodes lost power at 5.000 s and lost 1,200 unsynced bytes.',
@@ -67,7 +67,7 @@ const candidate: SystemEvent = {
 }
 
 test.each([
-  [0.9995, [], 'Between that request and its response, n2 became leader of term 2 at 1.000 s.'],
+  [0.9995, [], 'While that operation on n1 was open, n2 became leader of term 2 at 1.000 s.'],
   [
     1.1,
     [],
@@ -77,6 +77,42 @@ test.each([
 ])('an election at %d s is not put after an acknowledgement at 1 s that it may precede', (atS, reports, sentence) => {
   const { why } = explained(lost, lostAtOnce, [1, 3], { events: [...reports, leader(atS, 'n2', 2)] })
   expect(why).toContain(`and first missing on n1 at 6.000 s. ${sentence}`)
+})
+
+test('a write that its leader acknowledged after it had stepped down is blamed first, with the message before it', () => {
+  const slow = { ...op(1, 'write', 2), invocation: op(0.6, 'write', 2).invocation }
+  const operations = lostAtOnce.with(1, slow)
+  const down: SystemEvent = {
+    timeUs: 0.8e6,
+    type: 'trace',
+    node: 'n1',
+    event: { type: 'role', role: 'follower', term: 2 },
+  }
+  const message = (id: number, receivedUs: number) => ({
+    id,
+    from: 'n2',
+    to: 'n1',
+    sentUs: receivedUs - 500,
+    receivedUs,
+    type: 'append',
+    text: '',
+    body: { id },
+  })
+  const messages = [message(1, 0.9e6), message(2, 0.999e6), message(3, 1.001e6)]
+  const origin = originOf(
+    { type: 'anomaly', timesUs: [], anomaly: { class: lost, core: [slow, operations[3]!].map(shownOperation) } },
+    {
+      operations,
+      events: [...started, leader(0.1, 'n1', 1), down],
+      faults: [fault('partition', 0.5, 0.7), fault('pause', 2, 3)],
+      traffic: { isComplete: () => true, flows: () => [], find: (isWanted) => messages.filter(isWanted) },
+    },
+  )
+  const { why, clues } = explain({ type: 'anomaly', origin })
+  expect(why).toMatch(
+    /^n1 acknowledged the write at 1.000 s, although it had stepped down at 0.800 s, while that request was open\./,
+  )
+  expect(clues).toMatchObject({ lastInput: { node: 'n1', act: 'acknowledged' }, quoted: [{ messageId: 2 }] })
 })
 
 test('a stale read is not explained by the faults that lost its value later', () => {

@@ -6,15 +6,26 @@ import type { Matched } from 'porcupine-ts/formats'
 import { upgradeOf } from '../report/panels/versions.ts'
 import { isKind, type KnownKind, lostWrites } from '../store/anomaly-kinds.ts'
 import { shownOperation } from '../store/operations.ts'
-import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
+import { type Fact, isAtWrongNode, type Loss, type Origin, type OriginKind, type Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
 import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
+import { lastInputOf } from './clues/last-input.ts'
 import { sourcesOf } from './clues/sources.ts'
 import { earlierIncidentsOf, nodeIncidentsOf } from './node-incidents.ts'
 import { type Observed, type Records, recordsOf, responsesOf, type Symptom } from './records/records.ts'
 import { fateOf, otherKeyOf } from './records/values.ts'
-import { activeFault, claims, follower, lossBetween, memberChange, near, outdated, ownFault } from './responses.ts'
+import {
+  activeFault,
+  claims,
+  deposedWriter,
+  follower,
+  lossBetween,
+  memberChange,
+  near,
+  outdated,
+  ownFault,
+} from './responses.ts'
 import { changesBefore, recoveryFacts, stalledSince } from './stuck.ts'
 import { suspectsIn, suspectsOf } from './suspects.ts'
 
@@ -27,8 +38,12 @@ export function originOf(symptom: Symptom, observed: Observed): Origin {
   const recent = nodeIncidentsOf(suspects, records)
   const isUnexplained = symptom.type === 'anomaly' && kind === 'unknown' && recent.length === 0 && !hasBroken(records)
   const stories = isUnexplained ? earlierIncidentsOf(suspects, records) : recent
-  const { messages, ...found } = seen
-  const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, suspects, stories, seen }, records) }
+  const shown = {
+    ...seen,
+    ...(seen.messages.length === 0 && !seen.standstill && lastInputOf({ facts, stories }, records)),
+  }
+  const { messages, ...found } = shown
+  const clues = { ...found, quoted: quotesOf(shown), sources: sourcesOf({ facts, suspects, stories, seen }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
   return { kind, facts, ...(stories.length > 0 && { stories }), ...(hasClues && { clues }) }
 }
@@ -80,6 +95,7 @@ function clusterFacts(trace: Trace): Facts {
   return [
     leaders && { type: 'two-leaders', ...leaders },
     ...ofNodes,
+    ofNodes.some(isAtWrongNode) ? undefined : deposedWriter(trace),
     shown && { type: 'returned', shown },
     ...factsAround(ofNodes[0], blamed),
     ...backgroundFacts(isTold ? { ...trace, invariant: undefined } : trace),
@@ -155,10 +171,16 @@ function hasBroken({ invariant, lastUs }: Records): boolean {
   return invariant !== undefined && invariant.timeUs <= lastUs
 }
 
-function withoutFaults({ faults, lastUs, type }: Records): Fact | undefined {
+function withoutFaults({ faults, hasCutSegments, lastUs, type }: Records): Fact | undefined {
   // A simulated node can die at the very instant at which a fault begins, for example in its handler of SIGTERM.
   const hasBegun = faults.some(({ beganUs = Infinity }) => beganUs < lastUs || (type === 'crash' && beganUs === lastUs))
-  return hasBegun ? undefined : { type: 'no-fault', hasLaterFaults: faults.length > 0 }
+  return hasBegun
+    ? undefined
+    : {
+        type: 'no-fault',
+        hasLaterFaults: faults.length > 0,
+        ...(type === 'crash' && hasCutSegments && { hasCutSegments }),
+      }
 }
 
 /**

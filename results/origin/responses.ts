@@ -5,7 +5,7 @@ import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Resp
 import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
 import { claimantsAt, electionsOf, leadersAt, shareTerm } from '../timeline/reigns.ts'
 import { byBeginning, ofNode } from '../timeline/timeline.ts'
-import { deathsIn, incidentsOf } from './incidents.ts'
+import { deathsIn, incidentsOf, oneByOneUs } from './incidents.ts'
 import { nearUs, type Records } from './records/records.ts'
 
 /** A wrong change of members shows only after the next election. */
@@ -47,6 +47,17 @@ export function outdated(response: Response, records: Records): Fact | undefined
   }
 }
 
+/** A leader that steps down must not acknowledge its open writes, unless they are committed. */
+export function deposedWriter(records: Records & { readonly loss?: Loss }): Fact | undefined {
+  const { had: response, isLater } = records.loss ?? {}
+  if (response === undefined || response.isRead || isLater) return undefined
+  const { timeUs } =
+    incidentsOf(response.node, records).find(
+      (each) => each.type === 'deposed' && response.callUs < each.timeUs && each.timeUs <= response.timeUs,
+    ) ?? {}
+  return timeUs === undefined ? undefined : { type: 'deposed', response, timeUs }
+}
+
 /** Whether a node was down or paused at this time. */
 export function stoppedAt({ down, paused }: Records, node: string, timeUs: number): LastReport['stopped'] {
   const found = ofNode([...paused, ...down], node)
@@ -57,7 +68,9 @@ export function stoppedAt({ down, paused }: Records, node: string, timeUs: numbe
 
 /** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
 function healedCut(records: Records, node: string, timeUs: number): Cut | undefined {
-  const healsUs = records.cuts.map(({ toUs }) => toUs).filter((us) => us <= timeUs && timeUs - us <= nearUs)
+  const healsUs = records.cuts
+    .flatMap(({ link, toUs }) => (link.from === node || link.to === node ? toUs : []))
+    .filter((us) => us <= timeUs && timeUs - us <= nearUs)
   const ends = healsUs
     .sort((a, b) => a - b)
     .flatMap((healedUs) => {
@@ -65,7 +78,8 @@ function healedCut(records: Records, node: string, timeUs: number): Cut | undefi
       return cut === undefined ? [] : [{ ...cut, healedUs }]
     })
   // Links heal one by one, and only the first heal of a partition sees all of it.
-  return ends.find(({ sinceUs }) => sinceUs >= (ends.at(-1)?.sinceUs ?? 0))
+  const { sinceUs = 0, healedUs = 0 } = ends.at(-1) ?? {}
+  return ends.find((each) => each.sinceUs >= sinceUs && healedUs - each.healedUs <= oneByOneUs)
 }
 
 /** A write that a follower acknowledges says nothing, as followers of many systems forward writes to the leader. */

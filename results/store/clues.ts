@@ -8,7 +8,8 @@ export interface Clues {
   readonly standstill?: Standstill
   readonly votes?: Votes
   readonly handling?: Handling
-  /** The messages that show these three. */
+  readonly lastInput?: LastInput
+  /** The messages that show these four. */
   readonly quoted: readonly QuotedLine[]
   /** The line that a node kept logging during a stall, or an error that all nodes kept logging before the failure. */
   readonly logged?: QuotedLine & { readonly count: number; readonly isOfAllNodes?: true }
@@ -81,6 +82,13 @@ export type Handling = { readonly node: string } & (
   | { readonly request: string }
   | { readonly from: string; readonly texts: readonly string[] }
 )
+
+/** The moment just before which a node had received the quoted messages. */
+export interface LastInput {
+  readonly node: string
+  readonly timeUs: number
+  readonly act: 'served' | 'acknowledged' | 'died'
+}
 
 /** A place in the user's code. The mistake may be earlier. */
 export type Source = { readonly node: string; readonly timeUs: number; readonly stack: Stack } & (

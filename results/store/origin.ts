@@ -101,6 +101,8 @@ export type Fact =
   /** The node was down or paused when another one acknowledged an element. */
   | { readonly type: 'stopped'; readonly response: Response; readonly state: string; readonly sinceUs: number }
   | { readonly type: 'follower'; readonly response: Response; readonly leader: Election }
+  /** The node stepped down at `timeUs`, between the request of a lost write and its acknowledgement. */
+  | { readonly type: 'deposed'; readonly response: Response; readonly timeUs: number }
   /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
   | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }
   /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
@@ -114,7 +116,7 @@ export type Fact =
     }
   | { readonly type: 'versions'; readonly upgrade: Upgrade; readonly atUs?: number; readonly crashed?: string }
   | { readonly type: 'invariant'; readonly invariant: BrokenInvariant }
-  | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean }
+  | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean; readonly hasCutSegments?: true }
   /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
   | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
   /** The writes had stopped at this time, well before the liveness check that proved the stall. */

@@ -127,7 +127,8 @@ function leaderships(events: readonly SystemEvent[]): Leadership[] {
     if (event.type !== 'trace' || event.event.type !== 'role') continue
     const { role, term } = event.event
     const open = leading.get(event.node)
-    const isSame = role === 'leader' && open !== undefined && (term === 0 || open.term === 0)
+    // A log line and a poll may both report one election.
+    const isSame = role === 'leader' && open !== undefined && (term === 0 || open.term === 0 || term === open.term)
     if (!isSame) close(event.node, event.timeUs)
     if (role === 'leader')
       leading.set(event.node, isSame ? { ...open, term: term || open.term } : { term, fromUs: event.timeUs })

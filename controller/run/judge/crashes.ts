@@ -9,8 +9,8 @@ import { occurrences, type Problem } from '../../../results/store/problems.ts'
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */
 export function crashProblems(deaths: readonly Death[]): Problem[] {
   const crashes = deaths.filter(({ cause }) => cause !== 'runaway')
-  const detail = isOnceEach(crashes) ? nodesOf(crashes) : `${nodesOf(crashes)} (${count(crashes.length)} crashes)`
   return byName(crashes).map(({ first, name, same }) => {
+    const detail = isOnceEach(same) ? nodesOf(same) : `${nodesOf(same)} (${count(same.length)} crashes)`
     const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
     const log = first.logEnd === undefined ? '' : `. The log of ${first.node} ends with:\n${first.logEnd}`
     return {

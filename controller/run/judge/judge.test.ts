@@ -187,7 +187,7 @@ test('crashes of one kind are reported once, and the title counts them', () => {
     crash('n2', 'SIGSEGV'),
   ]
   expect(judge(plan, workloads.register, left({ crashes }))).toMatchObject({
-    title: 'Node crash: n1, n2, n3 (4 crashes)',
+    title: 'Node crash: n1, n3 (3 crashes)',
     cause: 'n1, n3 exited unexpectedly, 3 times in all (exit 2 at 1001)',
     problems: [{ count: 3 }, { type: 'crash', cause: 'n2 exited unexpectedly (SIGSEGV)', count: 1 }],
     notes: [],

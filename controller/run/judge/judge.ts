@@ -200,6 +200,7 @@ function observedOf(
     examinations: result.examinations,
     reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
     isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
+    hasCutSegments: Boolean(plan.world?.splitsSegments || plan.world?.mergesSegments),
     invariant: audited.invariant,
     invariants: audited.invariants,
   }

@@ -148,8 +148,10 @@ function excuseFor(
   return nodes.every((node) => hasDamagedFiles(node, events)) ? 'faultline had damaged files there' : undefined
 }
 
-function serviceProblems({ recovery, unread }: SessionResult): Problem[] {
+function serviceProblems({ evidence, recovery, unread }: SessionResult): Problem[] {
   if (!recovery) return []
+  const isUntouched = evidence.length > 0 && evidence.every(({ beganUs }) => beganUs === undefined)
+  const since = isUntouched ? 'the main phase, in which no fault began' : 'the last fault'
   if (unread.length > 0 && recovery.servedMs !== undefined) {
     const some = unread.slice(0, 3).join(', ')
     return [
@@ -166,7 +168,7 @@ function serviceProblems({ recovery, unread }: SessionResult): Problem[] {
     return [
       stuck(
         'no service',
-        `${boundMs / 1000} s after the last fault, ${behind.join('; ')}${others}`,
+        `${boundMs / 1000} s after ${since}, ${behind.join('; ')}${others}`,
         `no ${stillServed ? 'full ' : ''}service within ${boundMs / 1000} s`,
       ),
     ]
@@ -175,7 +177,7 @@ function serviceProblems({ recovery, unread }: SessionResult): Problem[] {
   return [
     stuck(
       'nodes still behind',
-      `${boundMs / 1000} s after the last fault, some nodes had not caught up (${behind.join('; ')})`,
+      `${boundMs / 1000} s after ${since}, some nodes had not caught up (${behind.join('; ')})`,
       `nodes still behind after ${boundMs / 1000} s`,
     ),
   ]

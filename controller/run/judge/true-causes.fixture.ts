@@ -60,7 +60,7 @@ function isTrue(sentence: string, reader: Reader): boolean {
   // The counts in parentheses have their own tests.
   const plain = sentence.replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
   const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
-  const [, when, events] = /^(In that time|Between that request and its response), (.+)$/.exec(plain) ?? []
+  const [, when, events] = /^(In that time|While that \w+ on n\d+ was open), (.+)$/.exec(plain) ?? []
   const [fromUs, toUs] = when === 'In that time' ? [reader.shownUs, reader.toUs] : [reader.fromUs, reader.shownUs]
   const timesUs = [...(events ?? '').matchAll(/ at (\S+) s/g)].map(([, time]) => usOf(time))
   if (timesUs.some((us, at) => us < (timesUs[at - 1] ?? fromUs) - 500 || us > toUs + 500)) return false
@@ -136,7 +136,8 @@ const forms: readonly (readonly [string, Check])[] = [
     ([node, cut, span, leads], r) =>
       about(r, node, (at) => {
         const heals = r.run.events.filter(({ type, timeUs }) => type === 'link-healed' && isSpan(span, at.us - timeUs))
-        const wasCut = heals.some(({ timeUs }) => isCut(r.run, { ...at, us: timeUs - 1 }, cut))
+        const isOver = (us: number): boolean => us + 51_000 > at.us || !isCut(r.run, { ...at, us: us + 51_000 }, cut)
+        const wasCut = heals.some(({ timeUs }) => isCut(r.run, { ...at, us: timeUs - 1 }, cut) && isOver(timeUs))
         return wasCut && (!leads || isSoleLeader(r.run, at))
       }),
   ],
@@ -148,14 +149,29 @@ const forms: readonly (readonly [string, Check])[] = [
   ['NODE (served|acknowledged|refused|crashed|broke)(?: the \\S+)? at TIME', beginsStory],
   ['(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?', isIncident],
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
-  ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
   [
-    'NODE had (?:taken over|been leader for) SPAN(?: earlier)?',
+    'SUBJECT was not the leader(?:, but took \\S+ m?s, so it may have passed the read on)?',
+    ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined),
+  ],
+  [
+    'NODE had (?:taken over|been leader for(?: only)?) SPAN(?: earlier)?',
     ([node = '', span], { run, subjects }) => subjects.some((at) => tookOver(run, at, node, span)),
   ],
   [
     'RESPONSE SPAN after NODE had taken over as leader',
     ([node, span, other = ''], r) => about(r, node, (at) => tookOver(r.run, at, other, span)),
+  ],
+  [
+    'RESPONSE although it had stepped down at TIME, while that request was open',
+    ([node, time], { run }) =>
+      roles(run).some((each) => each.node === node && each.role !== 'leader' && isAt(time, each.us)) &&
+      matched(run.history).some(
+        ({ invocation, completion }) =>
+          completion?.type === 'ok' &&
+          completion.node === node &&
+          invocation.timeUs < usOf(time) + 500 &&
+          usOf(time) - 500 <= completion.timeUs,
+      ),
   ],
   [
     'RESPONSE SPAN after it had become the leader',
@@ -225,7 +241,7 @@ const forms: readonly (readonly [string, Check])[] = [
       isElection(run, parts) && isAt(parts[3], shownUs) && usOf(parts[2]) - shownUs <= pollUs,
   ],
   [
-    '(?:Any|Either) of (\\d+) faults since the request may have lost it(, and not all data had been synced)?',
+    '(?:Any|Either) of (\\d+) faults in that period may have lost it(, and not all data had been synced)?',
     ([faults, unsynced], { run, fromUs, toUs }) => {
       const deaths = run.events.filter(({ type, timeUs }) => type === 'node-dead' && fromUs <= timeUs && timeUs <= toUs)
       if (unsynced && !deaths.some((each) => each.type === 'node-dead' && each.hadUnsyncedData)) return false

@@ -19,7 +19,7 @@ const quotedAtMost = 4
 
 export function seenIn(facts: readonly Fact[], records: Records): Seen {
   const seen = stalled(records) ?? flooded(records) ?? handled(records) ?? voted(facts, records) ?? { messages: [] }
-  const logged = seen.logged ?? (seen.standstill ? undefined : loggedInStall(records)) ?? loggedEverywhere(records)
+  const logged = loggedEverywhere(records) ?? seen.logged ?? (seen.standstill ? undefined : loggedInStall(records))
   return { ...seen, ...(logged && { logged }) }
 }
 

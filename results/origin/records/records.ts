@@ -43,6 +43,8 @@ export interface Observed extends Inside {
   readonly reads?: readonly string[]
   /** The isolation level that was set, for transactions. */
   readonly isolation?: string | undefined
+  /** The simulated network has split or merged the TCP segments between the nodes. */
+  readonly hasCutSegments?: boolean
   /** The first invariant that broke. */
   readonly invariant?: BrokenInvariant | undefined
   /** All of them, if several broke. */

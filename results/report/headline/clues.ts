@@ -3,7 +3,17 @@
 import { stackText } from '../../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { Range } from '../../../cluster/messages/record/flows.ts'
-import type { Clues, Handling, Loop, Replication, Silence, Source, Standstill, Votes } from '../../store/clues.ts'
+import type {
+  Clues,
+  Handling,
+  LastInput,
+  Loop,
+  Replication,
+  Silence,
+  Source,
+  Standstill,
+  Votes,
+} from '../../store/clues.ts'
 import { count, moment, plural, shortened } from '../wording/figures.ts'
 import { operationName } from './incidents.ts'
 
@@ -38,8 +48,9 @@ export interface ClueLine {
   readonly messageId?: number | undefined
 }
 
-export function clueLines({ quoted = [], logged, sources = [] }: Partial<Clues> = {}): ClueLine[] {
+export function clueLines({ lastInput, quoted = [], logged, sources = [] }: Partial<Clues> = {}): ClueLine[] {
   return [
+    ...(lastInput ? [{ text: lastInputText(lastInput) }] : []),
     ...quoted.map((line) => ({ text: quotedText(line), messageId: line.messageId })),
     ...(logged ? [{ text: loggedText(logged) }] : []),
     ...sources.map((source) => ({ text: sourceLine(source) })),
@@ -48,6 +59,11 @@ export function clueLines({ quoted = [], logged, sources = [] }: Partial<Clues> 
 
 export function sourceLine(source: Source): string {
   return `${sourceEvent(source)} ${stackText(source.stack)}`
+}
+
+function lastInputText({ node, act, timeUs }: LastInput): string {
+  const did = { served: 'served the read', acknowledged: 'acknowledged the write', died: 'died' }[act]
+  return `Just before ${node} ${did} at ${moment(timeUs)}, it received:`
 }
 
 function loggedText({ node, count: times, isOfAllNodes, text }: NonNullable<Clues['logged']>): string {

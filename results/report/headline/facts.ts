@@ -60,9 +60,10 @@ export function sentencesOf(fact: Fact): string[] {
     case 'stopped':
       return [`${subjectOf(fact.response)} had been ${fact.state} for ${duration(fact.response.timeUs - fact.sinceUs)}`]
     case 'follower':
+      return followerSentences(fact)
+    case 'deposed':
       return [
-        `${subjectOf(fact.response)} was not the leader`,
-        `${fact.leader.node} had been leader for ${duration(fact.response.timeUs - fact.leader.timeUs)}`,
+        `${responseText(fact.response)}, although it had stepped down at ${moment(fact.timeUs)}, while that request was open`,
       ]
     case 'near': {
       const { response, event } = fact
@@ -100,7 +101,12 @@ export function sentencesOf(fact: Fact): string[] {
       return [`${which} invariant broke at ${moment(timeUs)}: ${sentence}`]
     }
     case 'no-fault':
-      return [fact.hasLaterFaults ? 'No fault had begun yet' : 'The run had no faults']
+      return [
+        fact.hasLaterFaults ? 'No fault had begun yet' : 'The run had no faults',
+        ...(fact.hasCutSegments
+          ? ['The network split or merged TCP segments, so a read need not be one whole message']
+          : []),
+      ]
     case 'outage': {
       const { lastOkUs, endUs } = fact
       if (lastOkUs === undefined) return ['No operation ever succeeded']
@@ -120,6 +126,22 @@ export function sentencesOf(fact: Fact): string[] {
 }
 
 const list = new Intl.ListFormat('en-GB')
+
+/** A new leader may not know yet what is committed. */
+const newLeaderUs = 1_000_000
+/** A read that took this long has probably waited for another node. */
+const waitedUs = 20_000
+
+function followerSentences({ response, leader }: Extract<Fact, { type: 'follower' }>): string[] {
+  const ledUs = response.timeUs - leader.timeUs
+  const tookUs = response.timeUs - response.callUs
+  const state = `${subjectOf(response)} was not the leader`
+  if (ledUs > newLeaderUs || tookUs < waitedUs) return [state, `${leader.node} had been leader for ${duration(ledUs)}`]
+  return [
+    `${state}, but took ${duration(tookUs)}, so it may have passed the read on`,
+    `${leader.node} had been leader for only ${duration(ledUs)}`,
+  ]
+}
 
 function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
   const { response, isLeader, wasLeader, successor, cutWithHolds: cut = fact.cut } = fact
@@ -175,12 +197,13 @@ function lossSentences(loss: Loss): string[] {
     clauses.length === 0 ? [] : [`${start}${clauses.join(', and ')}`]
   return [
     period,
-    ...sentence('Between that request and its response, ', between(-Infinity, had.timeUs)),
+    ...sentence(
+      `While that ${had.isRead ? 'read' : 'operation'} on ${had.node} was open, `,
+      between(-Infinity, had.timeUs),
+    ),
     ...sentence('In that time, ', [...between(had.timeUs, lacked.timeUs + 1), ...own]),
     ...(isAmbiguous(loss)
-      ? [
-          `${suspects === 2 ? 'Either' : 'Any'} of ${count(suspects)} faults since the request may have lost it${ofData}`,
-        ]
+      ? [`${suspects === 2 ? 'Either' : 'Any'} of ${count(suspects)} faults in that period may have lost it${ofData}`]
       : []),
     ...between(lacked.timeUs + 1, Infinity),
   ]
@@ -188,7 +211,8 @@ function lossSentences(loss: Loss): string[] {
 
 /** Whether a cause that named one of the faults would be a guess. */
 export function isAmbiguous(loss: Loss): boolean {
-  return suspectedFaults(loss) > 1
+  const canBeNamed = loss.outages.length > 0 || loss.faults.some(({ effect }) => effect !== undefined)
+  return canBeNamed && suspectedFaults(loss) > 1
 }
 
 const listedAtMost = 10

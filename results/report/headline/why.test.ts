@@ -83,6 +83,25 @@ test.each<[string, Partial<Situation>, string]>([
     { events: [...role('n1', 1, 1), ...cut('n1', 9), ...role('n1', 1, 10.1, 'follower')] },
     'n1 had been isolated for 1 s and had last been seen as leader.',
   ],
+  [
+    'the partition of a replaced leader heals long after that of two other nodes',
+    {
+      events: [
+        ...role('n1', 1, 5),
+        ...cut('n1', 7),
+        ...cut('n2', 7).slice(2),
+        ...role('n2', 2, 9.5),
+        ...cut('n2', 9.2, 'link-healed').slice(2),
+        ...cut('n1', 9.99, 'link-healed'),
+      ].sort((a, b) => a.timeUs - b.timeUs),
+    },
+    'n1 was isolated until 10 ms earlier and still acted as leader. n2 had taken over 500 ms earlier.',
+  ],
+  [
+    'a follower takes long to answer a read, under a new leader',
+    { events: role('n2', 1, 9.7), operations: [{ ...read, callUs: 9.75e6 }] },
+    'n1 was not the leader, but took 250 ms, so it may have passed the read on. n2 had been leader for only 300 ms.',
+  ],
   ['a follower answers a read', { events: role('n2', 1, 7) }, 'n1 was not the leader. n2 had been leader for 3 s.'],
   [
     'a node dies after a write, and a follower answers a read',

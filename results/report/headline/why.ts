@@ -41,7 +41,9 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   const told = stories.length === 0 ? facts : facts.flatMap((fact) => beside(fact, origin))
   const untold = stories.map((story) => ({
     ...story,
-    incidents: story.incidents.filter((incident) => !told.some((fact) => tells(fact, story.node, incident))),
+    incidents: story.incidents
+      .filter((incident) => !told.some((fact) => tells(fact, story.node, incident)))
+      .map((incident) => (isOvertaken(incident, story, told) ? { ...incident, isMinor: true as const } : incident)),
   }))
   const [aside, main] = [
     untold.filter((each) => isBystander(each, told)),
@@ -78,6 +80,20 @@ function isBystander({ act, node }: NodeIncidents, facts: readonly Fact[]): bool
   return isAmbiguous(loss) || (deaths !== undefined && !deaths.nodes.includes(node) && election?.node !== node)
 }
 
+/** The state of a node explains its wrong response. Its earlier faults matter only if they ended this shortly before. */
+const recentUs = 1_000_000
+
+function isOvertaken(
+  { timeUs, endedUs = timeUs, type }: Incident,
+  story: NodeIncidents,
+  facts: readonly Fact[],
+): boolean {
+  const isExplained = facts.some(
+    (fact) => isAtWrongNode(fact) && 'response' in fact && fact.response.node === story.node,
+  )
+  return isExplained && type !== 'cut' && endedUs < story.timeUs - recentUs
+}
+
 /** A sentence counts at its first place. */
 function rankedSentences(
   facts: readonly Fact[],
@@ -100,7 +116,9 @@ function rankedSentences(
     ...(handling ? [handlingSentence(handling)] : []),
     ...ofFacts(({ type }) => type === 'two-leaders' && broken === undefined),
     ...ofFacts(isAtWrongNode),
+    ...ofFacts(({ type }) => type === 'deposed'),
     ...ofFacts(({ type }) => type === 'invariant'),
+    ...ofFacts((fact) => isLostAfter(fact, broken?.timeUs)),
     ...(votes ? [votesSentence(votes)] : []),
     ...ofStories('broke-rule', 'crashed', 'ran-wild', 'refused'),
   ]
@@ -113,6 +131,11 @@ function rankedSentences(
     ...ofStories(undefined),
   ]
   return { decisive: [...new Set(decisive)], others }
+}
+
+/** Whether one death has lost a value that was still there after the broken rule. The rule alone does not explain that. */
+function isLostAfter(fact: Fact, brokenUs = Infinity): boolean {
+  return fact.type === 'loss' && brokenUs < fact.had.timeUs && namedInLoss(fact).deaths !== undefined
 }
 
 function openingOf({ standstill, quoted: [first] = [] }: Partial<Clues> = {}): Outcome['explained'] {
@@ -142,6 +165,8 @@ function tells(fact: Fact, node: string, { type, timeUs, endedUs = Infinity }: I
       const { sinceUs = -Infinity } = fact.cutWithHolds ?? fact.cut ?? {}
       return type === 'cut' && fact.response.node === node && timeUs <= sinceUs && sinceUs <= endedUs
     }
+    case 'deposed':
+      return type === 'deposed' && fact.response.node === node && fact.timeUs === timeUs
     case 'stopped':
       return fact.response.node === node && fact.sinceUs === timeUs
     case 'last-reports':

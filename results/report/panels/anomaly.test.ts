@@ -85,6 +85,11 @@ test('two leaders of one term are both shown with it, and neither as replaced', 
   expect(failurePicture(run, 30e6)?.markup.match(/term 2/g)).toHaveLength(2)
 })
 
+test('an election that is both logged and polled has one row', () => {
+  const texts = textsOf(lostWrite([leads('n1', 0, 1), leads('n2', 7.4, 2), leads('n2', 7.5, 2)]))
+  expect(texts.filter((text) => / n2 (became|led)/.test(text))).toEqual(['7.400 s n2 became leader'])
+})
+
 test('the picture of a crash shows the fault before it', () => {
   const events: SystemEvent[] = [{ timeUs: 9.5e6, type: 'node-dead', node: 'n1', wanted: false, how: 'SIGABRT' }]
   const { anomaly: _, ...others } = base.outcome!

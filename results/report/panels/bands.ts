@@ -31,7 +31,7 @@ export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
       const band = {
         id,
         fault,
-        fromUs: beganUs,
+        fromUs: cutUs(each, timeline) ?? beganUs,
         toUs,
         target: resolved?.text ?? target.pick,
         ...(isOfExamination(each) && { isOfCheck: true as const }),
@@ -41,6 +41,15 @@ export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
     .sort((a, b) => a.fromUs - b.fromUs)
   const names = [...new Set(begun.map(({ fault }) => fault))]
   return begun.map((band) => ({ ...band, tint: names.indexOf(band.fault) % 4 }))
+}
+
+/** Real links are cut some time after their partition was told to begin. */
+function cutUs(fault: FaultEvidence, { cuts }: Timeline): number | undefined {
+  const { beganUs = 0, endedUs = Infinity, planned } = fault
+  if (planned.fault !== 'partition') return undefined
+  return cuts.find(
+    ({ link, fromUs }) => hasLink(fault, link) && beganUs <= fromUs && fromUs < Math.min(endedUs, beganUs + 1e6),
+  )?.fromUs
 }
 
 /** Real links heal some time after their partition was told to end. Those that a later partition kept cut do not count. */

@@ -33,7 +33,7 @@ const nearUs = 1_000_000
 /** An election is related to a fault that ended at most this long before it. */
 const electionUs = 2_000_000
 
-/** All rows in the order of their beginnings, then the lanes of the nodes. `caption` counts the faults that have no row. */
+/** The lanes of the nodes, and then all other rows in the order of their beginnings. `caption` counts the faults that have no row. */
 export function withContext(
   { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
   { steps, focus, period, at }: Picture,
@@ -79,7 +79,7 @@ export function withContext(
     omitted === 0
       ? ''
       : `This period has ${plural(omitted, 'more fault')} without a row. The lanes of the nodes are complete.`
-  return { rows: [...rows, ...lanesOf({ events, evidence }, shown)], from, caption }
+  return { rows: [...lanesOf({ events, evidence }, shown), ...rows], from, caption }
 }
 
 interface RowContext extends Pick<Picture, 'steps' | 'at'> {
@@ -108,14 +108,15 @@ function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, at }
     leaders.some((other) => replaces(other, leader) && other.fromUs < Math.min(step.toUs, toUs)),
   )
   const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
-  const look = late === undefined ? { text: `leader ${node}` } : { text: `old leader ${node}`, ground: 'var(--stale)' }
+  const look =
+    late === undefined ? { text: `leader ${node}` } : { text: `leader ${node}, later replaced`, ground: 'var(--stale)' }
   const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${until(toUs, endUs)}`
   const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
   if (fromUs < from) {
     const text = late === undefined ? 'was the leader' : 'still acted as leader'
     return { fromUs: (late ?? served[0])?.fromUs ?? from, toUs, row: { ...row, text } }
   }
-  const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other))
+  const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other) && other.toUs > fromUs)
   const began = leader.election.timeUs < fromUs ? 'led again in the same term' : 'became leader'
   const text = isOutdated ? 'also acted as leader' : began
   return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }

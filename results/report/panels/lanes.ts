@@ -38,9 +38,11 @@ export function lanesOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
 function partsOf(node: string, timeline: Timeline, events: readonly SystemEvent[]): Part[] {
   const named = (state: State, periods: readonly Period[]): Part[] =>
     periods.map(({ fromUs, toUs }) => ({ state, text: state, fromUs, toUs }))
-  const deaths = ofNode(timeline.down, node).map(
-    (span): Part => ({ state: 'dead', text: deathWord(span), fromUs: span.fromUs, toUs: span.toUs }),
-  )
+  // A power cut can hit a node that is already dead. That is one death.
+  const deaths = [...Map.groupBy(ofNode(timeline.dead, node), ({ toUs }) => toUs)].map(([toUs, same]): Part => {
+    const text = [...new Set(same.map(deathWord))].join(' with a ')
+    return { state: 'dead', text, fromUs: Math.min(...same.map(({ fromUs }) => fromUs)), toUs }
+  })
   return [
     ...named('candidate', candidaciesOf(node, events)),
     ...named('leader', joined(ofNode(timeline.reigns, node))),
