@@ -22,7 +22,7 @@ export function nodeIncidentsOf(suspects: readonly Suspect[], records: Records):
   const listed: NodeIncidents[] = []
   for (const suspect of suspects) {
     if (listed.length === nodesAtMost || listed.some(({ node }) => node === suspect.node)) continue
-    const { sinceUs: _sinceUs, deposedUs: _deposedUs, ...subject } = suspect
+    const { sinceUs: _sinceUs, deposedUs: _deposedUs, only: _only, ...subject } = suspect
     const incidents = relevant(knownAt(suspect, records), suspect)
     if (incidents.length > 0) listed.push({ ...subject, incidents })
   }
@@ -51,6 +51,8 @@ const rebuilds: readonly Incident['type'][] = ['died', 'wiped', 'snapshot-instal
 function knownAt({ node, timeUs, act }: Suspect, records: Records): Incident[] {
   // A leader responds to its waiting writers as it steps down, which a poll shows only later.
   const lagUs = act === 'refused' ? records.lagUs : 0
+  // A stall goes on after its beginning, so a fault that was active then must not seem to last.
+  const knownUs = act === 'stalled' ? records.lastUs : timeUs
   const isKnown = (each: Incident): boolean => {
     if (each.type === 'deposed') return each.timeUs <= timeUs + lagUs
     // A fault that begins at the same instant is a scenario's reaction, or the crash itself.
@@ -58,12 +60,13 @@ function knownAt({ node, timeUs, act }: Suspect, records: Records): Incident[] {
   }
   return incidentsOf(node, records)
     .filter((each) => each.timeUs >= 0 && isKnown(each))
-    .map(({ endedUs = Infinity, ...each }) => (endedUs <= timeUs ? { ...each, endedUs } : each))
+    .map(({ endedUs = Infinity, ...each }) => (endedUs <= knownUs ? { ...each, endedUs } : each))
 }
 
 const faults: readonly Incident['type'][] = ['died', 'paused', 'cut', 'held', 'weather', 'disk', 'clock']
 
 function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
+  if (suspect.only) return all.filter(({ type }) => type === suspect.only).slice(-1)
   const { timeUs, sinceUs = timeUs, deposedUs = -Infinity } = suspect
   const endOf = (each: Incident): number => each.endedUs ?? (faults.includes(each.type) ? timeUs : each.timeUs)
   const rankOf = (each: Incident): number =>
@@ -131,6 +134,7 @@ function isRoutine(incident: Incident, others: readonly Incident[], { act, timeU
     case 'error': // The report of a crash quotes the end of the log.
       // Any fault makes nodes log errors, so beside it they say nothing about a rule.
       if (act === 'broke-rule') return others.some((each) => faults.includes(each.type) && each.type !== 'disk')
+      if (act === 'served' || act === 'acknowledged') return timeUs - incident.timeUs > passingUs
       return (act === 'crashed' || act === 'ran-wild') && timeUs - incident.timeUs < nearUs
     case 'snapshot-received':
       return incident.delayUs < lateUs && follows('snapshot-installed', nearUs)

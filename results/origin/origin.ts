@@ -18,7 +18,7 @@ import { fateOf, otherKeyOf } from './records/values.ts'
 import {
   activeFault,
   claims,
-  deposedWriter,
+  deposedMeanwhile,
   follower,
   lossBetween,
   memberChange,
@@ -95,7 +95,7 @@ function clusterFacts(trace: Trace): Facts {
   return [
     leaders && { type: 'two-leaders', ...leaders },
     ...ofNodes,
-    ofNodes.some(isAtWrongNode) ? undefined : deposedWriter(trace),
+    ofNodes.some((fact) => fact.type === 'outdated' && isAtWrongNode(fact)) ? undefined : deposedMeanwhile(trace),
     shown && { type: 'returned', shown },
     ...factsAround(ofNodes[0], blamed),
     ...backgroundFacts(isTold ? { ...trace, invariant: undefined } : trace),

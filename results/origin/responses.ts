@@ -47,15 +47,16 @@ export function outdated(response: Response, records: Records): Fact | undefined
   }
 }
 
-/** A leader that steps down must not acknowledge its open writes, unless they are committed. */
-export function deposedWriter(records: Records & { readonly loss?: Loss }): Fact | undefined {
-  const { had: response, isLater } = records.loss ?? {}
-  if (response === undefined || response.isRead || isLater) return undefined
-  const { timeUs } =
-    incidentsOf(response.node, records).find(
-      (each) => each.type === 'deposed' && response.callUs < each.timeUs && each.timeUs <= response.timeUs,
-    ) ?? {}
-  return timeUs === undefined ? undefined : { type: 'deposed', response, timeUs }
+/** A leader that steps down must not answer its open requests from its old state. That holds for a lost write and a wrong read. */
+export function deposedMeanwhile(records: Records & { readonly loss?: Loss }): Fact | undefined {
+  const { loss, responses } = records
+  const suspected = loss && !loss.isLater ? [loss.had].filter(({ isRead }) => !isRead) : []
+  const [fact] = [...suspected, ...responses.filter(({ isRead }) => isRead).slice(-1)].flatMap((response) =>
+    incidentsOf(response.node, records)
+      .filter(({ type, timeUs }) => type === 'deposed' && response.callUs < timeUs && timeUs <= response.timeUs)
+      .map(({ timeUs }): Fact => ({ type: 'deposed', response, timeUs })),
+  )
+  return fact
 }
 
 /** Whether a node was down or paused at this time. */

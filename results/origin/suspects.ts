@@ -56,7 +56,13 @@ export function suspectsIn({ standstill, votes, messages }: Seen, { lastUs }: Re
   const isOfLeader = receivers.length > 1 || (standstill.type === 'replication' && standstill.isStuck)
   const [node] = isOfElections ? [] : isOfLeader ? senders : receivers
   // Flows are counted by the second.
-  return node === undefined ? [] : [{ node, timeUs: fromUs + nearUs / 2, act: 'stalled' }]
+  const timeUs = fromUs + nearUs
+  // The entries that a follower asks for may be gone with the leader's last snapshot.
+  const isRefused = standstill.type === 'loop' && standstill.name === 'append' && standstill.answer === 'no'
+  const leaders = (isRefused && !isOfLeader ? senders : []).map(
+    (each): Suspect => ({ node: each, timeUs, act: 'stalled', only: 'snapshot-taken' }),
+  )
+  return node === undefined ? [] : [{ node, timeUs, act: 'stalled' }, ...leaders]
 }
 
 function writerOf({ example, operations }: Records, type: 'fail' | 'info'): Suspect[] {

@@ -13,7 +13,7 @@ html:has(.contents) { scroll-padding-top: 38px }
 .quiet { color: var(--soft) }
 .good { color: var(--good) } .bad { color: var(--bad) }
 .output { margin: 8px 0; padding: 8px 14px; border-radius: 9px; background: var(--ground); font: 12px/1.6 var(--mono); overflow-x: auto }
-.verdict > pre.output { display: flex; flex-direction: column-reverse; max-height: 170px; overflow-y: auto; white-space: pre-wrap; overflow-wrap: anywhere }
+.verdict > pre.output { display: flex; flex-direction: column-reverse; max-height: calc(8 * 1.6em + 16px); padding-block: 0; border-block: 8px solid transparent; overflow-y: auto; white-space: pre-wrap; overflow-wrap: anywhere }
 .clues { list-style: none; overflow-wrap: anywhere } .clues li { padding-left: 2ch; text-indent: -2ch } .clues a { text-decoration: none }
 #circumstances { margin: 8px 0; font-size: 14px } #circumstances ul { margin: 4px 0 }
 .repeat { display: flex; border: 1px solid var(--line); border-radius: 9px; background: var(--ground); overflow: hidden }

@@ -101,7 +101,7 @@ export type Fact =
   /** The node was down or paused when another one acknowledged an element. */
   | { readonly type: 'stopped'; readonly response: Response; readonly state: string; readonly sinceUs: number }
   | { readonly type: 'follower'; readonly response: Response; readonly leader: Election }
-  /** The node stepped down at `timeUs`, between the request of a lost write and its acknowledgement. */
+  /** The node stepped down at `timeUs`, between the request and this response. */
   | { readonly type: 'deposed'; readonly response: Response; readonly timeUs: number }
   /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
   | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }

@@ -58,7 +58,9 @@ interface Reader {
 
 function isTrue(sentence: string, reader: Reader): boolean {
   // The counts in parentheses have their own tests.
-  const plain = sentence.replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
+  const plain = sentence
+    .replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
+    .replace('and at the same time', 'and then')
   const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
   const [, when, events] = /^(In that time|While that \w+ on n\d+ was open), (.+)$/.exec(plain) ?? []
   const [fromUs, toUs] = when === 'In that time' ? [reader.shownUs, reader.toUs] : [reader.fromUs, reader.shownUs]
@@ -154,7 +156,7 @@ const forms: readonly (readonly [string, Check])[] = [
     ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined),
   ],
   [
-    'NODE had (?:taken over|been leader for(?: only)?) SPAN(?: earlier)?',
+    'NODE had (?:taken over|been leader for) SPAN(?: earlier)?',
     ([node = '', span], { run, subjects }) => subjects.some((at) => tookOver(run, at, node, span)),
   ],
   [

@@ -38,10 +38,11 @@ export function lastInputOf(
 
 type Moment = LastInput & { readonly sinceUs: number }
 
-/** What a node was doing when it died decides what it finds on its disk. */
-function beforeRestart({ stories }: Explained, { crashed }: Records): Moment | undefined {
+/** The work that a crash point has interrupted decides what the node finds on its disk. */
+function beforeRestart({ stories }: Explained, { crashed, dead }: Records): Moment | undefined {
   const { incidents = [] } = stories.find(({ node, act }) => node === crashed && act === 'crashed') ?? {}
   const death = incidents.findLast((each) => each.type === 'died' && !each.isMinor && !each.wasStarting)
+  if (!dead.some(({ cause, timeUs }) => cause === 'crash-point' && timeUs === death?.timeUs)) return undefined
   return crashed === undefined || death === undefined
     ? undefined
     : { node: crashed, timeUs: death.timeUs, act: 'died', sinceUs: 0 }

@@ -231,8 +231,12 @@ function loopOf(flows: readonly RecordedFlow[], scene: Scene): Shown & { standst
   const { name = '', isRaft = false } = flows[0] ?? {}
   const answer = usualAnswer(inTail(scene, flows))
   const [least = 0] = rangeIn(inTail(scene, flows), 'index') ?? []
+  // A second with an accepted request is not yet part of the refusals.
+  const isRefused = isRefusal(answer) && ofLeaders.includes(name)
   const isSame = (second: RecordedSecond): boolean =>
-    usualAnswer([second]) === answer && (name !== 'append' || answer !== 'yes' || second.ranges.index?.[1] === least)
+    usualAnswer([second]) === answer &&
+    !(isRefused && second.answers.yes) &&
+    (name !== 'append' || answer !== 'yes' || second.ranges.index?.[1] === least)
   const seconds = flows
     .flatMap((flow) => {
       const all = secondsIn(flow, { fromUs: ofLeaders.includes(name) ? 0 : scene.fromUs, toUs: scene.toUs })

@@ -8,7 +8,7 @@ import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.
 import type { Examined } from '../../../nemesis/plan/examination.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { ShownOperation } from '../../store/operations.ts'
-import type { NodeIncidents, Response } from '../../store/origin.ts'
+import type { Incident, NodeIncidents, Response } from '../../store/origin.ts'
 import type { Anomaly, Problem } from '../../store/outcome.ts'
 import { endOf } from '../../store/statistics.ts'
 import { lagOf } from '../../timeline/reigns.ts'
@@ -73,6 +73,8 @@ export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
   readonly sinceUs?: number
   /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
   readonly deposedUs?: number
+  /** Only the last incident of this type matters. */
+  readonly only?: Incident['type']
 }
 
 export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: Observed): Records {

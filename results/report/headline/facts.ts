@@ -127,19 +127,15 @@ export function sentencesOf(fact: Fact): string[] {
 
 const list = new Intl.ListFormat('en-GB')
 
-/** A new leader may not know yet what is committed. */
-const newLeaderUs = 1_000_000
 /** A read that took this long has probably waited for another node. */
 const waitedUs = 20_000
 
 function followerSentences({ response, leader }: Extract<Fact, { type: 'follower' }>): string[] {
-  const ledUs = response.timeUs - leader.timeUs
   const tookUs = response.timeUs - response.callUs
-  const state = `${subjectOf(response)} was not the leader`
-  if (ledUs > newLeaderUs || tookUs < waitedUs) return [state, `${leader.node} had been leader for ${duration(ledUs)}`]
+  const doubt = tookUs < waitedUs ? '' : `, but took ${duration(tookUs)}, so it may have passed the read on`
   return [
-    `${state}, but took ${duration(tookUs)}, so it may have passed the read on`,
-    `${leader.node} had been leader for only ${duration(ledUs)}`,
+    `${subjectOf(response)} was not the leader${doubt}`,
+    `${leader.node} had been leader for ${duration(response.timeUs - leader.timeUs)}`,
   ]
 }
 

@@ -16,7 +16,7 @@ export function storySentences(story: NodeIncidents): string[] {
   const [before, after] = [named.filter((each) => each.timeUs <= timeUs), named.find((each) => each.timeUs > timeUs)]
   const happened = before
     .map((incident) => predicateOf(incident, story, { isBrief: before.length > 1 }))
-    .join(', and then ')
+    .join(before[0]?.timeUs === before[1]?.timeUs ? ', and at the same time ' : ', and then ')
   if (act === undefined || act === 'stalled') return happened === '' ? [] : [`${node} ${happened}`]
   const did = `${node} ${actTexts[act]}${f === undefined ? '' : ` the ${operationName(f)}`} at ${moment(timeUs)}`
   // A poll shows only later that a leader has stepped down.

@@ -100,7 +100,7 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'a follower takes long to answer a read, under a new leader',
     { events: role('n2', 1, 9.7), operations: [{ ...read, callUs: 9.75e6 }] },
-    'n1 was not the leader, but took 250 ms, so it may have passed the read on. n2 had been leader for only 300 ms.',
+    'n1 was not the leader, but took 250 ms, so it may have passed the read on. n2 had been leader for 300 ms.',
   ],
   ['a follower answers a read', { events: role('n2', 1, 7) }, 'n1 was not the leader. n2 had been leader for 3 s.'],
   [

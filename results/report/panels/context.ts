@@ -1,7 +1,7 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
 import type { Row } from 'porcupine-ts/visualize'
 import type { LoadedRun } from '../../store/run.ts'
-import { hasTerms, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
+import { hasTerms, lagOf, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
 import { endedAt, overlap, type Period } from '../../timeline/timeline.ts'
 import { moment, plural } from '../wording/figures.ts'
 import { type Band, bandsOf } from './bands.ts'
@@ -33,7 +33,7 @@ const nearUs = 1_000_000
 /** An election is related to a fault that ended at most this long before it. */
 const electionUs = 2_000_000
 
-/** The lanes of the nodes, and then all other rows in the order of their beginnings. `caption` counts the faults that have no row. */
+/** The lanes of the nodes, and then all other rows in the order of their beginnings. `caption` says what they leave open. */
 export function withContext(
   { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
   { steps, focus, period, at }: Picture,
@@ -66,7 +66,15 @@ export function withContext(
     steps.every((step) => step.node === node)
   // Releases up to 0.2.0 stored no problems, and did not mark the terms that only count the leaders.
   const marksTerms = outcome?.problems !== undefined
-  const context = { steps, leaders, from, endUs, hasTerms: hasTerms(events) || marksTerms, at }
+  const context = {
+    steps,
+    leaders,
+    from,
+    endUs,
+    hasTerms: hasTerms(events) || marksTerms,
+    isPolled: lagOf(events) > 0,
+    at,
+  }
   const all = [
     ...faults.map((fault) => faultStep(fault, context)),
     ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, context)),
@@ -75,10 +83,14 @@ export function withContext(
   const shown = { fromUs: from, toUs: Math.max(...steps.map(({ toUs }) => toUs)) }
   const omitted = effective.filter((band) => overlap(band, shown) && !faults.includes(band)).length
   const rows = all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row)
-  const caption =
-    omitted === 0
-      ? ''
-      : `This period has ${plural(omitted, 'more fault')} without a row. The lanes of the nodes are complete.`
+  const caption = [
+    ...(leaders.length > 0 && context.isPolled
+      ? ['Roles are polled, so each change may have come up to 250 ms earlier.']
+      : []),
+    ...(omitted > 0
+      ? [`This period has ${plural(omitted, 'more fault')} without a row, but the lanes have all deaths.`]
+      : []),
+  ].join(' ')
   return { rows: [...lanesOf({ events, evidence }, shown), ...rows], from, caption }
 }
 
@@ -88,6 +100,7 @@ interface RowContext extends Pick<Picture, 'steps' | 'at'> {
   readonly from: number
   readonly endUs: number
   readonly hasTerms: boolean
+  readonly isPolled: boolean
 }
 
 function faultStep({ id, fault, target, effect, isOfCheck, fromUs, toUs }: Band, { endUs, at }: RowContext): Step {
@@ -100,7 +113,7 @@ function faultStep({ id, fault, target, effect, isOfCheck, fromUs, toUs }: Band,
 }
 
 /** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
-function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, at }: RowContext): Step {
+function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPolled, at }: RowContext): Step {
   const { node, fromUs, toUs } = leader
   const { term } = leader.election
   const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
@@ -110,7 +123,8 @@ function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, at }
   const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
   const look =
     late === undefined ? { text: `leader ${node}` } : { text: `leader ${node}, later replaced`, ground: 'var(--stale)' }
-  const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${until(toUs, endUs)}`
+  const end = toUs < endUs && isPolled ? `until ${moment(toUs)} at most` : until(toUs, endUs)
+  const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${end}`
   const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
   if (fromUs < from) {
     const text = late === undefined ? 'was the leader' : 'still acted as leader'
