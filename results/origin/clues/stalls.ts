@@ -26,7 +26,11 @@ export function stallOf(records: Records): Stall | undefined {
   if (type !== 'recovery' || recovery === undefined) return undefined
   const nodes = runningAt(lastUs, records)
   const healedUs = Math.max(0, ...faults.map(({ endedUs = 0 }) => endedUs))
-  const period = { fromUs: Math.max(healedUs, lastUs - recovery.boundMs * 1000), toUs: lastUs }
+  // The wait for the recovery leaves no operation and no event. Without final reads, only the messages show its end.
+  const flows = records.traffic?.flows() ?? []
+  const sentUs = Math.max(...flows.map(({ seconds }) => seconds.at(-1)?.lastUs ?? 0))
+  const toUs = sentUs - lastUs > (recovery.boundMs * 1000) / 2 ? sentUs : lastUs
+  const period = { fromUs: Math.max(healedUs, toUs - recovery.boundMs * 1000), toUs }
   if (recovery.servedMs === undefined) return { ...period, nodes, lagging: [] }
   const lagging = [...new Set([...namedIn(recovery.behind, nodes), ...(recovery.hung?.nodes ?? [])])]
   return lagging.length === 0 ? undefined : { ...period, nodes, lagging }

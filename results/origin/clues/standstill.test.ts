@@ -245,6 +245,17 @@ test('a silence is not claimed if some traffic was not decoded', () => {
   expect(clues).toBeUndefined()
 })
 
+test('a stall is explained by its messages, although the history and the events end before it', () => {
+  const traffic = new Traffic()
+  traffic.rounds(0, 10, (round) => healthyRaft(traffic, round))
+  traffic.rounds(10, 30, () => traffic.call('n1', 'n3', snapshot, no))
+  const events = nodes.map((node): SystemEvent => ({ type: 'node-started', node, timeUs: 10e6 }))
+  const recovery = { behind: [], boundMs: 20_000 }
+  const observed = { operations: [], events, faults: [], recovery, traffic: traffic.recorder.traffic(0) }
+  const { why } = explain({ type: 'recovery', origin: originOf({ type: 'recovery', timesUs: [] }, observed) })
+  expect(why).toContain('From 10.000 s to 29.900 s, n1 sent n3 200 snapshots')
+})
+
 test('a loop quotes one exchange, which is stored and opens the diagram, and the log line that began with it', () => {
   const log = (t: Traffic, node: string, text: string) => t.logs.push({ node, timeUs: t.nowUs, text })
   const {
