@@ -58,6 +58,7 @@ export interface Beside {
  *
  * - It has the same layer, in which chance decides the name. Both are wrong reads, for example.
  * - Or the edit has removed it from the reproducer, together with the named failure.
+ * - Or the named rule of Raft broke again after it. One mistake often breaks several rules, in any order.
  *
  * A failure that remains in the reproducer, or was a finding before the edit, belongs to another bug.
  */
@@ -74,7 +75,9 @@ export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, besi
       failure.layer === layerOf(reproducer) &&
       (isVague(failureNamed(failure)) || shows(failure, { ...finding, otherCauses }))
     const isOfOtherBug = isAmong(failure.signature, [...otherCauses, ...beside.now])
-    return !isFromFile && !isOfOtherBug && (isAlike || isAmong(failure.signature, beside.before))
+    const leadsToRule =
+      layerOf(reproducer) === 'rule' && failure.explains.some((each) => isAmong(each, [finding.signature]))
+    return !isFromFile && !isOfOtherBug && (isAlike || leadsToRule || isAmong(failure.signature, beside.before))
   }
   const forms = failuresIn(finished.run).filter((each) => isOfSystem(each) && isOtherForm(each))
   const failures = judgement.failures.map((kind): TriedKind => {

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import { type Problem, ruleProblem } from '../../../results/store/problems.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
@@ -41,9 +42,11 @@ const reproducer: Reproducer = {
 /** Verifies a store that has this outcome in the plans for which `fails` is true, with time for so many tries. */
 async function verified(
   fails: (plan: Plan) => boolean,
-  { given = reproducer, tries = 60, outcome = 'stuck' as FakeOutcome['outcome'] } = {},
+  { given = reproducer, tries = 60, outcome = 'stuck' as FakeOutcome['outcome'], problems = [] as Problem[] } = {},
 ) {
-  const { plans, ...system } = fakeSystem((plan) => (fails(plan) && outcome ? { outcome } : {}))
+  const { plans, ...system } = fakeSystem((plan) =>
+    fails(plan) && outcome ? { outcome, ...(problems.length > 0 && { problems }) } : {},
+  )
   const trials = { root, signal: new AbortController().signal, ...system }
   const options = { trials, refutes: true, nextSeed: seedsOf(`${fails}`), forMs: tries * 10_000 + 4_000 }
   const verification = await verify(given, options)
@@ -148,6 +151,16 @@ describe('another failure of a nearby plan', () => {
     const seed = first.plans.at(-1)?.seed
     expect(await verified((plan) => plan.seed === seed, options)).toMatchObject({ answer: 'undecided' })
     expect(await verified(() => false, options)).toMatchObject({ answer: 'fixed' })
+  })
+
+  test('prevents the answer if the named rule broke again after it', async () => {
+    const rule = (name: string, timeUs: number) => ruleProblem({ name, node: 'n1', term: 1, sentence: name, timeUs })
+    const problems = [rule('log-matching', 1e6), rule('leader-completeness', 2e6)]
+    const finding = { signature: 'raft-kv/invariant/leader-completeness', sightings: [] }
+    const given: Reproducer = { ...reproducer, finding, layer: 'rule' }
+    const withRules = (some: typeof problems) => verified(hasPause, { given, outcome: 'invariant', problems: some })
+    expect(await withRules(problems.slice(0, 1))).toMatchObject({ answer: 'fixed' })
+    expect(await withRules(problems)).toMatchObject({ answer: 'undecided', newer: ['raft-kv/invariant/log-matching'] })
   })
 
   test('belongs to another bug if it was a finding before the edit', async () => {

@@ -108,7 +108,7 @@ export function passesText(progress: Progress): string {
   const { needed, passes } = progress
   return isOutOfReach(progress)
     ? plural(passes, 'pass', 'passes')
-    : `${count(passes)} of ${plural(needed, 'pass', 'passes')}`
+    : `${count(Math.min(passes, needed))} of ${plural(needed, 'pass', 'passes')}`
 }
 
 /** `--set a=1 --set b=2`. */
