@@ -69,7 +69,7 @@ test('a pass says what it tested, what it survived, what it does not cover, and 
     'survived    7 faults: process kills 7',
     'not covered No process pauses took effect.',
     '              Run `npx faultline campaign --system kv.yaml --faults pause --for 10m`',
-    'earlier     2 of the 3 campaigns before passed, including the last one. This on…',
+    'earlier     1,200 operations, usually 1,000. 2 of the 3 campaigns before passed…',
     '9 hints     hint-0 in 1 run: Odd.',
     'gone      store/illegal/cause-1  0 of 40 runs',
     'page        results/campaigns/b/index.html',
@@ -87,7 +87,8 @@ test.each([60, 80, Number.POSITIVE_INFINITY])(
       columns,
     )
     expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / columns) || 1), 0)).toBeLessThanOrEqual(11)
-    expect(lines).toContain('not covered No planned fault took effect.')
+    expect(lines.join()).toContain('not covered No planned fault took effect.')
+    expect(lines.join()).toContain('The audit of mess')
     expect(lines.join()).not.toContain('survived')
   },
 )

@@ -219,15 +219,18 @@ function overviewLines(summary: CampaignSummary, layout: Layout, { gaps: most, h
   const row = (label: string, text: string, minLength = 0): Line[] =>
     text === '' ? [] : [{ text: layout.oneLine(labelled(label, text), minLength) }]
   const unaudited = hasOpen ? blindSpotLines(summary.blindSpots).slice(0, layout.isTerminal ? 1 : maxBlindSpots) : []
+  const [shown, others] = [gaps.slice(0, most), gaps.slice(most, gapsAtMost)]
   const uncovered =
     unaudited.length > 0
       ? unaudited.flatMap((text, at) => row(at === 0 ? 'not audited' : '', text, blindSpotLength))
-      : gaps
-          .slice(0, most)
-          .flatMap(({ text, fix }, at) => [
+      : [
+          ...shown.flatMap(({ text, fix }, at) => [
             ...row(at === 0 ? 'not covered' : '', text),
             ...row('', `  ${fix}`, blindSpotLength),
-          ])
+          ]),
+          // Without room for their remedies, the other gaps share a line.
+          ...row(most === 0 ? 'not covered' : '', hasOpen ? '' : others.map(({ text }) => text).join(' ')),
+        ]
   return [
     ...row('tested', `${subject && `${subject}: `}${amounts.join(', and ')}`, maxColumns),
     ...row(hasSurvived ? 'survived' : 'injected', faultsText),

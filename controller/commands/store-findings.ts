@@ -105,7 +105,9 @@ export function storeMoved(given: Reproducer, verification: Verification, afterw
   if (Object.keys(changes).length > 0 || !hasPassed || !stored || !dir) return
   const own = reproducerOfFinding(root, stored)
   const found = failuresIn(failure.run).find((each) => isOwn(each, stored))
-  if (own === undefined || idOf(own) !== idOf(isRefuted ? given : used) || found === undefined) return
+  // A search of this call may have given the finding a better reproducer.
+  const passing = isRefuted ? [idOf(given), ...now.map(({ reproducer }) => reproducer)] : [idOf(used)]
+  if (own === undefined || !passing.includes(idOf(own)) || found === undefined) return
   replaceReproducer(stored, exampleOf({ ...failure, mode, dir }, soughtOf(found)), afterwards)
 }
 

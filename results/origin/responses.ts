@@ -3,7 +3,7 @@
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
 import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
-import { claimantsAt, electionsOf, leadersAt, shareTerm } from '../timeline/reigns.ts'
+import { claimantsAt, electionsOf, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
 import { byBeginning, ofNode } from '../timeline/timeline.ts'
 import { deathsIn, incidentsOf, oneByOneUs } from './incidents.ts'
 import { nearUs, type Records } from './records/records.ts'
@@ -23,7 +23,7 @@ export function outdated(response: Response, records: Records): Fact | undefined
   const { node, timeUs, isMissed } = response
   const stopped = isMissed ? stoppedAt(records, node, timeUs) : undefined
   if (stopped !== undefined) return { type: 'stopped', response, ...stopped }
-  const { own, other } = leadersAt(reigns, response)
+  const { own, other = own && pastSuccessor(own, reigns, timeUs) } = leadersAt(reigns, response)
   // Neither of two leaders of one term has replaced the other.
   const isShared = own !== undefined && reigns.some((each) => each.fromUs < timeUs && shareTerm(each, own))
   const open = cutOff(records, node, timeUs)
@@ -45,6 +45,14 @@ export function outdated(response: Response, records: Records): Fact | undefined
     ...(cutWithHolds && { cutWithHolds }),
     ...(successor && { successor }),
   }
+}
+
+/** A leader stays replaced even if its successor has died or stepped down since. */
+function pastSuccessor(own: Reign, reigns: readonly Reign[], timeUs: number): Reign | undefined {
+  const later = reigns.filter(
+    ({ fromUs, node, shard }) => node !== own.node && shard === own.shard && own.fromUs < fromUs && fromUs < timeUs,
+  )
+  return later.findLast((each) => isNewer(each, own))
 }
 
 /** A leader that steps down must not answer its open requests from its old state. That holds for a lost write and a wrong read. */

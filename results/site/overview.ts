@@ -9,10 +9,10 @@ import { type Links, withCode } from './frame.ts'
 
 export function overviewPanels(summary: CampaignSummary, overview: Overview, links: Links): Part {
   if (summary.coverage === undefined) return undefined
-  return html`<div class="overview">${faultsPanel(overview)}${gapsPanel(summary, overview)}${earlierPanel(summary, overview, links)}</div>`
+  return html`<div class="overview">${faultsPanel(summary, overview)}${gapsPanel(summary, overview)}${earlierPanel(summary, overview, links)}</div>`
 }
 
-function faultsPanel({ faults, hasSurvived }: Overview): Html {
+function faultsPanel({ coverage }: CampaignSummary, { faults, hasSurvived }: Overview): Html {
   const total = faults.reduce((sum, { times }) => sum + times, 0)
   const most = faults[0]?.times ?? 1
   const bars = faults.map(
@@ -20,7 +20,7 @@ function faultsPanel({ faults, hasSurvived }: Overview): Html {
       html`<li title="--faults ${name}"><span>${title}</span><i style="--share:${percent(times / most)}"></i><b>${count(times)}</b></li>`,
   )
   const heading = hasSurvived ? `Survived ${plural(total, 'fault')}` : `${plural(total, 'fault')} took effect`
-  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul></section>`
+  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul>${coverage?.examinations ? html`<p class="legend">Without the faults of ${plural(coverage.examinations, 'liveness check')}.</p>` : undefined}</section>`
 }
 
 function gapsPanel({ passed }: CampaignSummary, { gaps }: Overview): Html {
@@ -42,11 +42,14 @@ function earlierPanel(summary: CampaignSummary, { comparison }: Overview, links:
   if (all.length < 2 || first === undefined)
     return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2><p class="note">None is recorded for this system and command.</p></section>`
   const most = Math.max(1, ...all.map(({ operations = 0 }) => operations))
-  const thin = all.some(({ isThin }) => isThin) ? html` <span class="warn">▾ much less than usual</span>` : undefined
+  const weak = all.some(({ exitCode }) => exitCode > 1) ? html` <span class="warn">○ not passed</span>` : undefined
+  const thin = all.some(({ isThin }) => isThin)
+    ? html` <span class="warn">▾ under half the usual operations or faults</span>`
+    : undefined
   return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2>
 <div class="columns">${all.map((each) => column(each, most, each === all.at(-1) ? undefined : links.campaign(each.name)))}</div>
 <p class="ends"><span>${timeText(first.startedAt).slice(0, 10)}</span><b>this one</b></p>
-<p class="legend">Height: operations. <span class="good">✓ passed</span> <span class="bad">✕ failed</span>${thin}</p>
+<p class="legend">Height: operations. <span class="good">✓ passed</span> <span class="bad">✕ failed</span>${weak}${thin}</p>
 <p>${comparison}</p></section>`
 }
 

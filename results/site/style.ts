@@ -48,7 +48,7 @@ td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .columns a { flex: 1; max-width: 44px; color: var(--tone); text-align: center; text-decoration: none; font-size: 12px; line-height: 16px }
 .columns i { display: block; height: calc(2px + var(--share) * var(--height)); border-radius: 3px 3px 0 0; background: var(--tone); opacity: 0.55 } .columns a:last-child i { opacity: 1 }
 .columns em { display: block; color: var(--warn); font: 16px/14px var(--sans) }
-#earlier p { margin: 4px 0 0 } #earlier .ends { display: flex; justify-content: space-between; margin: 0 } .ends, .legend { color: var(--soft); font-size: 12px } .legend span { white-space: nowrap }
+#earlier p { margin: 4px 0 0 } #earlier .ends { display: flex; justify-content: space-between; margin: 0 } .ends, .legend { color: var(--soft); font-size: 12px } .legend span { display: inline-block } #faults-met .legend { margin: 4px 0 0 }
 @media (max-width: 1000px) { .overview { grid-template-columns: minmax(0, 1fr); gap: 8px; margin-top: 8px } }
 .step { margin: 8px 0 3px; font-size: 13.5px; color: var(--soft) }
 details.panel { padding-block: 12px; margin-top: 12px } details.panel > summary { color: var(--ink) }

@@ -1,6 +1,6 @@
 /** Compares a campaign with the earlier ones of its system and command. Each summary carries them on, so they outlast their files. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, normalize } from 'node:path'
 import { count, plural } from '../report/wording/figures.ts'
 import { faultCountOf } from '../situations/fault-kinds.ts'
 import { isLocked } from '../store/disk.ts'
@@ -17,7 +17,12 @@ export function earlierCampaigns(dir: string, own: Pick<CampaignSummary, 'comman
   const found: BriefCampaign[] = []
   for (const other of newestBeside(dir).slice(0, mostRead)) {
     const summary = isLocked(other) ? undefined : readCampaign(other)
-    if (!summary?.finished || systemOf(summary) !== own.system || commandIn(summary) !== commandIn(own)) continue
+    if (
+      !summary?.finished ||
+      normalize(systemOf(summary) ?? '') !== normalize(own.system ?? '') ||
+      commandIn(summary) !== commandIn(own)
+    )
+      continue
     found.unshift(...(summary.earlier ?? []), ...briefIfWhole(summary))
     if (summary.earlier !== undefined || found.length >= mostEarlier) break
   }
@@ -59,23 +64,24 @@ export interface Compared extends BriefCampaign {
 
 /** The earlier campaigns, and then this one. */
 export function comparedCampaigns(summary: CampaignSummary): Compared[] {
-  const all = [...(summary.earlier ?? []), briefOf(summary)]
-  return all.map((each) => ({ ...each, isThin: thinAmount(each, all) !== undefined }))
+  const { earlier = [] } = summary
+  return [...earlier, briefOf(summary)].map((each) => ({ ...each, isThin: thinAmount(each, earlier) !== undefined }))
 }
 
 type Amount = 'operations' | 'faults'
 
-function thinAmount(own: BriefCampaign, all: readonly BriefCampaign[]): Amount | undefined {
-  return (['operations', 'faults'] as const).find((amount) => 2 * (own[amount] ?? Infinity) < usual(amount, own, all))
+function thinAmount(own: BriefCampaign, earlier: readonly BriefCampaign[]): Amount | undefined {
+  return (['operations', 'faults'] as const).find((amount) => 2 * (own[amount] ?? Infinity) < usual(amount, earlier))
 }
 
-/** The median of the other campaigns. One alone shows nothing usual. */
-function usual(amount: Amount, own: BriefCampaign, all: readonly BriefCampaign[]): number {
-  const others = all.flatMap((each) => (each === own ? [] : (each[amount] ?? []))).sort((a, b) => a - b)
-  return others.length < 2 ? 0 : (others[(others.length - 1) >> 1] ?? 0)
+/** The median. One campaign alone shows nothing usual. */
+function usual(amount: Amount, earlier: readonly BriefCampaign[]): number {
+  const all = earlier.flatMap((each) => each[amount] ?? []).sort((a, b) => a - b)
+  const [below = 0, above = 0] = [all[(all.length - 1) >> 1], all[all.length >> 1]]
+  return all.length < 2 ? 0 : Math.round((below + above) / 2)
 }
 
-/** `11 of the 13 campaigns before passed, but the last one failed. This one tested about as much as usual.` Empty for a first one. */
+/** `3,999 operations, usually 3,764. 11 of the 13 campaigns before passed. The last one failed.` Empty for a first one. */
 export function comparisonText(summary: CampaignSummary, { isOver = true } = {}): string {
   const { earlier = [] } = summary
   const last = earlier.at(-1)
@@ -88,13 +94,9 @@ export function comparisonText(summary: CampaignSummary, { isOver = true } = {})
       ? `The campaign before ${ofLast}.`
       : `${count(passed)} of the ${plural(earlier.length, 'campaign')} before passed${passed === earlier.length ? '' : ofLatest}.`
   const own = briefOf(summary)
-  const all = [...earlier, own]
-  const thin = thinAmount(own, all)
+  const thin = thinAmount(own, earlier)
   const amount = thin ?? 'operations'
-  const usually = usual(amount, own, all)
+  const usually = usual(amount, earlier)
   if (!isOver || own[amount] === undefined || usually === 0) return results
-  const figures = `${count(own[amount])} ${amount}, usually ${count(usually)}`
-  return thin
-    ? `This campaign tested much less than usual: ${figures}. ${results}`
-    : `${results} This one had ${figures}.`
+  return `${thin ? 'Tested much less than usual: ' : ''}${count(own[amount])} ${amount}, usually ${count(usually)}. ${results}`
 }

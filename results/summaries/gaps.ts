@@ -25,17 +25,18 @@ const basicFaults = ['partition', 'kill', 'pause', 'power']
 const finders: readonly Finder[] = [
   noFaults,
   noRuleChecked,
+  (summary) => rulesUnchecked(summary, (share) => share < 0.5),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
   (summary) => missedSituation(summary, 'leader-change', 'change of leader'),
   noRealRuns,
-  (summary) => missedSituation(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
-  someRulesUnchecked,
+  noAudit,
   (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
+  (summary) => missedSituation(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
+  (summary) => rulesUnchecked(summary, (share) => share >= 0.5),
   unplayedScenarios,
   uncalledFunctions,
   lackingFields,
-  noAudit,
   (summary) => unavailableFault(summary, (row) => isBasic(row) && isExcluded(row)),
 ]
 
@@ -60,9 +61,9 @@ function noRuleChecked(summary: CampaignSummary): Gap | undefined {
   return hasNone ? auditGap(summary, 'no rule of Raft') : undefined
 }
 
-function someRulesUnchecked(summary: CampaignSummary): Gap | undefined {
+function rulesUnchecked(summary: CampaignSummary, isMeant: (checkedShare: number) => boolean): Gap | undefined {
   const { length = 0 } = summary.coverage?.checkedRules ?? {}
-  const isPartial = length > 0 && length < messageRules.length
+  const isPartial = length > 0 && length < messageRules.length && isMeant(length / messageRules.length)
   return isPartial ? auditGap(summary, `only ${length} of its ${messageRules.length} rules of Raft`) : undefined
 }
 

@@ -137,7 +137,8 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
 
 /** Older releases stored the system only as a flag of their command. */
 export function systemOf({ command, system }: CampaignOrigin): string | undefined {
-  if (system !== undefined || typeof command !== 'string' || command.includes(' --resume')) return system
+  if (system !== undefined) return String(system)
+  if (typeof command !== 'string' || command.includes(' --resume')) return undefined
   const [, inQuotes, plain = 'raft-kv'] = / --system[= ](?:'([^']*)'|(\S+))/.exec(command) ?? []
   return inQuotes ?? plain
 }

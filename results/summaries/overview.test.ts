@@ -87,6 +87,7 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
     'No membership changes',
     '`members`',
   ],
+  ['one rule', {}, { checkedRules: ['two-votes'], sim: pace }, 'checked only 1 of its', '`audit: {'],
   ['no protocol', { situations: [] }, {}, 'Only the clients', '`protocol: raft`'],
 ])('a pass with %s says so first, and how to close the gap', (_name, facts, coverage, text, fix) => {
   const rows = [...(coverage?.rows ?? basic)].map((row) =>
@@ -120,7 +121,7 @@ test('earlier campaigns are those of the same system and command, also of older 
   onTestFinished(() => rmSync(top, { recursive: true }))
   const stored = {
     old: summaryOf({ name: 'old', earlier: [night(1)] }),
-    older_release: summaryOf({ name: 'older_release', exitCode: 1 }),
+    older_release: summaryOf({ name: 'older_release', exitCode: 1, command: command.replace('my kv', './my kv') }),
     simulated: summaryOf({ command: command.replace('nightly', 'simulate') }),
     other: summaryOf({ system: 'etcd' }),
     damaged: { ...summaryOf(), coverage: 7 },

@@ -45,7 +45,9 @@ export function overviewOf(summary: CampaignSummary, { isOver = true } = {}): Ov
 
 function subjectOf(summary: CampaignSummary): string {
   const { revision, systemVersions, startedAt = '', endedAt = '' } = summary
-  const ms = Date.parse(endedAt) - Date.parse(startedAt)
+  // A campaign may be resumed days later.
+  const isResumed = String(summary.command).includes(' --resume')
+  const ms = isResumed ? 1000 * (summary.coverage?.real?.seconds ?? -1) : Date.parse(endedAt) - Date.parse(startedAt)
   const names = [
     systemOf(summary),
     systemVersions && `(${systemVersions.join(', ')})`,

@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { headedBy, otherRunGiven, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { writeReport } from '../../../results/summaries/of-run.ts'
@@ -12,7 +12,9 @@ export function reportCommand(): Command {
     .argument('[run]', runOrFinding, 'latest')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root }: { root: string }) => {
-      const { dir, finding } = resolveRunOrFinding(root, given)
+      // A failure that is listed under another finding has its own run.
+      const other = otherRunGiven(root, given)
+      const { dir, finding } = other ? { dir: other, finding: { signature: given } } : resolveRunOrFinding(root, given)
       const run = readJudged(dir)
       const text = writeReport(dir, run, finding)
       const shown = finding ? headedBy(finding, run) : run

@@ -170,9 +170,7 @@ function shownText({ count: tries, plan }: Verification): string {
 function untestedText({ count: tries }: Verification): string {
   const nearby = tries.filter(isNearby)
   const untested = nearby.filter(({ result }) => result !== 'passed').length
-  return untested === 0
-    ? ''
-    : `${count(untested)} of ${plural(nearby.length, 'plan')} could not have shown the failure, and do not count`
+  return untested === 0 ? '' : `${count(untested)} of ${plural(nearby.length, 'plan')} could not have shown the failure`
 }
 
 /** With a higher rate, so many passes in a row have a chance below 5 %. */

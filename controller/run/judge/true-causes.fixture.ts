@@ -512,11 +512,14 @@ function isSoleLeader(run: Records, at: Moment): boolean {
   )
 }
 
-/** Whether another node led at this moment, in a later term, and had been elected this long before. */
+/** Whether another node had been elected this long before, in a later term. */
 function tookOver(run: Records, at: Moment, node: string, span: string | undefined): boolean {
-  const term = termLedAt(run, { node, us: at.us }) ?? 0
-  const election = elections(run).find((each) => each.node === node && each.term === term)
-  return term > (termLedAt(run, at) ?? 0) && isSpan(span, at.us - (election?.us ?? Number.NaN))
+  const own = termLedAt(run, at)
+  // Only a node that still leads is said to be replaced by a leader that is gone.
+  const isCurrent = (term: number): boolean => own !== undefined || term === termLedAt(run, { node, us: at.us })
+  return elections(run).some(
+    (each) => each.node === node && each.term > (own ?? 0) && isCurrent(each.term) && isSpan(span, at.us - each.us),
+  )
 }
 
 /** The faults that took effect, and were active at some time of this period. */

@@ -102,6 +102,11 @@ test.each<[string, Partial<Situation>, string]>([
     { events: role('n2', 1, 9.7), operations: [{ ...read, callUs: 9.75e6 }] },
     'n1 was not the leader, but took 250 ms, so it may have passed the read on. n2 had been leader for 300 ms.',
   ],
+  [
+    'a replaced leader answers a read after its successor has died',
+    { events: [...role('n1', 1, 5), ...role('n2', 2, 9), ...death('n2', 9.5)] },
+    'n1 still acted as leader. n2 had taken over 1 s earlier.',
+  ],
   ['a follower answers a read', { events: role('n2', 1, 7) }, 'n1 was not the leader. n2 had been leader for 3 s.'],
   [
     'a node dies after a write, and a follower answers a read',
