@@ -79,7 +79,9 @@ function head(
         html`<li>${linked(links.finding(row.signature), findingTitle(row))} <span class="quiet">${statusWord(row.status)}, in ${frequencyText(row)}</span></li>`,
     )
   const figures = [
-    ...Object.entries(counts).map(([outcome, times]) => html`<span><b>${count(times)}</b> ${outcome}</span>`),
+    ...Object.entries(counts).map(
+      ([outcome, times]) => html`<span><b>${count(times)}</b> ${outcome} ${times === 1 ? 'run' : 'runs'}</span>`,
+    ),
     finished < planned ? html`<span><b>${count(planned - finished)}</b> planned, but not run</span>` : undefined,
     hints.length > 0 ? html`<a href="#details">${plural(hints.length, 'hint')}</a>` : undefined,
     passedRunLinks(summary, links),
@@ -114,10 +116,9 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
   const inSystem = system === undefined ? '' : ` in ${system}`
   if (open.length > 0) {
     const statuses = [...Map.groupBy(open, ({ row }) => statusWord(row.status))]
-    const parts = statuses.map(([status, { length }]) =>
-      statuses.length > 1 ? `${count(length)} ${status}` : length > 1 ? `all ${status}` : status,
-    )
-    return `${plural(open.length, 'finding')}${inSystem} need${open.length === 1 ? 's' : ''} attention: ${parts.join(', ')}`
+    const parts =
+      statuses.length > 1 ? `: ${statuses.map(([status, { length }]) => `${count(length)} ${status}`).join(', ')}` : ''
+    return `${plural(open.length, 'finding')}${inSystem} need${open.length === 1 ? 's' : ''} attention${parts}`
   }
   if (summary.finished === 0) return 'No run has finished'
   // The oldest summaries have no findings.

@@ -20,7 +20,7 @@ function faultsPanel({ coverage }: CampaignSummary, { faults, hasSurvived }: Ove
       html`<li title="--faults ${name}"><span>${title}</span><i style="--share:${percent(times / most)}"></i><b>${count(times)}</b></li>`,
   )
   const heading = hasSurvived ? `Survived ${plural(total, 'fault')}` : `${plural(total, 'fault')} took effect`
-  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul>${coverage?.examinations ? html`<p class="legend">Without the faults of ${plural(coverage.examinations, 'liveness check')}.</p>` : undefined}</section>`
+  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul>${coverage?.examinations ? html`<p class="legend">Not counted: the faults of ${plural(coverage.examinations, 'liveness check')}.</p>` : undefined}</section>`
 }
 
 function gapsPanel({ passed }: CampaignSummary, { gaps }: Overview): Html {
@@ -42,15 +42,14 @@ function earlierPanel(summary: CampaignSummary, { comparison }: Overview, links:
   if (all.length < 2 || first === undefined)
     return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2><p class="note">None is recorded for this system and command.</p></section>`
   const most = Math.max(1, ...all.map(({ operations = 0 }) => operations))
-  const weak = all.some(({ exitCode }) => exitCode > 1) ? html` <span class="warn">○ not passed</span>` : undefined
+  const weak = all.some(({ exitCode }) => exitCode > 1) ? html` <span class="warn">○ inconclusive</span>` : undefined
   const thin = all.some(({ isThin }) => isThin)
     ? html` <span class="warn">▾ under half the usual operations or faults</span>`
     : undefined
-  return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2>
+  return html`<section class="panel" id="earlier"><h2>Earlier campaigns</h2><p>${comparison}</p>
 <div class="columns">${all.map((each) => column(each, most, each === all.at(-1) ? undefined : links.campaign(each.name)))}</div>
 <p class="ends"><span>${timeText(first.startedAt).slice(0, 10)}</span><b>this one</b></p>
-<p class="legend">Height: operations. <span class="good">✓ passed</span> <span class="bad">✕ failed</span>${weak}${thin}</p>
-<p>${comparison}</p></section>`
+<p class="legend">Height: operations. <span class="good">✓ passed</span> <span class="bad">✕ failed</span>${weak}${thin}</p></section>`
 }
 
 function column(
@@ -59,7 +58,7 @@ function column(
   href: string | undefined,
 ): Html {
   const [tone, sign, result] =
-    exitCode === 0 ? ['good', '✓', 'passed'] : exitCode === 1 ? ['bad', '✕', 'failed'] : ['warn', '○', 'not passed']
+    exitCode === 0 ? ['good', '✓', 'passed'] : exitCode === 1 ? ['bad', '✕', 'failed'] : ['warn', '○', 'inconclusive']
   const amounts = [
     plural(runs, 'run'),
     operations !== undefined && plural(operations, 'operation'),

@@ -81,22 +81,22 @@ function usual(amount: Amount, earlier: readonly BriefCampaign[]): number {
   return all.length < 2 ? 0 : Math.round((below + above) / 2)
 }
 
-/** `3,999 operations, usually 3,764. 11 of the 13 campaigns before passed. The last one failed.` Empty for a first one. */
+/** `3,999 operations (usually 3,764). 11 of the 13 campaigns before passed. The last one failed.` Empty for a first one. */
 export function comparisonText(summary: CampaignSummary, { isOver = true } = {}): string {
   const { earlier = [] } = summary
   const last = earlier.at(-1)
   if (last === undefined) return ''
   const passed = earlier.filter(({ exitCode }) => exitCode === 0).length
-  const ofLast = last.exitCode === 0 ? 'passed' : last.exitCode === 1 ? 'failed' : 'proved too little'
+  const ofLast = last.exitCode === 0 ? 'passed' : last.exitCode === 1 ? 'failed' : 'was inconclusive'
   const ofLatest = last.exitCode === 0 ? ', including the last one' : `. The last one ${ofLast}`
   const results =
     earlier.length === 1
       ? `The campaign before ${ofLast}.`
-      : `${count(passed)} of the ${plural(earlier.length, 'campaign')} before passed${passed === earlier.length ? '' : ofLatest}.`
+      : `${passed === 0 ? 'None' : count(passed)} of the ${plural(earlier.length, 'campaign')} before passed${passed === earlier.length ? '' : ofLatest}.`
   const own = briefOf(summary)
   const thin = thinAmount(own, earlier)
   const amount = thin ?? 'operations'
   const usually = usual(amount, earlier)
   if (!isOver || own[amount] === undefined || usually === 0) return results
-  return `${thin ? 'Tested much less than usual: ' : ''}${count(own[amount])} ${amount}, usually ${count(usually)}. ${results}`
+  return `${thin ? 'Tested much less than usual: ' : ''}${count(own[amount])} ${amount} (usually ${count(usually)}). ${results}`
 }

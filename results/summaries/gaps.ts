@@ -144,7 +144,7 @@ function unplayedScenarios(summary: CampaignSummary): Gap | undefined {
   const minutes = Math.max(10, 4 * Math.ceil((Date.parse(endedAt) - Date.parse(startedAt)) / 60_000) || 0)
   const longer = minutes < 120 ? `${minutes}m` : `${Math.ceil(minutes / 60)}h`
   return {
-    text: `${count(missed.length)} of ${plural(drawn.length, 'fault scenario')} never played to the end.`,
+    text: `${count(missed.length)} of ${plural(drawn.length, 'scripted fault scenario')} never ran to the end.`,
     fix: fixOr(summary, runLine(summary, `--for ${longer}`)),
   }
 }
@@ -184,7 +184,7 @@ function titlesOf(rows: readonly CoverageRow[]): string {
 
 /** More time does not help while failures end the runs. */
 function fixOr({ exitCode }: CampaignSummary, fix: string): string {
-  return exitCode === 1 ? `Fix the findings first, because a failure ends its run. Then r${fix.slice(1)}` : fix
+  return exitCode === 1 ? `After the fixes, r${fix.slice(1)}` : fix
 }
 
 /** A campaign of the same system with the same options. Only `simulate` and `campaign` take `--faults`. */
