@@ -125,6 +125,16 @@ test('a stale read is not explained by the faults that lost its value later', ()
   expect(moment).toBeUndefined()
 })
 
+test('a leader that serves a stale read is outdated even if its successor has died', () => {
+  const history = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 1), read(3, 2)]
+  const death: SystemEvent = { type: 'node-dead', timeUs: 1.5e6, node: 'n2', wanted: true, how: 'SIGKILL' }
+  const events = [leader(0.1, 'n1', 1), leader(0.8, 'n2', 2), death]
+  expect(explained('stale read', history, [1, 2], { events })).toMatchObject({
+    kind: 'outdated-node',
+    why: expect.stringContaining('n2 had taken over 1.2'),
+  })
+})
+
 test('a stall that began before its liveness check is explained by what happened then, and by the logs', () => {
   const failed = (atS: number): Matched => ({ invocation: op(atS, 'write', 3).invocation, completion: undefined })
   const operations = [op(1, 'write', 2), failed(3), failed(21)]

@@ -23,7 +23,7 @@ export function outdated(response: Response, records: Records): Fact | undefined
   const { node, timeUs, isMissed } = response
   const stopped = isMissed ? stoppedAt(records, node, timeUs) : undefined
   if (stopped !== undefined) return { type: 'stopped', response, ...stopped }
-  const { own, other = own && pastSuccessor(own, reigns, timeUs) } = leadersAt(reigns, response)
+  const { own, other = own && pastSuccessor(own, reigns, response) } = leadersAt(reigns, response)
   // Neither of two leaders of one term has replaced the other.
   const isShared = own !== undefined && reigns.some((each) => each.fromUs < timeUs && shareTerm(each, own))
   const open = cutOff(records, node, timeUs)
@@ -47,8 +47,12 @@ export function outdated(response: Response, records: Records): Fact | undefined
   }
 }
 
-/** A leader stays replaced even if its successor has died or stepped down since. */
-function pastSuccessor(own: Reign, reigns: readonly Reign[], timeUs: number): Reign | undefined {
+/**
+ * A leader can miss the writes of a successor that has died or stepped down since. A write that it acknowledges is not
+ * blamed on that: it may still have had a majority, and then the election of the successor was wrong.
+ */
+function pastSuccessor(own: Reign, reigns: readonly Reign[], { isRead, timeUs }: Response): Reign | undefined {
+  if (!isRead) return undefined
   const later = reigns.filter(
     ({ fromUs, node, shard }) => node !== own.node && shard === own.shard && own.fromUs < fromUs && fromUs < timeUs,
   )
