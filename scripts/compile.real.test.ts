@@ -49,10 +49,11 @@ test('the package has every file that its pages and its code refer to', () => {
   expect(globSync('dist/**/*.js', { cwd: installed }).filter(startsSource), 'the package has no sources').toEqual([])
 })
 
+// On a busy machine, too few operations succeed in a shorter run, which is then vacuous.
 test('the package runs in an empty project, also on a Node.js version that cannot run TypeScript', async () => {
-  expect(await typed('run --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
+  expect(await typed('run --time 8 --faults none --quiet')).toMatchObject({ exitCode: 0 })
   expect(readFileSync(join(project, 'results/runs/latest/report.html'), 'utf8')).toContain('<script')
-  expect(await typed('run --system raft-kv-blind --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
+  expect(await typed('run --system raft-kv-blind --time 8 --faults none --quiet')).toMatchObject({ exitCode: 0 })
   expect(await typed('simulate --runs 2 --jobs 1 --time 5 --faults none --first-seed v2-1')).toMatchObject({
     exitCode: 0,
   })
