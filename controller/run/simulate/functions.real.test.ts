@@ -6,6 +6,7 @@ import { basename, join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { FunctionTally, neverRanTexts } from '../../../results/summaries/functions.ts'
+import { gapsOf } from '../../../results/summaries/gaps.ts'
 import { readCampaign } from '../../../results/summaries/of-campaign.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -151,15 +152,17 @@ test('a file that is edited between two runs is left out', { tags: ['long'] }, a
   expect(tally.summary()?.edited).toEqual([join(dir, 'store.mjs')])
 })
 
-test('a campaign names them in the terminal, its summaries and its page', { tags: ['long'] }, async () => {
+test('a campaign names them among its gaps, in its summaries and on its page', { tags: ['long'] }, async () => {
   const cwd = project('store.mjs', store(), 'node store.mjs')
   const command = [join(repository, 'controller/launch.js'), 'simulate', '--system', 'store.yaml', '--faults', 'kill']
   const results = []
   for (const jobs of ['1', '2']) {
     const options = ['--runs', '3', '--time', '6', '--jobs', jobs, '--name', jobs]
-    const { stdout } = await execa(process.execPath, [...command, ...options], { cwd })
-    expect(stdout).toMatch(/^never ran +\d of \d functions: takeSnapshot \(store\.mjs:16\)/m)
+    await execa(process.execPath, [...command, ...options], { cwd })
     const dir = join(cwd, 'results/campaigns', jobs)
+    expect(gapsOf(readCampaign(dir)!).map(({ text }) => text)).toContainEqual(
+      expect.stringMatching(/^\d of \d functions of the store never ran, such as takeSnapshot \(store\.mjs:16\)/),
+    )
     for (const file of ['summary.md', 'index.html'])
       expect(readFileSync(join(dir, file), 'utf8')).toContain('takeSnapshot (store.mjs:16)')
     results.push([readCampaign(dir)?.functions, readFileSync(join(dir, 'lcov.info'), 'utf8')])

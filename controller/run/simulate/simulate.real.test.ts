@@ -51,17 +51,19 @@ test('a campaign writes the same summaries with one thread and with two, and ref
   const summaries = ['summary.json', 'junit.xml', 'summary.md']
   const left = async (jobs: string, name: string) => {
     const campaign = ['--runs', '3', '--first-seed', '11', '--jobs', jobs, '--name', name]
-    const { code, out } = await typed('simulate', ...calm, ...campaign, '--root', 'named')
-    expect(out).toContain(`summaries in ${join('campaigns', name)}`)
-    const files = summaries.map((file) => readFileSync(join(cwd, 'campaigns', name, file), 'utf8'))
-    const same = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:[\d.]+Z)?|--jobs \d/g
+    // A summary lists the earlier campaigns beside it, so each has its own directory.
+    const { code, out } = await typed('simulate', ...calm, ...campaign, '--root', join(name, 'runs'))
+    const dir = join(name, 'campaigns', name)
+    expect(out).toContain(`summaries in ${dir}`)
+    const files = summaries.map((file) => readFileSync(join(cwd, dir, file), 'utf8'))
+    const same = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:[\d.]+Z)?|--jobs \d|(?<=, for )[^:\n]+(?=: 3 simulated)/g
     return { code, files: files.map((text) => text.replaceAll(name, 'NAME').replace(same, 'SAME')) }
   }
   const one = await left('1', 'on-one')
   expect(await left('2', 'on-two')).toEqual(one)
   expect(JSON.parse(one.files[0] ?? '')).toMatchObject({ mode: 'sim', finished: 3, planned: 3, exitCode: one.code })
   const again = await Promise.all(
-    ['simulate', 'campaign'].map((command) => typed(command, '--name', 'on-one', '--root', 'named')),
+    ['simulate', 'campaign'].map((command) => typed(command, '--name', 'on-one', '--root', join('on-one', 'runs'))),
   )
   const refused = { code: 254, err: expect.stringContaining('the name of an existing campaign') }
   expect(again).toMatchObject([refused, refused])
