@@ -39,6 +39,8 @@ const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.st
 const twoBugs =
   'simulate --system two-bugs.yaml --first-seed v4-1 --runs 1 --jobs 1 --faults kill --scenario none --time 6 --clients 2'
 const [term, writes] = ['two-bugs/invariant/term-went-back', 'two-bugs/illegal/missing-write']
+/** Tries have new seeds, and the finding takes the worse name once a client of one has seen its damage. */
+const termOrWorse = 'two-bugs/(invariant|illegal)/term-went-back'
 
 test('a store with two bugs is fixed one bug at a time, by the last line of each answer', long, async () => {
   const { typed, edit, statuses } = project('two-bugs')
@@ -53,12 +55,12 @@ test('a store with two bugs is fixed one bug at a time, by the last line of each
     said(
       0,
       new RegExp(
-        `^fixed: ${term}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*verify ${writes}(?!\n)$`,
+        `^fixed: ${termOrWorse}\n.*term went back +\\d+ of \\d+ +0 of \\d+\n.*lost write +\\d+ of \\d+ +\\d+ of \\d+ +remains: ${writes}\n.*verify ${writes}(?!\n)$`,
         'ms',
       ),
     ),
   )
-  expect(statuses()).toEqual(expect.arrayContaining([`${writes} new`, `${term} gone`]))
+  expect(statuses()).toEqual(expect.arrayContaining([`${writes} new`, expect.stringMatching(`^${termOrWorse} gone$`)]))
 
   edit('mjs', 'new Map()', "new Map(existsSync('data') ? JSON.parse(readFileSync('data', 'utf8')) : [])")
   edit('mjs', '  response.end(JSON.stringify({ value', "  writeFileSync('data', JSON.stringify([...data]))\n$&")
@@ -107,7 +109,7 @@ test('a definition that no longer checks the rule is no fix', slow, async () => 
   expect(await typed(`verify ${term}`)).toEqual(
     said(2, /^undecided: .*the definition, in protocol\n.*can hide this failure.*issue \S+ --delete$/ms),
   )
-  expect(statuses()).toContain(`${term} known`)
+  expect(statuses()).toContainEqual(expect.stringMatching(`^${termOrWorse} known$`))
 })
 
 test('a crash that the definition now expects is no fix', slow, async () => {
