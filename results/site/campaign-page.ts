@@ -63,7 +63,7 @@ ${open.length === 0 ? undefined : commandsNote(place.root)}`
   return { title: `${summary.name}: ${headline}`, body }
 }
 
-/** The result, and what was tested. */
+/** The top of the page: whether the campaign passed, and what it tested. */
 function head(
   campaign: ShownCampaign,
   { overview, headline, links }: { overview: Overview; headline: string; links: Links },

@@ -40,7 +40,7 @@ const finders: readonly Finder[] = [
   (summary) => unavailableFault(summary, (row) => isBasic(row) && isExcluded(row)),
 ]
 
-/** There are none if no run has finished, or if an older release has not counted what was tested. */
+/** Returns no gaps for a summary without coverage: no run has finished, or an older release wrote it. */
 export function gapsOf(summary: CampaignSummary): Gap[] {
   return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
 }

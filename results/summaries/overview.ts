@@ -1,6 +1,6 @@
 /**
- * The four answers with which the page, the terminal and `summary.md` open: what was tested, which faults it met, what the
- * result does not cover, and how it compares with earlier campaigns.
+ * The overview of a campaign, for its page, the terminal and `summary.md`. It says what was tested, which faults took effect,
+ * what the result does not cover, and how it compares with earlier campaigns.
  */
 import { count, duration, plural } from '../report/wording/figures.ts'
 import type { Pace } from '../situations/coverage.ts'

@@ -150,7 +150,8 @@ function beside(fact: Fact, { stories: suspects = [], facts }: Origin): Fact[] {
   if (['follower', 'near', 'outdated'].includes(fact.type) && suspects.some(({ act }) => act === 'refused')) return []
   if (fact.type === 'fault' && !fact.isOwn) return []
   if (fact.type !== 'loss' || !fact.isUnconfirmed) return [fact]
-  // The read of a follower may be stale, whatever happened to the other nodes. Any other node may have passed it on.
+  // A follower can serve a stale read without any loss, so elections and kills elsewhere are not blamed for it. Without an
+  // election or a known role, the node may only have forwarded the read to the leader, and they stay in the cause.
   const isAtFollower = fact.elections.length > 0 || facts.some(({ type }) => type === 'follower' || type === 'outdated')
   if (fact.elections.at(-1)?.node === fact.lacked.node || !isAtFollower) return [fact]
   return [{ ...fact, outages: fact.outages.filter(({ hadUnsyncedData }) => hadUnsyncedData), elections: [] }]
