@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { coverageRows } from '../../results/situations/coverage.ts'
-import { missingText, tableRows } from '../../results/situations/table.ts'
+import { missingText, scenarioRows, tableRows } from '../../results/situations/table.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
 import { type CampaignCommandOptions, campaignFrom } from '../commands/run/campaign.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
@@ -148,9 +148,11 @@ test('a hold that never catches its message is reported, and no longer drawn', {
 
 test('nothing is held after a run whose messages could not be read', { tags: ['slow'] }, () => {
   expect(imagined(raftStore, 8).runs.slice(1).flatMap(holdsOf)).not.toEqual([])
-  const { runs, table } = imagined(raftStore, 8, { idle: 'hold', understood: 0 })
+  const { runs, summary, table } = imagined(raftStore, 8, { idle: 'hold', understood: 0 })
   expect(runs.slice(1).flatMap(holdsOf)).toEqual([])
   expect(table).toContainEqual(expect.stringMatching(/^never: hold \| No message between the nodes could be read/))
+  const [, , played] = scenarioRows(summary).find(([name]) => name === 'after-snapshot') ?? []
+  expect(played).toContain('No message between the nodes could be read')
 })
 
 test('a combination with default faults that there was no time for does not fail a campaign, but a named one does', () => {
