@@ -33,6 +33,8 @@ export interface DirectorOptions {
   /** See `Plan`. Default: 0. */
   readonly rotation?: number | undefined
   readonly cues?: Cues | undefined
+  /** Default: false. */
+  readonly isSimulated?: boolean | undefined
   /** The time of the plan. */
   readonly clock: Pick<Clock, 'after' | 'monotonicUs'>
   /** Length of the main phase. */
@@ -104,9 +106,12 @@ export class Director {
     this.#coroutine.wake()
   }
 
-  /** Adds the time of a failover that an examination has measured. */
+  /**
+   * Adds the time of a failover that an examination has measured. Its fault has hit the leader, so a very short one counts
+   * too. Simulations ignore such a failover, as they must repeat the runs of earlier releases.
+   */
   measured(failoverMs: number): void {
-    this.#failoversMs.push(failoverMs)
+    this.#failoversMs.push(this.#options.isSimulated ? failoverMs : Math.max(failoverMs, shortestFailoverMs))
     this.#hasAwaitedFailover = true
   }
 

@@ -26,6 +26,8 @@ export interface ScheduleOptions extends InjectorOptions {
   readonly opening?: { readonly examination: Examination; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
+  /** Default: false. */
+  readonly isSimulated?: boolean | undefined
   /** Called when an examination is due. */
   readonly examine?: (examination: Examination, aftermath: Aftermath) => void
   /** The clients, for the steps of scenarios. */
@@ -85,6 +87,7 @@ export class Schedule {
         durationMs: scenarios.durationMs,
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
         cues: options.cues,
+        isSimulated: options.isSimulated,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.examination,
         examine: (examination) =>

@@ -35,7 +35,7 @@ import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { ValidExamples } from './valid-examples.ts'
-import { Budget } from './work/budget.ts'
+import { Budget, stopMs } from './work/budget.ts'
 import { CampaignFindings } from './work/campaign-findings.ts'
 import { type QueueOptions, WorkQueue } from './work/queue.ts'
 
@@ -54,10 +54,10 @@ export interface PartOptions {
   readonly forMs?: number | undefined
 }
 
-/** An interrupted real run needs this time to stop its nodes. */
-const stopMs = 2_000
 /** A shorter campaign gives its first simulated run this time, so that it has a result. A first real run always finishes. */
 const firstRunMs = 15_000
+/** A healthy system of usual speed ends a liveness check, or its recovery, sooner than this. */
+const suspiciousWaitMs = 20_000
 const writeEveryMs = 10_000
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
@@ -110,7 +110,9 @@ export class Campaign {
   async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY }: PartOptions = {}): Promise<void> {
     if (this.#responses.mistake) return
     const { mode } = planned
-    const budget = new Budget(planned, forMs, () => nowOf(this.#options))
+    // A listed run counts as done, so it must be whole. A worker may begin its run much later.
+    const cutsRuns = mode === 'real' && !Number.isFinite(planned.count) && this.#options.doRuns === undefined
+    const budget = new Budget({ ...planned, cutsRuns }, forMs, () => nowOf(this.#options))
     const waits = new MajorityWaits(forMs)
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
     if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
@@ -122,10 +124,12 @@ export class Campaign {
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
     for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
       mayGoOn = await this.#doRuns(planned, budget, { isFirst, waits })
+      const workBeganMs = performance.now()
       await this.#queue.work(budget).catch((error: unknown) => {
         mayGoOn = false
         this.fail(error)
       })
+      if (mode === 'real') this.results.findingMs += performance.now() - workBeganMs
       mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#queue.pending(budget))
       mayGoOn &&= mode === 'real' || (this.results.notSimulated === undefined && this.#crash === undefined)
     }
@@ -172,11 +176,15 @@ export class Campaign {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
           given += Number(mayBegin)
           const next = mayBegin ? this.results.next() : undefined
-          return next && round.waits.limited(next)
+          // The restart at the end of some plans must take place.
+          const isWhole = (round.isFirst && given === 1) || (next?.plan.scenarios && next.plan.faults.length > 0)
+          const faultsEndMs = isWhole ? undefined : budget.faultsEndMs(pending)
+          return next && { ...round.waits.limited(next), ...(faultsEndMs !== undefined && { faultsEndMs }) }
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
         onProgress: (run, seconds) => longRuns.update(run.id, seconds),
         onCutShort: (finished) => {
+          if (mode === 'real') return this.#addOpenWait(finished)
           const text = longRuns.cutShortText(finished, {
             isFirst: this.results.finished === 0 && timeUp.signal.aborted,
           })
@@ -193,7 +201,7 @@ export class Campaign {
           }
           const { run } = finished
           ended++
-          budget.addRun(run.seconds - round.waits.learn(finished) / 1000)
+          budget.addRun(run.seconds - round.waits.learn(finished) / 1000, run.spent)
           startTimer()
           if (isFailure(run.outcome)) this.#failed++
           planned.learn?.(finished.plan, finished.outcome)
@@ -220,6 +228,12 @@ export class Campaign {
       clearTimeout(timer)
       progress?.stop()
     }
+  }
+
+  /** A run without a verdict does not count, but a pass must not hide that its cluster seemed to be stuck. */
+  #addOpenWait({ outcome: { openWaitMs = 0 }, run: { id, repeat } }: FinishedRun): void {
+    if (openWaitMs >= suspiciousWaitMs && repeat !== undefined)
+      this.results.openWaits.push({ id, seconds: Math.floor(openWaitMs / 1000), repeat })
   }
 
   #storeValidExamples(): Promise<void> {

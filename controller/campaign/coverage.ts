@@ -10,6 +10,7 @@ import {
 } from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { emptyTally, examinationCount, type Tally, withTally } from '../../results/situations/tally.ts'
+import { totalTime } from '../../results/situations/time-spent.ts'
 import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import type { PlannedRuns } from '../run/parallel/planned-run.ts'
 
@@ -64,10 +65,13 @@ export class CampaignCoverage {
       this.#simulated.situations,
     )
     if (tally.runs === 0) return { situations: situationRows(totals) }
+    const spent = totalTime([...this.#real.values()].flatMap((run) => (tallyIn(run) && run.spent) || []))
     const coverage = {
       operations: tally.operations,
       ...examinationCount(tally.examinations),
-      ...(real.runs > 0 && { real: paceOf(real, Math.round(this.#realSeconds * 1000) / 1000) }),
+      ...(real.runs > 0 && {
+        real: { ...paceOf(real, Math.round(this.#realSeconds * 1000) / 1000), ...(spent && { spent }) },
+      }),
       ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
       rows,
       ...(tally.checkedRules && { checkedRules: tally.checkedRules }),

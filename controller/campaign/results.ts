@@ -30,6 +30,7 @@ import {
   type CampaignSummary,
   type Canary,
   campaignSummary,
+  type OpenWait,
   type PassedRun,
   readCampaign,
 } from '../../results/summaries/of-campaign.ts'
@@ -83,6 +84,9 @@ export class CampaignResults implements Results {
   readonly hints = new HintTally()
   readonly passedRuns: PassedRun[] = []
   readonly functions = new FunctionTally()
+  readonly openWaits: OpenWait[] = []
+  /** The time for the work on findings in the real part. */
+  findingMs: number
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
@@ -119,6 +123,7 @@ export class CampaignResults implements Results {
     const { startedAt: first = startedAt } = this.#before ?? {}
     this.#origin = { startedAt: first, version: versionText(versions), command, system: options.system }
     this.#earlierCampaigns = this.#before ? (this.#before.earlier ?? []) : earlierCampaigns(options.dir, this.#origin)
+    this.findingMs = 1000 * (this.#before?.findingSeconds ?? 0)
     this.#passes = readPasses(options.root)
     this.#revision = this.#before ? this.#before.revision : options.revision?.()
   }
@@ -310,6 +315,8 @@ export class CampaignResults implements Results {
       ...(setupWarnings.length > 0 && { setupWarnings }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
+      ...(this.findingMs >= 1000 && { findingSeconds: Math.round(this.findingMs / 1000) }),
+      ...(this.openWaits.length > 0 && { openWaits: this.openWaits }),
       ...(functions && { functions }),
       ...(blindSpots.length > 0 && { blindSpots }),
       ...(hints.length > 0 && { hints }),

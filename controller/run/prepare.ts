@@ -37,6 +37,8 @@ export interface RunOptions extends DirectoryOptions {
   /** See `PatienceOptions`. */
   readonly majorityWaitMs?: number | undefined
   readonly hurriedMs?: number | undefined
+  /** The main phase and the sweep end this long after the run has begun, so that it fits into its campaign. Default: as planned. */
+  readonly faultsEndMs?: number | undefined
   /** Default: those of `history-limits.ts`. */
   readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */

@@ -15,6 +15,7 @@ import type { SessionResult } from './judge/session-result.ts'
 import { LogGrowth } from './log-growth.ts'
 import type { PreparedRun, RunOptions } from './prepare.ts'
 import { Session } from './session/session.ts'
+import type { Phase } from './session/state.ts'
 
 export interface Recording {
   /** It includes the errors of the files. */
@@ -24,7 +25,9 @@ export interface Recording {
   readonly clientsBeganAt: string | undefined
   /** Time 0 of the events, also without a main phase. */
   readonly originUs: number
-  /** The longest delay of the tester's event loop since then. */
+  /** The time in each phase. */
+  readonly phasesMs: Readonly<Partial<Record<Phase, number>>>
+  /** The longest delay of the tester's event loop since the main phase began. */
   readonly lagMs: number
   readonly logged: Logged
   logLines(): Iterable<QuotedLine>
@@ -46,6 +49,8 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   const logs = new LogGrowth(run.nodes.system)
   const ended = withResolvers<SessionResult>()
   let clientsBeganAt: string | undefined
+  const phasesMs: Partial<Record<Phase, number>> = {}
+  let present = { phase: 'start' as Phase, sinceMs: performance.now() }
   const session: Session = new Session({
     plan,
     parts,
@@ -63,6 +68,9 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     },
     onSystem: (event) => recorder.addToEvents(event),
     onPhase: (phase) => {
+      const sinceMs = performance.now()
+      phasesMs[present.phase] = (phasesMs[present.phase] ?? 0) + sinceMs - present.sinceMs
+      present = { phase, sinceMs }
       if (phase === 'main') {
         clientsBeganAt = new Date().toISOString()
         logs.start(clock, () => clock.monotonicUs() - session.originUs)
@@ -75,6 +83,8 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   const interrupt = (): void => session.interrupt()
   signal.addEventListener('abort', interrupt)
   failure.addEventListener('abort', () => session.fail(failure.reason))
+  const { faultsEndMs } = options
+  const windDown = faultsEndMs === undefined ? undefined : setTimeout(() => session.windDown(), faultsEndMs)
   lag.enable()
   try {
     session.start()
@@ -90,6 +100,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
       originUs,
       startUs,
       clientsBeganAt,
+      phasesMs,
       lagMs,
       logged: logErrorsOf(logs.lines(), result.evidence),
       logLines: () => logs.lines(),
@@ -99,6 +110,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   } finally {
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     signal.removeEventListener('abort', interrupt)
+    clearTimeout(windDown)
     lag.disable()
     logs.stop()
   }

@@ -1,11 +1,12 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
 import type { Plan } from '../../nemesis/plan/plan.ts'
+import type { TimeSpent } from '../../results/situations/time-spent.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
 import type { SessionResult } from './judge/session-result.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
-import { record } from './record.ts'
+import { type Recording, record } from './record.ts'
 import { type Report, storeRun } from './store-run.ts'
 
 /** What the caller of a run needs. All else is in the run's directory. */
@@ -13,6 +14,7 @@ export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shor
   readonly dir: string
   readonly systemVersion: string | undefined
   readonly codeFingerprint: string | undefined
+  readonly spent: TimeSpent
   /** Addresses of the nodes if they are still running. */
   readonly addresses: Readonly<Record<string, string>>
   /** Stops the nodes if they are still running. */
@@ -20,6 +22,7 @@ export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shor
 }
 
 export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun> {
+  const beganMs = performance.now()
   const run = await prepareRun(plan, options)
   const { nodes, display } = run
   // Keeps the first uncaught error as its reason. That also counts if it comes while the nodes are stopped.
@@ -27,6 +30,7 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
   const ignoreUncaught = onUncaught((what) => uncaught.abort(what))
   try {
     const recording = await record(run, options, uncaught.signal)
+    const recordedMs = performance.now()
 
     const codeAtEnd = codeFingerprintOf(run.plan.system, 'real', run.parts.system)
 
@@ -43,6 +47,7 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
       dir: run.stored.dir,
       systemVersion: run.environment.systemVersion,
       codeFingerprint: fingerprintOfRun(run.environment.codeFingerprint, codeAtEnd),
+      spent: timeSpent(recording, { beganMs, recordedMs }),
       evidence: recording.result.evidence,
       shortened: recording.result.shortened,
       addresses: isLeftUp ? nodes.system.addresses() : {},
@@ -55,5 +60,19 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
     display?.close()
     ignoreUncaught()
     run.unlock?.()
+  }
+}
+
+/** Must be called when the report has been written. */
+function timeSpent({ phasesMs, result }: Recording, times: Record<'beganMs' | 'recordedMs', number>): TimeSpent {
+  const { main = 0, examine = 0, sweep = 0, recover = 0, final = 0 } = phasesMs
+  const examinedMs = (result.examinations ?? []).reduce((sum, { fromUs, toUs }) => sum + (toUs - fromUs) / 1000, 0)
+  const seconds = (ms: number): number => Math.max(0, Math.round(ms)) / 1000
+  return {
+    start: seconds(times.recordedMs - times.beganMs - (main + examine + sweep + recover + final)),
+    faults: seconds(main + examine - examinedMs),
+    checks: seconds(examinedMs + sweep),
+    recovery: seconds(recover + final),
+    report: seconds(performance.now() - times.recordedMs),
   }
 }

@@ -41,10 +41,14 @@ export function* equalizeLogs(exam: ActiveExamination): Waiting<boolean> {
 export function* stayIdle(exam: ActiveExamination): Waiting<boolean> {
   const { health, patience, service, system } = exam.context
   if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, patience.stallMs))) return true
-  const [fromUs, elections, changes] = [exam.nowUs, health.elections, health.changesOf(system.nodes)]
-  yield { ms: idleFailovers.usual * patience.idleFailoverMs }
-  if (health.elections > elections)
-    yield { ms: (idleFailovers.longest - idleFailovers.usual) * patience.idleFailoverMs }
+  const [fromUs, changes] = [exam.nowUs, health.changesOf(system.nodes)]
+  const { longest, usual } = idleFailovers
+  const periods = patience.savesIdleTime ? Array<number>(longest / usual).fill(usual) : [usual, longest - usual]
+  for (const failovers of periods) {
+    const { elections } = health
+    yield { ms: failovers * patience.idleFailoverMs }
+    if (health.elections === elections) break
+  }
   const isCompared = health.catchesUp && patience.expectsIdleCatchUp && !health.hasLaggedIdle
   const limitMs = patience.idleCatchUpMs(awayMs(exam))
   const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []

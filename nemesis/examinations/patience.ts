@@ -30,6 +30,8 @@ export class Patience {
   readonly #options: PatienceOptions
   /** Only half of the start counts as an election, because it includes the start of the processes. */
   #slowestMs: number
+  /** The longest failover that an examination has seen. */
+  #measuredMs: number | undefined
   /** Present if an examination has given up, and the recovery has yet to decide. See `waitedMs`. */
   #waitedMs: number | undefined
   /** The recovery has failed, and this run or its campaign had already used the whole bound before. */
@@ -47,10 +49,20 @@ export class Patience {
     return Math.max(this.#options.plan.scenarios?.failoverMs ?? usualFailoverMs, this.#slowestMs)
   }
 
-  /** The failover that an idle period is a multiple of. Real time is precious, so one very slow failover does not count in full. */
+  /**
+   * The failover that an idle period is a multiple of. A period that is too short can only miss a bug. So on real processes,
+   * a fast failover shortens it, and neither a slow start nor one very slow failover counts in full.
+   */
   get idleFailoverMs(): number {
     const { isSimulated, plan } = this.#options
-    return Math.min(this.failoverMs, isSimulated ? Infinity : 3 * (plan.scenarios?.failoverMs ?? usualFailoverMs))
+    if (isSimulated) return this.failoverMs
+    const plannedMs = plan.scenarios?.failoverMs ?? usualFailoverMs
+    return Math.min(Math.max(this.#measuredMs ?? plannedMs, plannedMs / 3), 3 * plannedMs)
+  }
+
+  /** Whether an idle cluster that has elected a leader is watched only as long as it elects further ones. */
+  get savesIdleTime(): boolean {
+    return !this.#options.isSimulated
   }
 
   get stallMs(): number {
@@ -124,7 +136,9 @@ export class Patience {
 
   learn(absence: Absence): void {
     const isTelling = isFailover(absence) || (absence.servedBy !== undefined && absence.leader === undefined)
-    if (isTelling) this.#slowestMs = Math.max(this.#slowestMs, (absence.toUs - absence.fromUs) / 1000)
+    if (!isTelling) return
+    this.#measuredMs = Math.max(this.#measuredMs ?? 0, (absence.toUs - absence.fromUs) / 1000)
+    this.#slowestMs = Math.max(this.#slowestMs, this.#measuredMs)
   }
 
   /** An examination has given up. `calmMs` is the part of its wait in which no fault was active. */

@@ -1,7 +1,9 @@
 /** A finding and the runs of a campaign, as they are stored. */
+
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunSituations } from '../situations/of-run.ts'
 import type { Tally } from '../situations/tally.ts'
+import type { TimeSpent } from '../situations/time-spent.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Environment, Revision } from '../store/run.ts'
@@ -211,6 +213,8 @@ export interface CampaignRun {
   /** As in its environment. A run during which the code has changed has one that no other run has. */
   readonly codeFingerprint?: string
   readonly seconds: number
+  /** Only a real run has it. Absent in summaries of older versions. */
+  readonly spent?: TimeSpent
   /** Directory of the run; absent if it was not stored. */
   readonly dir?: string
   /** The command that repeats the run. */

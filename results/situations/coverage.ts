@@ -2,6 +2,7 @@
 import { nameIn } from '../../nemesis/registry.ts'
 import { plural } from '../report/wording/figures.ts'
 import { type Count, type KnownScenarios, sumOf, type Tally } from './tally.ts'
+import type { TimeSpent } from './time-spent.ts'
 import { deadTriggers, isUnreadable } from './triggers.ts'
 
 export type Kind = 'workload' | 'fault' | 'scenario'
@@ -45,6 +46,8 @@ export interface Pace {
   /** Simulated time, or the time in which at least one cluster ran. */
   readonly seconds: number
   readonly faultsPerMinute: number
+  /** The sum over all real runs. Absent in summaries of older releases. */
+  readonly spent?: TimeSpent
 }
 
 export interface Coverage {

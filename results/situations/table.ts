@@ -5,6 +5,7 @@ import { isOfRaft, situationTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { SituationRow } from './rows.ts'
 import { scenarioText } from './scenario-texts.ts'
+import { timeSpentText } from './time-spent.ts'
 
 /** The summaries of older versions have no coverage, and the oldest ones no situations either. */
 export interface Tested {
@@ -12,6 +13,7 @@ export interface Tested {
   readonly situations?: readonly SituationRow[] | undefined
   readonly tooFewResults?: string | undefined
   readonly exitCode?: number | undefined
+  readonly findingSeconds?: number | undefined
 }
 
 export const tableHeads = ['tested', 'how often it took effect, or why it never did'] as const
@@ -23,7 +25,7 @@ const beyondDefaults =
   'Campaigns are not limited to the defaults of a definition. If your system does not claim to survive one of these, add it to `vary.exclude`.'
 
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
-export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
+export function tableRows({ coverage, findingSeconds, situations = [] }: Tested): TableRow[] {
   const rows = (coverage?.rows ?? []).filter(({ kind }) => kind !== 'scenario')
   const titled = titledRows(situations)
   const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
@@ -33,6 +35,7 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
     ...reached('workloads', ofKind('workload')),
     ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
     ...(coverage?.examinations ? [['liveness checks', count(coverage.examinations)] as const] : []),
+    ...timeRows(coverage?.real, findingSeconds),
     ...reached(
       'situations',
       titled.filter(({ isOnChecklist }) => !isOnChecklist),
@@ -127,6 +130,15 @@ function checklist(items: readonly Item[], steps: Coverage['diskSteps']): TableR
     lines.push(`${missed.length > 0 ? '✕' : '✓'} disk steps hit ${seen - missed.length} of ${seen}${example}`)
   } else if (items.length > 0) lines.push('✕ disk steps hit 0, which needs the fault disk-step')
   return lines.map((line, at) => [at === 0 ? 'checklist' : '', line])
+}
+
+function timeRows(real: Coverage['real'], findingSeconds = 0): TableRow[] {
+  return [
+    ...(real?.spent ? [['time in real runs', timeSpentText(real.spent, real.seconds)] as const] : []),
+    ...(findingSeconds > 0
+      ? [['time for findings', `${count(findingSeconds)} s to shrink, retest and confirm them`] as const]
+      : []),
+  ]
 }
 
 function paceText({ real, sim }: Coverage): string {

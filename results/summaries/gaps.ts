@@ -24,6 +24,7 @@ const basicFaults = ['partition', 'kill', 'pause', 'power']
 
 const finders: readonly Finder[] = [
   noFaults,
+  openWait,
   noRuleChecked,
   (summary) => rulesUnchecked(summary, (share) => share < 0.5),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
@@ -51,6 +52,15 @@ const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
 function noFaults(summary: CampaignSummary): Gap | undefined {
   if (summary.coverage === undefined || faultCountOf(summary.coverage) > 0) return undefined
   return { text: 'No planned fault took effect.', fix: fixOr(summary, runLine(summary, '--for 10m')) }
+}
+
+function openWait({ openWaits = [] }: CampaignSummary): Gap | undefined {
+  const [longest] = openWaits.toSorted((a, b) => b.seconds - a.seconds)
+  if (longest === undefined) return undefined
+  return {
+    text: `The campaign ended while ${plural(openWaits.length, 'run')} had waited for up to ${longest.seconds} s for the system, which may be a stall.`,
+    fix: `Run \`${longest.repeat}\``,
+  }
 }
 
 /** Summaries of older releases have only the notes. */

@@ -53,6 +53,13 @@ export interface PassedRun {
   readonly dir: string
 }
 
+/** A run that had no verdict yet when its campaign ended, because the system did not serve or catch up. */
+export interface OpenWait {
+  readonly id: string
+  readonly seconds: number
+  readonly repeat: string
+}
+
 export interface CampaignSummary extends CampaignOrigin {
   readonly 'faultline-campaign-summary': 1
   readonly name: string
@@ -65,6 +72,10 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly finished: number
   /** The duration of all runs together, simulated or real. Absent in summaries of older versions. */
   readonly seconds?: number
+  /** The time on the clock for the work on findings after real runs. Absent if it was below a second. */
+  readonly findingSeconds?: number
+  /** The real runs that were stopped during a long wait for the system. Absent if there were none. */
+  readonly openWaits?: readonly OpenWait[]
   readonly outcomes: Readonly<Partial<Record<OutcomeName, number>>>
   /** The versions of a third-party system that the runs have tested. Machines of one campaign may have different ones. */
   readonly systemVersions?: readonly string[]

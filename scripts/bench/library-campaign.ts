@@ -4,7 +4,7 @@
  */
 
 import { ResponseTests } from '../../controller/campaign/first-anomaly.ts'
-import { realRuns, simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
+import { campaignRuns, simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
 import { campaignCommand, campaignFrom } from '../../controller/commands/run/campaign.ts'
 import { simulateCommand, simulatedOptionsFrom } from '../../controller/commands/run/simulate.ts'
 import { doPlanned } from '../../controller/run/parallel/do-runs.ts'
@@ -64,5 +64,5 @@ function plannedRuns(): PlannedRuns {
   const command = (isReal ? campaignCommand() : simulateCommand()).action(() => undefined)
   // With any `--for`, a campaign draws the settings of each run.
   command.parse([...words, '--for', '24h'], { from: 'user' })
-  return isReal ? realRuns(campaignFrom(command.opts())) : simulatedRuns(simulatedOptionsFrom(command.opts()), runs)
+  return isReal ? campaignRuns(campaignFrom(command.opts())) : simulatedRuns(simulatedOptionsFrom(command.opts()), runs)
 }

@@ -16,10 +16,18 @@ interface Socket {
 
 /** Whether a server accepts connections at this IPv4 address or at `::1`, in the network of the process `pid`. */
 export function isListening({ host, port }: Address, pid: Pid = 'self'): boolean {
+  return isListeningAtAny([host], port, pid)
+}
+
+/** The same for one of several addresses. It reads the tables only once. */
+export function isListeningAtAny(hosts: readonly string[], port: number, pid: Pid = 'self'): boolean {
+  const wanted = ['00000000', ...hosts.map(hexOf)]
+  return listenersOf(pid).some((socket) => socket.port === port && wanted.some((end) => socket.address.endsWith(end)))
+}
+
+function hexOf(host: string): string {
   const [a = 0, b = 0, c = 0, d = 0] = host.split('.').map(Number)
-  const wanted = host === '::1' ? `${'0'.repeat(24)}01000000` : Buffer.of(d, c, b, a).toString('hex').toUpperCase()
-  const isWanted = (address: string): boolean => address.endsWith(wanted) || address.endsWith('00000000')
-  return listenersOf(pid).some((socket) => socket.port === port && isWanted(socket.address))
+  return host === '::1' ? `${'0'.repeat(24)}01000000` : Buffer.of(d, c, b, a).toString('hex').toUpperCase()
 }
 
 /** The ports on which servers listen in the network of a process. */

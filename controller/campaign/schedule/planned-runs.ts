@@ -11,13 +11,14 @@ import { isFields } from '../../../results/store/fields.ts'
 import { readCampaign } from '../../../results/summaries/of-campaign.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
-import { numberOf, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
 import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
 import { repertoireOf } from '../../planning/planner/repertoire.ts'
 import { switchesFor, withCampaignChoices } from '../../planning/planner/v1/planner.ts'
 import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { generalRunsFirst } from './opening.ts'
+import { cheaper, shortRuns } from './short-runs.ts'
 import { Steering } from './steering.ts'
 
 /** `given` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
@@ -106,8 +107,21 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
   return { campaign: 1, runs }
 }
 
+/** The runs of `campaign` and `nightly`: those of `realRuns`, and at first also short ones between them. */
+export function campaignRuns(definition: CampaignDefinition): PlannedRuns {
+  const { open } = definition
+  return open ? openRuns(open, { hasShortRuns: isUnrestricted(open) }) : realRuns(definition)
+}
+
+/** A user who names faults or scenarios has chosen what comes first. Seeds before `v5` keep the runs of their release. */
+function isUnrestricted({ common, faultSets, firstSeed }: OpenCampaign): boolean {
+  const named = faultSets ?? common.scenarios ?? common.startsWith ?? common.bug
+  return named === undefined && (parseSeed(String(firstSeed))?.version ?? 0) >= 5
+}
+
+/** The listed runs, or those of consecutive seeds. */
 export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): PlannedRuns {
-  if (open !== undefined) return openRuns({ ...open, common: withListedNodes(open.common) })
+  if (open !== undefined) return openRuns(open, { hasShortRuns: false })
   const first = runs[0]?.asked
   return {
     mode: 'real',
@@ -139,7 +153,12 @@ function groupOf({
   return `${asWord(workload)} ${faults.join('+') || 'none'}`
 }
 
-function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCampaign): PlannedRuns {
+/** Each run of a consecutive seed is followed by this many short ones, while there are any. */
+const shortRunsInTurn = 7
+
+function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns: boolean }): PlannedRuns {
+  const { faultSets = [], firstSeed, workloads = [] } = open
+  const common = withListedNodes(open.common)
   /** The longest drawn timeout that the system did not meet. */
   let unmetMs = 0
   const steering = new Steering()
@@ -156,7 +175,17 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     })
   }
   const seedAt = generalRunsFirst(String(firstSeed), optionsOf)
-  const idAt = (index: number): string => `run ${seedAt(index)}`
+  const short = hasShortRuns ? shortRuns(optionsOf(0, String(firstSeed))) : []
+  /** The options of the short run at this place, or else the index of a consecutive seed. */
+  const placeOf = (index: number): PlanOptions | number => {
+    const turn = Math.floor(index / (shortRunsInTurn + 1))
+    if (index % (shortRunsInTurn + 1) === 0) return index - Math.min(short.length, index - turn)
+    return short[index - turn - 1] ?? index - short.length
+  }
+  const idAt = (index: number): string => {
+    const place = placeOf(index)
+    return `run ${typeof place === 'number' ? seedAt(place) : place.seed}`
+  }
   return {
     mode: 'real',
     system: common.system ?? defaults.system,
@@ -165,10 +194,16 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     count: Number.POSITIVE_INFINITY,
     idAt,
     at(index, seen) {
-      const drawn = optionsOf(index, seedAt(index))
-      const open = seen ? steering.steered(drawn, seen) : drawn
-      const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
-      return drawnRun(idAt(index), asked, asked !== drawn)
+      const place = placeOf(index)
+      const isShort = typeof place !== 'number'
+      const drawn = isShort ? place : optionsOf(place, seedAt(place))
+      const chosen = isShort
+        ? cheaper(steering.withOwnStart(drawn, seen ?? emptyTally))
+        : seen
+          ? steering.steered(drawn, seen)
+          : drawn
+      const asked = planOf(chosen).opTimeoutMs > unmetMs ? chosen : { ...chosen, opTimeoutMs: longestTimeoutMs }
+      return drawnRun(idAt(index), asked, isShort || asked !== drawn)
     },
     repertoire: () => repertoireOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {

@@ -7,12 +7,13 @@ import { faultsOf, type Plan, type PlannedFault } from '../../../nemesis/plan/pl
 import { isMembership } from '../../../nemesis/registry.ts'
 import { type CoverageItem, countOf } from '../../../results/situations/coverage.ts'
 import { sumOf, type Tally } from '../../../results/situations/tally.ts'
-import { deadTriggers } from '../../../results/situations/triggers.ts'
+import { deadTriggers, isUnreadable } from '../../../results/situations/triggers.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { parseSeed } from '../../planning/inputs/seed.ts'
 import { hasOwnScenarios, planOf } from '../../planning/planner/planner.ts'
 import { generalRepertoireOf } from '../../planning/planner/repertoire.ts'
 import { changeScenarios } from '../../planning/planner/scenarios/change-scenarios.ts'
+import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 
 /** A run has time for about this many scenarios. */
 const mostAtStart = 3
@@ -40,6 +41,16 @@ export class Steering {
     const chosen = hasOwnScenarios(asked) ? asked : this.#withWorkload(asked, seen)
     const startsWith = this.#firstOf(chosen, seen)
     return startsWith.length > 0 && isPossible({ ...chosen, startsWith }) ? { ...chosen, startsWith } : chosen
+  }
+
+  /** Like `steered`, for a run whose first scenarios have been chosen. It gives them up if they wait for holds in vain. */
+  withOwnStart(drawn: PlanOptions, seen: Tally): PlanOptions {
+    const { startsWith = [], ...open } = drawn
+    const needsHold = startsWith.some((name) => allScenarios[name]?.needs.includes('hold'))
+    if (needsHold && isUnreadable(seen)) return this.steered(open, seen)
+    const asked = withoutDeadTriggers(drawn, seen)
+    const chosen = hasOwnScenarios(asked) ? asked : this.#withWorkload(asked, seen)
+    return isPossible(chosen) ? chosen : asked
   }
 
   #withWorkload(asked: PlanOptions, seen: Tally): PlanOptions {

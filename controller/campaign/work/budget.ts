@@ -1,6 +1,8 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
+import type { TimeSpent } from '../../../results/situations/time-spent.ts'
+import { longestTimerMs } from '../../investigate/try-plans.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import type { TaskName } from './task.ts'
 
@@ -18,10 +20,22 @@ const retestShare = 0.01
 const runsShare = 0.5
 /** A campaign that ends this much before its limit says why. */
 const noticeableMs = 5_000
+/** What a real run is expected to need before and after its faults, until one has been measured. */
+const usualSpent = { start: 3, recovery: 2, report: 1 }
+/** An interrupted real run needs this time to stop its nodes. */
+export const stopMs = 2_000
+/** A run that is cut to fit needs this time for its faults, and this share of the longest run. */
+const leastFaults = { ms: 5_000, share: 0.1 }
 
 /** The usual time for the work on one finding. */
 export function findingMs(mode: Mode, system: string): number {
   return mode === 'sim' && isIsolated(system) ? mostProgramsMs : mostMs[mode]
+}
+
+interface Part {
+  readonly mode: Mode
+  readonly system: string
+  readonly cutsRuns?: boolean
 }
 
 export class Budget {
@@ -34,8 +48,12 @@ export class Budget {
   readonly #startMs: number
   #runsEndedMs = 0
   #longestRunMs = 0
+  readonly #spent: TimeSpent[] = []
+  readonly #cutsRuns: boolean
 
-  constructor({ mode, system }: { mode: Mode; system: string }, forMs: number, nowMs: () => number) {
+  /** With `cutsRuns`, the last runs end their faults early. Otherwise a run begins only if all of it fits. */
+  constructor({ cutsRuns = false, mode, system }: Part, forMs: number, nowMs: () => number) {
+    this.#cutsRuns = cutsRuns
     this.mode = mode
     this.#mostMs = findingMs(mode, system)
     this.#forMs = forMs
@@ -49,21 +67,41 @@ export class Budget {
   }
 
   /** `seconds` is the duration of a run that has just ended. */
-  addRun(seconds: number): void {
+  addRun(seconds: number, spent?: TimeSpent): void {
+    if (spent) this.#spent.push(spent)
     this.#runsEndedMs = this.#nowMs()
     if (this.mode === 'real') this.#longestRunMs = Math.max(this.#longestRunMs, seconds * 1000)
   }
 
   /** Whether another run would end before the time that is reserved for the pending work. */
   hasTimeForRun(pending: readonly TaskName[]): boolean {
+    const faultsEndMs = this.faultsEndMs(pending)
+    if (faultsEndMs === undefined) return this.leftMs > this.#longestRunMs + this.#reservedMs(pending)
+    return faultsEndMs > this.#medianMs('start') + Math.max(leastFaults.ms, leastFaults.share * this.#longestRunMs)
+  }
+
+  /** The time after which a run that begins now must end its faults. `undefined` if runs are not cut. */
+  faultsEndMs(pending: readonly TaskName[]): number | undefined {
+    if (!this.#cutsRuns || this.leftMs >= longestTimerMs) return undefined
+    // The last runs end together, so each takes longer than usual.
+    const endingMs = 2 * (this.#medianMs('recovery') + this.#medianMs('report'))
+    return Math.round(this.leftMs - this.#reservedMs(pending) - endingMs - stopMs)
+  }
+
+  #reservedMs(pending: readonly TaskName[]): number {
     const neededMs = pending.reduce((sum, task) => sum + this.#usualMs(task), 0)
-    return this.leftMs > this.#longestRunMs + Math.min(neededMs, this.#forMs * (1 - runsShare))
+    return Math.min(neededMs, this.#forMs * (1 - runsShare))
+  }
+
+  #medianMs(part: keyof typeof usualSpent): number {
+    const all = this.#spent.map((spent) => spent[part]).sort((a, b) => a - b)
+    return 1000 * (all[(all.length - 1) >> 1] ?? usualSpent[part])
   }
 
   /** Explains an early end; `undefined` if hardly any time is left, or enough for a run. */
   unusedText(): string | undefined {
     const { leftMs } = this
-    if (leftMs < noticeableMs || leftMs > this.#longestRunMs) return undefined
+    if (this.#cutsRuns || leftMs < noticeableMs || leftMs > this.#longestRunMs) return undefined
     return `ending ${Math.floor(leftMs / 1000)} s early, because a run takes up to ${Math.ceil(this.#longestRunMs / 1000)} s with its start and recovery; a shorter --time fits more runs`
   }
 

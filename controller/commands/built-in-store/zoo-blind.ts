@@ -6,7 +6,7 @@
 import { headlineOf } from '../../../results/report/headline/headline.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
-import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import { campaignRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { switchesFor } from '../../planning/planner/v1/planner.ts'
 import { doPlanned, doRunsHere } from '../../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -56,7 +56,7 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
   const left = realFor > 0 ? [...rows] : []
   const searchReal = async (row: (typeof rows)[number]): Promise<void> => {
     const common = commonOf(bugs.get(row[0]) ?? '')
-    const real = await search(realRuns({ campaign: 1, runs: [], open: { firstSeed, common } }), realFor, options)
+    const real = await search(campaignRuns({ campaign: 1, runs: [], open: { firstSeed, common } }), realFor, options)
     if (signal.aborted) return
     console.log(`${row[0]}: on real processes ${textOf(real) || 'not run'}`)
     row[2] = real

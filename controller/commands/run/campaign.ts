@@ -4,6 +4,7 @@ import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign } from '../../campaign/campaign-directory.ts'
 import {
   type CampaignDefinition,
+  campaignRuns,
   planCampaign,
   readDefinition,
   realRuns,
@@ -75,7 +76,7 @@ async function campaign(options: CampaignCommandOptions): Promise<number> {
   const { resume } = options
   const definition = resume === undefined ? campaignFrom(options) : definitionIn(resume)
   const forMs = options.for ?? definition.open?.forMs
-  const planned = realRuns(definition)
+  const planned = campaignRuns(definition)
   const { system, bug, systemOptions } = planned
   return inCampaign({ ...options, system }, async (place) => {
     if (resume === undefined) writeDefinition(place.dir, definition)

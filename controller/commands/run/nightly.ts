@@ -10,7 +10,7 @@ import { type Canary, onlySimulatedText } from '../../../results/summaries/of-ca
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
 import {
-  realRuns,
+  campaignRuns,
   seedOfNow,
   simulatedRuns,
   simulatedSeedOfNow,
@@ -77,7 +77,7 @@ async function nightly(options: NightlyOptions): Promise<number> {
   return inCampaign(options, async (place) => {
     const { dir, signal } = place
     const leftMs = (): number => timeLeft(options.for)
-    const real = realRuns(definition)
+    const real = campaignRuns(definition)
     const seeds = sim === undefined || sim.isImitation ? undefined : seedsOf(options)
     const obstacle = seeds && sim?.isolation && (await obstacleTo(seeds))
     const isSimulated = seeds !== undefined && obstacle === undefined

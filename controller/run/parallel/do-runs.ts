@@ -28,7 +28,7 @@ export interface RunsOptions extends RealOptions {
   readonly onFinished: (finished: FinishedRun) => unknown
   /** Gets the simulated seconds of the user's programs during a run. */
   readonly onProgress?: (planned: PlannedRun, seconds: number) => void
-  /** If present, a run of the user's programs that the signal ends counts if it has failed by then. This gets the others. */
+  /** If present, a run of the user's programs that the signal ends counts if it has failed by then. This gets the others, and the real runs that were cut short. */
   readonly onCutShort?: (finished: FinishedRun) => void
 }
 
@@ -158,8 +158,9 @@ function doRealRuns(options: RunsOptions): Promise<void> {
     system = planned.plan.system.name
     clustersAtOnce(system, jobs) // Refuses a wrong number before the first run.
     const finished = await doReal(planned, { ...options, signal })
-    if (finished === undefined) isInterrupted = true
-    else await onFinished(finished)
+    if (finished !== undefined && !finished.isCutShort) return void (await onFinished(finished))
+    isInterrupted = true
+    if (finished !== undefined) options.onCutShort?.(finished)
   }
   const start = (): Promise<void> | undefined => {
     const planned = isInterrupted ? undefined : next()

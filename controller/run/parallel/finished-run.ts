@@ -28,6 +28,8 @@ export interface FinishedRun {
   readonly evidence?: readonly FaultEvidence[]
   /** The length of the main phase, if it ended early. */
   readonly mainMs?: number
+  /** The signal or the time limit has ended a real run before it had a result. It does not count, and a resumed campaign repeats it. */
+  readonly isCutShort?: true
   /** Only a simulated run has them. A real one has its history on disk. */
   readonly responses?: ResponseCounts
   /** See `SimulatedRun`. */
@@ -103,7 +105,7 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
 export function finishedRun(
   { id, mode, group, plan, repeat, isSteered }: PlannedRun,
   outcome: Outcome,
-  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'codeFingerprint' | 'situations' | 'tally'>,
+  more: Pick<CampaignRun, 'seconds' | 'spent' | 'dir' | 'systemVersion' | 'codeFingerprint' | 'situations' | 'tally'>,
 ): FinishedRun {
   const { name, bug } = plan.system
   const failures = failuresOf(name, outcome)

@@ -1,4 +1,4 @@
-/** Estimates how many clusters this machine can run at once, from the load that the running ones cause. */
+/** Decides how many clusters this machine runs at once, from the load that the running ones cause. */
 import { availableParallelism, cpus, freemem } from 'node:os'
 
 export interface Machine {
@@ -9,28 +9,63 @@ export interface Machine {
   freeBytes(): number
 }
 
-/** The share of the processors that the clusters are planned to need. A further one costs less than the average. */
-const plannedShare = 1.05
+/**
+ * The share of the processors that the clusters are planned to need. A further one costs much less than the average, because
+ * busy processes handle more messages for each time that they are woken.
+ */
+const plannedShare = 1.35
+/** Above this share, the load no longer shows what a cluster needs, so the limit does not rise. */
+const busyShare = 0.92
 /** On full cores, more clusters finish more runs, but fewer of their faults take effect. So less is planned for a while. */
-const fullShare = 0.93
-const cautiousShare = 0.85
-const cautiousMs = 600_000
-/** The start of a cluster needs more processor time than its main phase, and a new limit must show both. */
-const settleMs = 6_000
-/** Older load loses its weight over this time. */
-const memoryMs = 30_000
-const mostPerCore = 3
+const fullShare = 0.985
+const cautiousShare = 0.9
+const cautiousMs = 60_000
+/** The limit rises by the load of the last seconds, so that a short campaign soon fills the machine. It falls by that of a longer time. */
+const memoryMs = { recent: 1_500, lasting: 10_000 }
+/** The time at a new limit before it may change again. The start of a cluster needs more processor time than its main phase. */
+const settleMs = { rise: 2_500, fall: 6_000 }
+const mostPerCore = 6
 const spareBytes = 2 ** 30
+/** A run that takes this much longer than twice its main phase is waiting for its system. */
+const overdueMs = 15_000
 
-export class Load {
-  readonly #machine: Machine
-  #running = 0
-  #limit = 1
-  #last: { readonly nowMs: number; readonly busyMs: number } | undefined
-  /** The recent busy time, and the time in which it accrued: on the clock, and summed over all clusters. */
+/** The use of the processors while clusters ran. Older use loses its weight. */
+class Usage {
+  readonly #memoryMs: number
+  /** The busy time, and the time in which it accrued: on the clock, and summed over all clusters. */
   #busyMs = 0
   #passedMs = 0
   #clusterMs = 0
+
+  constructor(memoryMs: number) {
+    this.#memoryMs = memoryMs
+  }
+
+  add(since: { readonly passedMs: number; readonly busyMs: number; readonly clusters: number }): void {
+    const kept = Math.exp(-since.passedMs / this.#memoryMs)
+    this.#busyMs = kept * this.#busyMs + since.busyMs
+    this.#passedMs = kept * this.#passedMs + since.passedMs
+    this.#clusterMs = kept * this.#clusterMs + since.clusters * since.passedMs
+  }
+
+  get busyCores(): number {
+    return this.#busyMs / Math.max(1, this.#passedMs)
+  }
+
+  /** How many clusters fit on so many cores. The load of other programs is charged to the clusters. */
+  fitting(cores: number): number {
+    return Math.floor((cores * this.#clusterMs) / Math.max(1, this.#busyMs))
+  }
+}
+
+export class Load {
+  readonly #machine: Machine
+  /** The time at which each running cluster is overdue. */
+  readonly #clusters = new Set<{ readonly overdueAtMs: number }>()
+  readonly #recent = new Usage(memoryMs.recent)
+  readonly #lasting = new Usage(memoryMs.lasting)
+  #limit = 1
+  #last: { readonly nowMs: number; readonly busyMs: number } | undefined
   /** How long clusters have run since the limit changed, and how long as many as it allows. */
   #sinceChangeMs = 0
   #atLimitMs = 0
@@ -41,45 +76,60 @@ export class Load {
   }
 
   get running(): number {
-    return this.#running
+    return this.#clusters.size
   }
 
-  /** Counts a cluster that starts (1) or has stopped (-1). */
-  count(change: 1 | -1): void {
+  /** Counts a cluster with a main phase of this length, until the returned function is called. */
+  count(mainMs: number): () => void {
     this.#measure()
-    this.#running += change
+    const cluster = { overdueAtMs: this.#machine.nowMs() + 2 * mainMs + overdueMs }
+    this.#clusters.add(cluster)
+    return () => {
+      this.#measure()
+      this.#clusters.delete(cluster)
+    }
   }
 
-  /** The load of other programs is charged to the clusters, so the limit settles where both together fill the machine. */
+  /**
+   * The limit settles where the clusters and other programs together fill the machine. A cluster that waits out a stall
+   * needs little time, so one other may run beside it even on a full machine.
+   */
   limit(): number {
     this.#measure()
-    if (this.#sinceChangeMs < settleMs) return this.#limit
-    const { cores } = this.#machine
-    const nowMs = this.#machine.nowMs()
-    if (this.#busyMs > fullShare * cores * this.#passedMs) this.#cautiousUntilMs = nowMs + cautiousMs
-    const share = nowMs < this.#cautiousUntilMs ? cautiousShare : plannedShare
-    const fitting = Math.floor((share * cores * this.#clusterMs) / Math.max(1, this.#busyMs))
-    const mayRise = this.#atLimitMs >= settleMs && this.#machine.freeBytes() > spareBytes
-    // It rises in steps, because the cost of a cluster varies with its plan.
-    const highest = mayRise ? this.#limit + Math.ceil(this.#limit / 2) : this.#limit
-    const limit = Math.max(1, Math.min(fitting, highest, mostPerCore * cores))
+    const limit = Math.max(1, this.#nextLimit())
     if (limit !== this.#limit) [this.#sinceChangeMs, this.#atLimitMs] = [0, 0]
     this.#limit = limit
-    return limit
+    const nowMs = this.#machine.nowMs()
+    const isWaiting = this.running === 1 && [...this.#clusters].every(({ overdueAtMs }) => nowMs > overdueAtMs)
+    return Math.max(limit, isWaiting ? 2 : 1)
+  }
+
+  #nextLimit(): number {
+    const { cores } = this.#machine
+    const limit = this.#limit
+    const nowMs = this.#machine.nowMs()
+    const used = this.#lasting.busyCores / cores
+    if (used > fullShare && this.#sinceChangeMs >= settleMs.fall) {
+      this.#cautiousUntilMs = nowMs + cautiousMs
+      return Math.min(limit, this.#lasting.fitting(cautiousShare * cores))
+    }
+    if (used > busyShare || this.#atLimitMs < settleMs.rise || this.#machine.freeBytes() <= spareBytes) return limit
+    const share = nowMs < this.#cautiousUntilMs ? cautiousShare : plannedShare
+    // It rises in steps, because the cost of a cluster varies with its plan.
+    const highest = Math.min(limit + Math.ceil(limit / 3), mostPerCore * cores)
+    return Math.max(limit, Math.min(this.#recent.fitting(share * cores), highest))
   }
 
   #measure(): void {
     const now = { nowMs: this.#machine.nowMs(), busyMs: this.#machine.busyMs() }
     const last = this.#last ?? now
     this.#last = now
-    if (this.#running === 0) return
+    if (this.running === 0) return
     const passedMs = now.nowMs - last.nowMs
-    const kept = Math.exp(-passedMs / memoryMs)
-    this.#busyMs = kept * this.#busyMs + now.busyMs - last.busyMs
-    this.#passedMs = kept * this.#passedMs + passedMs
-    this.#clusterMs = kept * this.#clusterMs + this.#running * passedMs
+    for (const usage of [this.#recent, this.#lasting])
+      usage.add({ passedMs, busyMs: now.busyMs - last.busyMs, clusters: this.running })
     this.#sinceChangeMs += passedMs
-    if (this.#running >= this.#limit) this.#atLimitMs += passedMs
+    if (this.running >= this.#limit) this.#atLimitMs += passedMs
   }
 }
 

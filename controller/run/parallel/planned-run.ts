@@ -24,6 +24,8 @@ export interface PlannedRun {
   readonly majorityWaitMs?: number
   /** How long a try of a known stall waits on real processes. See `controller/investigate/stalls.ts`. */
   readonly hurriedMs?: number
+  /** See `RunOptions`. */
+  readonly faultsEndMs?: number
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */

@@ -12,6 +12,7 @@ import { outcomes } from '../../../results/store/outcome.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import type { RunOptions } from '../prepare.ts'
 import { runReal } from '../run.ts'
+import { outOfTime } from '../session/session.ts'
 import { type FinishedRun, finishedRun, storedCounts, withFaults } from './finished-run.ts'
 import { Load } from './load.ts'
 import type { PlannedRun } from './planned-run.ts'
@@ -35,7 +36,7 @@ export interface RealOptions {
 export type ToChild = { readonly planned: PlannedRun; readonly options: Omit<RealOptions, 'signal'> } | 'abort'
 
 export type FromChild = { readonly warnings: readonly string[] } & (
-  | { readonly finished: FinishedRun | undefined }
+  | { readonly finished: FinishedRun }
   | { readonly usage: UsageFacts }
   | { readonly path: string; readonly cause: unknown }
   | { readonly crash: unknown }
@@ -58,40 +59,41 @@ export function clustersAtOnce(system: string, jobs: Jobs = 1): number {
   })
 }
 
-/** Returns `undefined` if the run was interrupted and has not found a failure. It is then repeated later. A try is always returned. */
+/** Returns `undefined` if the run was interrupted before it could begin. */
 export async function doReal(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {
   const isBesideOthers = options.jobs !== undefined && load.running > 0
-  load.count(1)
+  const uncount = load.count(planned.plan.durationMs)
   try {
     return await (isBesideOthers ? inChild : doRealHere)(planned, options)
   } finally {
-    load.count(-1)
+    uncount()
   }
 }
 
-export async function doRealHere(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {
+export async function doRealHere(planned: PlannedRun, options: RealOptions): Promise<FinishedRun> {
   const { root, signal, removesInterrupted, consent } = options
   const startMs = performance.now()
-  const { outcome, dir, systemVersion, codeFingerprint, evidence, shortened } = await runReal(planned.plan, {
+  const { outcome, dir, systemVersion, codeFingerprint, evidence, shortened, spent } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     majorityWaitMs: planned.majorityWaitMs,
     hurriedMs: planned.hurriedMs,
+    faultsEndMs: planned.faultsEndMs,
     root,
     signal,
     ...consent,
   })
-  if (!signal.aborted || planned.isTry || outcomes[outcome.outcome].exitCode === 1) {
-    const finished = finishedRun(planned, outcome, {
-      seconds: (performance.now() - startMs) / 1000,
-      dir,
-      ...(systemVersion && { systemVersion }),
-      ...(codeFingerprint && { codeFingerprint }),
-      ...storedCounts(dir),
-    })
-    return withFaults(finished, { evidence, shortened })
-  }
-  if (removesInterrupted) rmSync(dir, { recursive: true, force: true })
-  return undefined
+  const finished = finishedRun(planned, outcome, {
+    seconds: (performance.now() - startMs) / 1000,
+    spent,
+    dir,
+    ...(systemVersion && { systemVersion }),
+    ...(codeFingerprint && { codeFingerprint }),
+    ...storedCounts(dir),
+  })
+  const hadNoTime = signal.aborted || (shortened?.reason === outOfTime && outcome.outcome === 'vacuous')
+  const isCutShort = hadNoTime && !planned.isTry && outcomes[outcome.outcome].exitCode !== 1
+  if (isCutShort && removesInterrupted) rmSync(dir, { recursive: true, force: true })
+  return { ...withFaults(finished, { evidence, shortened }), ...(isCutShort && { isCutShort }) }
 }
 
 async function inChild(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {

@@ -101,7 +101,7 @@ export class FinalChecks {
     sweep({
       ...this.#options,
       reads,
-      isInterrupted: () => state.isInterrupted,
+      isInterrupted: () => state.isInterrupted || state.isOutOfTime === true,
       onBegin: () => enter('sweep'),
       done: (end) => {
         if (end === 'complete') this.#recoverOnceMore(next)

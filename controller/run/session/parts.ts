@@ -68,6 +68,7 @@ export function createParts(options: PartsOptions): SessionParts {
     scenarios: plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs },
     opening: openingOf(plan),
     hasOpenPace: plan.hasOpenPace,
+    isSimulated,
     rotation: plan.rotation,
     examine: (examination, aftermath) => examinations.examine(examination, aftermath),
     system,

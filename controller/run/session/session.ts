@@ -24,6 +24,9 @@ import { recoveryMsOf } from './slow-operations.ts'
 import type { Phase, SessionOptions, SessionState } from './state.ts'
 import { Violations } from './violations.ts'
 
+/** Why `windDown` has ended a main phase, as a clause. */
+export const outOfTime = 'the time of the campaign was over'
+
 export class Session {
   readonly leaders = new LeaderTracker()
   readonly #options: SessionOptions
@@ -135,6 +138,14 @@ export class Session {
     state.cancelWait()
     // Not synchronously, because this may have been called by a client.
     state.cancelWait = clock.after(0, () => this.#endMain())
+  }
+
+  /** Ends the main phase and the sweep. An examination ends first, because healing its faults could hide a stall. */
+  windDown(): void {
+    this.#state.isOutOfTime = true
+    if (this.phase === 'start' || (this.phase === 'main' && this.isExamining))
+      this.#options.clock.after(pollMs * 1000, () => this.windDown())
+    else this.shorten(outOfTime, { isPlanned: true })
   }
 
   /** Ends the run early, in any phase: heals all faults and waits for open ops. */

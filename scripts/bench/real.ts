@@ -1,0 +1,74 @@
+/** Gives each built-in bug its own campaign on real processes, as a black box with the audit: `npm run bench:real -- --help`. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { Command } from 'commander'
+import { execa } from 'execa'
+import { bugs } from '../../cluster/systems/raft-kv.ts'
+import { finishedFile } from '../../controller/campaign/results.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
+import { outcomes } from '../../results/store/outcome.ts'
+
+interface Options {
+  readonly for: string
+  readonly firstSeed: string
+  readonly checkout: string
+}
+
+const pollMs = 250
+
+const program = new Command('npm run bench:real --')
+  .description('Ends each campaign at its first failed run. It takes up to an hour, and needs an idle machine.')
+  .argument('[bugs...]', 'default: all')
+  .option('--for <duration>', 'the time limit of each campaign', '2m')
+  .option('--first-seed <seed>', 'the first seed of each campaign', 'v5-1001')
+  .option('--checkout <folder>', 'the checkout of faultline to measure', join(import.meta.dirname, '../..'))
+  .parse()
+const options = program.opts<Options>()
+const names = program.args.length > 0 ? program.args : Object.keys(bugs)
+const unknown = names.find((name) => !Object.hasOwn(bugs, name))
+if (unknown !== undefined) program.error(`${unknown} is no built-in bug. See cluster/raft-kv/known-bugs.md.`)
+
+let found = 0
+for (const name of names) {
+  const { failed, runs, seconds } = await campaignWith(name)
+  if (failed) found++
+  const first = /--start-with (\S+)/.exec(failed?.repeat ?? '')?.[1]
+  const text = failed
+    ? `${seconds} s: ${failed.signature}, in ${failed.id}${first ? `, which began with ${first}` : ''}`
+    : `nothing in ${runs} runs`
+  console.log(`${name}: ${text}`)
+}
+console.log(`found: ${found} of ${names.length}`)
+
+async function campaignWith(bug: string): Promise<{ failed: CampaignRun | undefined; runs: number; seconds: number }> {
+  const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
+  const file = join(scratch, 'campaigns/bench', finishedFile)
+  // The last line may be incomplete.
+  const finished = (): CampaignRun[] =>
+    (existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []).map((line) => JSON.parse(line))
+  const firstFailed = (): CampaignRun | undefined =>
+    finished().find(({ outcome }) => outcomes[outcome].exitCode === outcomes.illegal.exitCode)
+  const startMs = performance.now()
+  const campaign = execa(
+    process.execPath,
+    [
+      ...[resolve(options.checkout, 'controller/launch.js'), 'campaign', '--system', 'raft-kv-blind', '--audit'],
+      ...['--set', `bug=${bug}`, '--for', options.for, '--first-seed', options.firstSeed],
+      ...['--root', join(scratch, 'runs'), '--name', 'bench'],
+    ],
+    { reject: false, stdout: 'ignore', stderr: 'inherit', forceKillAfterDelay: false },
+  )
+  let foundMs: number | undefined
+  const timer = setInterval(() => {
+    if (foundMs !== undefined || firstFailed() === undefined) return
+    foundMs = performance.now()
+    campaign.kill('SIGINT')
+  }, pollMs)
+  await campaign
+  clearInterval(timer)
+  const seconds = Math.round(((foundMs ?? performance.now()) - startMs) / 1000)
+  const result = { failed: firstFailed(), runs: finished().length, seconds }
+  rmSync(scratch, { recursive: true })
+  return result
+}
