@@ -88,6 +88,13 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
     '`members`',
   ],
   ['one rule', {}, { checkedRules: ['two-votes'], sim: pace }, 'checked only 1 of its', '`audit: {'],
+  [
+    'a run that was stopped in a stall',
+    { openWaits: [{ id: 'run 7', seconds: 64, repeat: 'npx faultline run --seed 7' }] },
+    {},
+    '1 run had waited for up to 64 s',
+    '`npx faultline run --seed 7`',
+  ],
   ['no protocol', { situations: [] }, {}, 'Only the clients', '`protocol: raft`'],
 ])('a pass with %s says so first, and how to close the gap', (_name, facts, coverage, text, fix) => {
   const rows = [...(coverage?.rows ?? basic)].map((row) =>
@@ -96,6 +103,15 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   const { gaps } = overviewOf(summaryOf(facts, { ...coverage, rows }))
   expect(gaps[0]).toEqual({ text: expect.stringContaining(text), fix: expect.stringContaining(fix) })
   expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
+})
+
+test('summary.md says how the time was spent', () => {
+  const spent = { start: 12, faults: 120, checks: 72, recovery: 24, report: 12 }
+  const markdown = campaignMarkdown(summaryOf({ findingSeconds: 30 }, { real: { ...pace, spent } }))
+  expect(markdown).toContain(
+    '60 s, with 4.0 clusters at once: faults 50 %, liveness checks 30 %, recovery and final reads 10 %',
+  )
+  expect(markdown).toContain('30 s to shrink, retest and confirm them')
 })
 
 const night = (at: number, operations = 1200, faults = 42) => ({

@@ -24,6 +24,11 @@ function knownBugs(title: string, options: string): Row {
   return { title, command, figure: [/\*\*found\*\* \|[ |]*(\d+ of \d+)/, '$1'] }
 }
 
+function realCampaigns(firstSeed: string): Row {
+  const command = `scripts/bench/real.ts --first-seed ${firstSeed}`
+  return { title: `\`${firstSeed}\``, command, figure: [/^found: (.*)/m, '$1'] }
+}
+
 function correctStore(title: string, options: string): Row {
   const command = `scripts/bench/library.ts --correct 1000 ${options}`
   return { title, command, figure: [/^\d+ runs without a bug: (.*)/m, '$1'] }
@@ -45,8 +50,8 @@ export const tables = {
     simulatedBugs('`library` | `v5`', 'tuned'),
     simulatedBugs('`streaming` | `v5`', 'streaming'),
     knownBugs('built-in, 20 simulated minutes | `v5`', '--real-for 0s --simulated-for 20m --first-seed v5-1'),
-    knownBugs('built-in, 2 minutes on real processes | `v4`', '--real-for 2m --simulated-for 0s --first-seed v4-1'),
   ],
+  real: [realCampaigns('v5-2001'), realCampaigns('v5-3001')],
   'false-alarms': [
     correctStore('`pipelined` | `v5`', '--set pipelined --first-seeds v5-20001'),
     correctStore('`streaming` | `v5`', '--set streaming --first-seeds v5-20001'),

@@ -33,10 +33,7 @@ let found = 0
 for (const name of names) {
   const { failed, runs, seconds } = await campaignWith(name)
   if (failed) found++
-  const first = /--start-with (\S+)/.exec(failed?.repeat ?? '')?.[1]
-  const text = failed
-    ? `${seconds} s: ${failed.signature}, in ${failed.id}${first ? `, which began with ${first}` : ''}`
-    : `nothing in ${runs} runs`
+  const text = failed ? `${seconds} s: ${failed.signature}, in ${failed.id}` : `nothing in ${runs} runs`
   console.log(`${name}: ${text}`)
 }
 console.log(`found: ${found} of ${names.length}`)

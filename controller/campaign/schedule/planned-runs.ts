@@ -113,10 +113,10 @@ export function campaignRuns(definition: CampaignDefinition): PlannedRuns {
   return open ? openRuns(open, { hasShortRuns: isUnrestricted(open) }) : realRuns(definition)
 }
 
-/** A user who names faults or scenarios has chosen what comes first. Seeds before `v5` keep the runs of their release. */
-function isUnrestricted({ common, faultSets, firstSeed }: OpenCampaign): boolean {
+/** A user who names faults, scenarios or several workloads has chosen what comes first. Seeds before `v5` keep the runs of their release. */
+function isUnrestricted({ common, faultSets, firstSeed, workloads = [] }: OpenCampaign): boolean {
   const named = faultSets ?? common.scenarios ?? common.startsWith ?? common.bug
-  return named === undefined && (parseSeed(String(firstSeed))?.version ?? 0) >= 5
+  return named === undefined && workloads.length <= 1 && (parseSeed(String(firstSeed))?.version ?? 0) >= 5
 }
 
 /** The listed runs, or those of consecutive seeds. */

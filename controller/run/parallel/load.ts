@@ -18,8 +18,8 @@ const plannedShare = 1.35
 const busyShare = 0.92
 /** On full cores, more clusters finish more runs, but fewer of their faults take effect. So less is planned for a while. */
 const fullShare = 0.985
-const cautiousShare = 0.9
-const cautiousMs = 60_000
+const cautiousShare = 0.95
+const cautiousMs = 600_000
 /** The limit rises by the load of the last seconds, so that a short campaign soon fills the machine. It falls by that of a longer time. */
 const memoryMs = { recent: 1_500, lasting: 10_000 }
 /** The time at a new limit before it may change again. The start of a cluster needs more processor time than its main phase. */
@@ -113,7 +113,8 @@ export class Load {
       this.#cautiousUntilMs = nowMs + cautiousMs
       return Math.min(limit, this.#lasting.fitting(cautiousShare * cores))
     }
-    if (used > busyShare || this.#atLimitMs < settleMs.rise || this.#machine.freeBytes() <= spareBytes) return limit
+    const isBusy = used > busyShare || this.#recent.busyCores > fullShare * cores
+    if (isBusy || this.#atLimitMs < settleMs.rise || this.#machine.freeBytes() <= spareBytes) return limit
     const share = nowMs < this.#cautiousUntilMs ? cautiousShare : plannedShare
     // It rises in steps, because the cost of a cluster varies with its plan.
     const highest = Math.min(limit + Math.ceil(limit / 3), mostPerCore * cores)

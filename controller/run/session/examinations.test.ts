@@ -205,6 +205,22 @@ describe('after a burst of faults', () => {
     const plan = { faults: [fault('kill', 'n3', 1000, 1000, [{ task: 'idle' }, catchUp])] }
     expect(verdictOf({ model, plan, ...(kind && { kind }) })).toBe(expected)
   })
+
+  test.each([
+    [300, 0.75, 1.2],
+    [2000, 5, 6],
+  ])('a real cluster that elects in %i ms is idle for %d to %d s', (ms, least, most) => {
+    const plan = { examination: [away('leader-away'), { task: 'idle' }] as const }
+    const { fromUs, toUs } = runModel({ model: { electionMs: () => ms }, plan }).examinations![0]!.idle!
+    expect((toUs - fromUs) / 1e6).toSatisfy((seconds: number) => least <= seconds && seconds <= most)
+  })
+
+  test('after a single election, a real cluster is watched for only one more period', () => {
+    const onStart: ModelRun['onStart'] = (system, clock) => clock.after(2.5e6, () => system.elect('n1', 2))
+    const { examinations } = runModel({ plan: { examination: [{ task: 'idle' }] }, onStart })
+    const { fromUs, toUs } = examinations![0]!.idle!
+    expect((toUs - fromUs) / 1e6).toBeCloseTo(5, 1)
+  })
 })
 
 describe('a node that needs long to catch up', () => {

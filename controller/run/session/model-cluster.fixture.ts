@@ -42,6 +42,7 @@ export interface ModelRun extends Pick<SessionOptions, 'majorityWaitMs' | 'hurri
   /** Default: `protocol: raft`. */
   readonly kind?: Promising
   readonly interruptAtUs?: number
+  readonly windDownAtUs?: number
   /** Called once the session has started. */
   onStart?(system: ScriptedSystem, clock: Scheduler): void
 }
@@ -80,6 +81,7 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
   session.start()
   given.onStart?.(system, clock)
   if (interruptAtUs) clock.after(interruptAtUs, () => session.interrupt())
+  if (given.windDownAtUs) clock.after(given.windDownAtUs, () => session.windDown())
   while (result === undefined && clock.monotonicUs() < 3600e6 && clock.step());
   if (result === undefined) throw new Error('the session did not end')
   const absences = result.examinations?.flatMap((each) => each.absences) ?? []

@@ -1,0 +1,104 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { split } from 'shlex'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { emptyTally, type Tally } from '../../../results/situations/tally.ts'
+import { plansOfCommand } from '../../planning/planner/commands.fixture.ts'
+import { campaignRuns, type OpenCampaign, realRuns } from './planned-runs.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-short-runs-'))
+beforeAll(() => assumeMachine({}))
+afterAll(() => rmSync(root, { recursive: true }))
+writeFileSync(join(root, 'store.js'), '')
+let files = 0
+
+function systemWith(fields: string): string {
+  const file = join(root, `${files++}.yaml`)
+  const operations = "operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' } }"
+  writeFileSync(file, `ports: { api: both }\n${operations}\nstart: node store.js {others.shown.api}\n${fields}`)
+  return file
+}
+
+const definitionOf = (system: string, open: Partial<OpenCampaign> = {}) =>
+  ({ campaign: 1, runs: [], open: { firstSeed: 'v5-1', ...open, common: { system, ...open.common } } }) as const
+
+function firstRuns(system: string, count: number, open: Partial<OpenCampaign> = {}, seen: Tally = emptyTally) {
+  const { at } = campaignRuns(definitionOf(system, open))
+  return Array.from({ length: count }, (_none, index) => at(index, seen))
+}
+
+const kindsOf = (plans: readonly Plan[]): string[] =>
+  [...new Set(plans.flatMap(faultsOf).map(({ fault }) => fault))].sort()
+const isShort = ({ id }: { id: string }): boolean => /v5-5\d{5}$/.test(id)
+
+test.for(['v5-1', 'v5-20261231000007'])(
+  'from %s, the first scenarios of seven runs have every kind of fault of a Raft store',
+  { tags: ['slow'] },
+  (firstSeed) => {
+    const early = firstRuns(systemWith('protocol: raft'), 7, { firstSeed }).map(({ plan }) => ({
+      ...plan,
+      scenarios: { ...plan.scenarios!, list: plan.scenarios?.list.slice(0, 5) ?? [] },
+    }))
+    const kinds = [
+      'clock',
+      'crash-point',
+      'disk',
+      'disk-step',
+      'hold',
+      'kill',
+      'partition',
+      'pause',
+      'power',
+      'weather',
+    ]
+    expect(kindsOf(early)).toEqual(expect.arrayContaining(kinds))
+  },
+)
+
+test('short runs stand between the consecutive seeds, and their commands repeat them', { tags: ['slow'] }, () => {
+  const system = systemWith('protocol: raft')
+  const runs = firstRuns(system, 40)
+  const consecutive = runs.filter((run) => !isShort(run)).map(({ id }) => id)
+  const { idAt } = realRuns(definitionOf(system))
+  expect(consecutive).toEqual(consecutive.map((_id, at) => idAt(at)))
+  expect(new Set(runs.map(({ id }) => id)).size).toBe(40)
+  expect(runs.slice(0, 9).map(isShort)).toEqual([false, true, true, true, true, true, true, true, false])
+  for (const { plan, repeat } of runs.filter(isShort)) {
+    expect(plansOfCommand(split(repeat).slice(2))).toEqual([plan])
+    expect([Number(plan.workload.options.rate) <= 8, plan.durationMs]).toEqual([true, 20_000])
+  }
+})
+
+test('they keep to the faults, sizes, rates and times of the definition', { tags: ['slow'] }, () => {
+  const vary =
+    'nodes: [5], workloadOptions: { rate: [100] }, timeLimitS: [90], exclude: { power: no syncs, clock: leases }'
+  const plans = firstRuns(systemWith(`protocol: raft\nvary: { ${vary} }`), 16)
+    .filter(isShort)
+    .map(({ plan }) => plan)
+  expect(plans.length).toBeGreaterThan(5)
+  expect(kindsOf(plans).filter((kind) => ['power', 'clock'].includes(kind))).toEqual([])
+  for (const { durationMs, system, workload } of plans)
+    expect([system.nodes, workload.options.rate, durationMs]).toEqual([5, 100, 90_000])
+
+  const inMemory = firstRuns(systemWith('protocol: raft\nvary: { faults: [partition, pause] }'), 16)
+  expect(kindsOf(inMemory.map(({ plan }) => plan))).toEqual(['partition', 'pause'])
+})
+
+test('they hold no message once the campaign has found all of them unreadable', { tags: ['slow'] }, () => {
+  const seen = { ...emptyTally, runs: 1, operations: 100, understood: 0 }
+  expect(kindsOf(firstRuns(systemWith('protocol: raft'), 16, {}, seen).map(({ plan }) => plan))).not.toContain('hold')
+})
+
+test.each<[string, Partial<OpenCampaign>]>([
+  ['faults', { faultSets: [['kill']] }],
+  ['scenarios', { common: { scenarios: ['tie'] } }],
+  ['several workloads', { workloads: ['register', 'register'] }],
+  ['a seed of an earlier version', { firstSeed: 'v4-1' }],
+])('a campaign with %s has none', (_name, open) => {
+  const definition = definitionOf(systemWith('protocol: raft'), open)
+  const ids = [campaignRuns, realRuns].map((runs) => [0, 1, 2].map(runs(definition).idAt))
+  expect(ids[0]).toEqual(ids[1])
+})
