@@ -241,7 +241,10 @@ export class Director {
   *#failover({ outside, sendsWrites }: FailoverStep, play: Play): Waiting<boolean> {
     const fromMs = this.#nowMs
     // The first wait is long, because the guess may be far too short. Later ones are not, as some systems never fail over.
-    const ms = Math.max(patience * this.#failoverMs, this.#hasAwaitedFailover ? 0 : this.#options.durationMs / 3)
+    const { durationMs, isSimulated, scenarios } = this.#options
+    // A store may replace a dead leader much faster than an isolated one.
+    const usualMs = Math.max(this.#failoverMs, isSimulated ? 0 : scenarios.failoverMs)
+    const ms = Math.max(patience * usualMs, this.#hasAwaitedFailover ? 0 : durationMs / 3)
     this.#hasAwaitedFailover ||= this.#mayHaveQuorum(outside, play)
     yield { ms: settleMs }
     this.#recent = []

@@ -7,6 +7,7 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import { type CampaignRun, idOf, isPlanned } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
@@ -164,6 +165,8 @@ export class Campaign {
     let pending = this.#queue.pending(budget)
     let [given, ended, broken] = [0, 0, 0]
     let isOver = false
+    /** The first real run, until it has ended. No timer stops it. */
+    let firstId: string | undefined
     const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
     try {
       await this.#withinLimit(this.#options.doRuns ?? doRuns, { isTry: false })({
@@ -176,9 +179,9 @@ export class Campaign {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
           given += Number(mayBegin)
           const next = mayBegin ? this.results.next() : undefined
-          // The restart at the end of some plans must take place.
-          const isWhole = (round.isFirst && given === 1) || (next?.plan.scenarios && next.plan.faults.length > 0)
-          const faultsEndMs = isWhole ? undefined : budget.faultsEndMs(pending)
+          if (round.isFirst && given === 1 && mode === 'real') firstId = next?.id
+          const faultsEndMs =
+            next && next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
           return next && { ...round.waits.limited(next), ...(faultsEndMs !== undefined && { faultsEndMs }) }
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
@@ -201,8 +204,13 @@ export class Campaign {
           }
           const { run } = finished
           ended++
-          budget.addRun(run.seconds - round.waits.learn(finished) / 1000, run.spent)
-          startTimer()
+          budget.addRun(
+            run.seconds - round.waits.learn(finished) / 1000,
+            isFailure(run.outcome) ? undefined : run.spent,
+          )
+          if (run.id === firstId) firstId = undefined
+          // A worker may lose the first run.
+          if (firstId === undefined || this.#options.doRuns) startTimer()
           if (isFailure(run.outcome)) this.#failed++
           planned.learn?.(finished.plan, finished.outcome)
           const text = this.#add(finished)
@@ -365,3 +373,8 @@ export class Campaign {
 
 /** The exit code of the command line for a crash of faultline. */
 const crashExitCode = 255
+
+/** The share of successes in a few seconds says nothing, and the restart at the end of some scenarios must take place. */
+function mayBeCut({ availability, faults, scenarios }: Plan): boolean {
+  return availability === undefined && (scenarios === undefined || faults.length === 0)
+}

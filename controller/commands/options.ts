@@ -128,11 +128,13 @@ export function scenarioOption(usually: string): Option {
 export function startWithOption(): Option {
   const text =
     'comma-separated scenarios and faults to play first; campaigns add it for what has not run yet (default: none)'
-  return new Option('--start-with <names>', text).argParser(
-    (list) =>
-      // A name may occur again, as it stands for a play and not for a set.
-      someNames(list) && list.split(',').flatMap((name) => name.trim() || []),
-  )
+  return new Option('--start-with <names>', text).argParser(namesInOrder)
+}
+
+/** Like `someNames`, but a name may occur several times. */
+function namesInOrder(text: string): string[] {
+  someNames(text)
+  return text.split(',').flatMap((name) => name.trim() || [])
 }
 
 export function workloadsOption(): Option {

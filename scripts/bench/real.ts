@@ -6,6 +6,7 @@ import { Command } from 'commander'
 import { execa } from 'execa'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { finishedFile } from '../../controller/campaign/results.ts'
+import { duration } from '../../controller/commands/options.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 
@@ -32,7 +33,8 @@ if (unknown !== undefined) program.error(`${unknown} is no built-in bug. See clu
 let found = 0
 for (const name of names) {
   const { failed, runs, seconds } = await campaignWith(name)
-  if (failed) found++
+  // The first run of a campaign may end after its limit.
+  if (failed && 1000 * seconds <= duration(options.for)) found++
   const text = failed ? `${seconds} s: ${failed.signature}, in ${failed.id}` : `nothing in ${runs} runs`
   console.log(`${name}: ${text}`)
 }

@@ -113,9 +113,9 @@ export function campaignRuns(definition: CampaignDefinition): PlannedRuns {
   return open ? openRuns(open, { hasShortRuns: isUnrestricted(open) }) : realRuns(definition)
 }
 
-/** A user who names faults, scenarios or several workloads has chosen what comes first. Seeds before `v5` keep the runs of their release. */
+/** A user who names faults, scenarios, several workloads or an availability has chosen the runs. Seeds before `v5` keep the runs of their release. */
 function isUnrestricted({ common, faultSets, firstSeed, workloads = [] }: OpenCampaign): boolean {
-  const named = faultSets ?? common.scenarios ?? common.startsWith ?? common.bug
+  const named = faultSets ?? common.scenarios ?? common.startsWith ?? common.bug ?? common.availability
   return named === undefined && workloads.length <= 1 && (parseSeed(String(firstSeed))?.version ?? 0) >= 5
 }
 

@@ -9,7 +9,9 @@ import { type CoverageItem, countOf } from '../../../results/situations/coverage
 import { sumOf, type Tally } from '../../../results/situations/tally.ts'
 import { deadTriggers, isUnreadable } from '../../../results/situations/triggers.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
+import { workloadFor } from '../../planning/inputs/parts.ts'
 import { parseSeed } from '../../planning/inputs/seed.ts'
+import { subjectOf } from '../../planning/inputs/subject.ts'
 import { hasOwnScenarios, planOf } from '../../planning/planner/planner.ts'
 import { generalRepertoireOf } from '../../planning/planner/repertoire.ts'
 import { changeScenarios } from '../../planning/planner/scenarios/change-scenarios.ts'
@@ -50,7 +52,9 @@ export class Steering {
     if (needsHold && isUnreadable(seen)) return this.steered(open, seen)
     const asked = withoutDeadTriggers(drawn, seen)
     const chosen = hasOwnScenarios(asked) ? asked : this.#withWorkload(asked, seen)
-    return isPossible(chosen) ? chosen : asked
+    // The first scenarios would add their faults to those that such a workload allows.
+    const hasOwnFaults = chosen.workload !== undefined && workloadFor(subjectOf(chosen).kind, chosen.workload).faults
+    return !hasOwnFaults && isPossible(chosen) ? chosen : asked
   }
 
   #withWorkload(asked: PlanOptions, seen: Tally): PlanOptions {

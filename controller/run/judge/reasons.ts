@@ -9,7 +9,7 @@ import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import { stillServedText } from '../../../results/report/headline/facts.ts'
 import { outcomeTitles } from '../../../results/report/headline/headline.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
-import type { OutcomeName, SetupError } from '../../../results/store/outcome.ts'
+import type { Outcome, OutcomeName, SetupError } from '../../../results/store/outcome.ts'
 import type { Problem, Reason } from '../../../results/store/problems.ts'
 import { ofNode, spansAt, timelineOf } from '../../../results/timeline/timeline.ts'
 import type { Guarantee } from '../../../workloads/definition/guarantee.ts'
@@ -280,6 +280,12 @@ export function vacuousReasons(
       'there is no evidence that it took effect'
     return [reasonFor('vacuous', `the fault ${kind} had no effect: ${why}`, `the fault ${kind} had no effect`)]
   })
+}
+
+/** Whether a run is vacuous for a reason that a longer main phase could have removed. */
+export function mayLackOnlyTime(outcome: Outcome): boolean {
+  const hasDoneLittle = outcome.counts.ok < fewOks || outcome.faults.tookEffect < enoughEffects
+  return outcome.outcome === 'vacuous' && (hasDoneLittle || isAboutIdleFault(outcome))
 }
 
 /** Whether a reason says only that a fault had no effect, or that none began. */

@@ -27,7 +27,7 @@ test.for([
   ['cheap clusters share two cores', 2, [{ cluster: 0.5 }], [3]],
   ['clusters that leave a little room share them too', 2, [{ cluster: 0.6 }], [3]],
   ['an expensive cluster runs alone', 2, [{ cluster: 1.1 }], [1]],
-  ['a large machine runs many', 16, [{ cluster: 0.5 }], [30]],
+  ['a large machine runs many', 16, [{ cluster: 0.5, freeBytes: 64e9 }], [30]],
   ['idle clusters are limited too', 2, [{ cluster: 0.01 }], [12]],
   ['a machine that is already busy runs one', 2, [{ cluster: 0.2, others: 2 }], [1]],
   ['the limit follows the load of other programs', 2, [{ cluster: 0.5 }, { cluster: 0.5, others: 1.5 }], [3, 1]],

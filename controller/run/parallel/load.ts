@@ -18,6 +18,7 @@ const plannedShare = 1.35
 const busyShare = 0.92
 /** On full cores, more clusters finish more runs, but fewer of their faults take effect. So less is planned for a while. */
 const fullShare = 0.985
+const keptShare = 0.85
 const cautiousShare = 0.95
 const cautiousMs = 600_000
 /** The limit rises by the load of the last seconds, so that a short campaign soon fills the machine. It falls by that of a longer time. */
@@ -25,7 +26,8 @@ const memoryMs = { recent: 1_500, lasting: 10_000 }
 /** The time at a new limit before it may change again. The start of a cluster needs more processor time than its main phase. */
 const settleMs = { rise: 2_500, fall: 6_000 }
 const mostPerCore = 6
-const spareBytes = 2 ** 30
+/** The memory that must be free for each running cluster, and for at least two. Nodes that have just started still grow. */
+const spareBytes = 2 ** 29
 /** A run that takes this much longer than twice its main phase is waiting for its system. */
 const overdueMs = 15_000
 
@@ -111,10 +113,11 @@ export class Load {
     const used = this.#lasting.busyCores / cores
     if (used > fullShare && this.#sinceChangeMs >= settleMs.fall) {
       this.#cautiousUntilMs = nowMs + cautiousMs
-      return Math.min(limit, this.#lasting.fitting(cautiousShare * cores))
+      return Math.floor(keptShare * Math.min(limit, this.running))
     }
     const isBusy = used > busyShare || this.#recent.busyCores > fullShare * cores
-    if (isBusy || this.#atLimitMs < settleMs.rise || this.#machine.freeBytes() <= spareBytes) return limit
+    if (isBusy || this.#atLimitMs < settleMs.rise) return limit
+    if (this.#machine.freeBytes() <= spareBytes * Math.max(2, limit)) return limit
     const share = nowMs < this.#cautiousUntilMs ? cautiousShare : plannedShare
     // It rises in steps, because the cost of a cluster varies with its plan.
     const highest = Math.min(limit + Math.ceil(limit / 3), mostPerCore * cores)

@@ -10,6 +10,7 @@ import { warn } from '../../../cluster/base/warnings.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
+import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
 import { runReal } from '../run.ts'
 import { outOfTime } from '../session/session.ts'
@@ -90,7 +91,7 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
     ...(codeFingerprint && { codeFingerprint }),
     ...storedCounts(dir),
   })
-  const hadNoTime = signal.aborted || (shortened?.reason === outOfTime && outcome.outcome === 'vacuous')
+  const hadNoTime = signal.aborted || (shortened?.reason === outOfTime && mayLackOnlyTime(outcome))
   const isCutShort = hadNoTime && !planned.isTry && outcomes[outcome.outcome].exitCode !== 1
   if (isCutShort && removesInterrupted) rmSync(dir, { recursive: true, force: true })
   return { ...withFaults(finished, { evidence, shortened }), ...(isCutShort && { isCutShort }) }

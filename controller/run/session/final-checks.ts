@@ -101,7 +101,8 @@ export class FinalChecks {
     sweep({
       ...this.#options,
       reads,
-      isInterrupted: () => state.isInterrupted || state.isOutOfTime === true,
+      isInterrupted: () => state.isInterrupted,
+      isOutOfTime: () => state.isOutOfTime === true,
       onBegin: () => enter('sweep'),
       done: (end) => {
         if (end === 'complete') this.#recoverOnceMore(next)

@@ -12,6 +12,8 @@ export interface SweepOptions extends Pick<FinalReadsOptions, 'system' | 'clock'
   readonly leaders: LeaderTracker
   readonly reads: FinalReads
   readonly isInterrupted: () => boolean
+  /** Whether no further round may begin. The rounds so far are then a complete sweep. */
+  readonly isOutOfTime: () => boolean
   readonly isFrozen: () => boolean
   /** Called before the first kill. */
   readonly onBegin: () => void
@@ -28,6 +30,7 @@ export function sweep(options: SweepOptions, round = 1): void {
   const members = membersOf(system)
   // Of fewer than three voters, none can be spared.
   if (votersOf(system).length < Math.min(3, system.nodes.length)) return done('abandoned')
+  if (options.isOutOfTime()) return done(round > 1 ? 'complete' : 'abandoned')
   if (round > members.length) return done('complete')
   if (round === 1) options.onBegin()
   crash.kill(leader)

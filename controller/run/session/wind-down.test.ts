@@ -20,3 +20,11 @@ test('it does not heal a stall that a liveness check is waiting for', () => {
   const { outcome } = runModel({ plan, model: { toElect: 3 }, windDownAtUs: 10e6 })
   expect(outcome.problems?.map(({ name }) => name)).toEqual(['no progress'])
 })
+
+test('a node that does not return from a sweep that was cut short still fails the run', () => {
+  const model = { follows: (_node: string, { hasRestarted }: { hasRestarted: boolean }) => !hasRestarted }
+  const plan = { ...long, durationMs: 8000 }
+  const { outcome, system } = runModel({ plan, model, windDownAtUs: 9.5e6 })
+  expect(system.actions.filter((action) => action.startsWith('kill'))).toHaveLength(1)
+  expect(outcome.outcome).toBe('stuck')
+})
