@@ -201,7 +201,7 @@ function fixOr({ exitCode }: CampaignSummary, fix: string): string {
 function runLine(summary: CampaignSummary, flags: string): string {
   const { command = '', mode } = summary
   const system = systemOf(summary)
-  const options = command.match(/--(set|bug)[= ]('[^']*'|\S)+/g) ?? []
+  const options = command.match(/--(set|bug|root)[= ]('[^']*'|\S)+|--audit\b/g) ?? []
   const name = mode === 'sim' ? 'simulate' : mode === 'real' || flags.includes('--faults') ? 'campaign' : 'nightly'
   return `Run \`${['npx faultline', name, ...(system ? [`--system ${quoted(system)}`] : []), ...options, flags].join(' ')}\``
 }

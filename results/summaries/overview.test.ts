@@ -105,6 +105,12 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
 })
 
+test('the command for a gap keeps the directory of the runs, and the audit', () => {
+  const facts = { command: 'npx faultline nightly --system kv.yaml --audit --root /data/runs --for 8h' }
+  const { gaps } = overviewOf(summaryOf(facts, { rows: basic.with(2, fault('pause', 0)) }))
+  expect(gaps[0]?.fix).toContain('--system kv.yaml --audit --root /data/runs --faults pause')
+})
+
 test('summary.md says how the time was spent', () => {
   const spent = { start: 12, faults: 120, checks: 72, recovery: 24, report: 12 }
   const markdown = campaignMarkdown(summaryOf({ findingSeconds: 30 }, { real: { ...pace, spent } }))

@@ -3,7 +3,7 @@ import { crashName, crashText, type Death } from '../../../cluster/interfaces/cr
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../../../results/report/headline/headline.ts'
-import { count, moment, shortened } from '../../../results/report/wording/figures.ts'
+import { count, moment, shortenedAtWord } from '../../../results/report/wording/figures.ts'
 import { occurrences, type Problem } from '../../../results/store/problems.ts'
 
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */
@@ -17,7 +17,7 @@ export function crashProblems(deaths: readonly Death[]): Problem[] {
       outcome: 'node-crash',
       type: 'crash',
       name,
-      title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortened(name, 80)}`}`,
+      title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortenedAtWord(name, 80)}`}`,
       cause: `${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})${log}`,
       ...occurrences(same.map(({ timeUs }) => timeUs)),
     }
@@ -38,7 +38,7 @@ export function runawayProblems(deaths: readonly Death[], faults: readonly Fault
         outcome: 'runaway',
         type: 'crash',
         name,
-        title: `${outcomeTitles.runaway}: ${node} with ${shortened(name, 80)}`,
+        title: `${outcomeTitles.runaway}: ${node} with ${shortenedAtWord(name, 80)}`,
         cause: `${node} ${what} ${situation}${log}`,
         ...occurrences([timeUs]),
       }

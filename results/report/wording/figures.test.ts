@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { count, duration, moment, momentsOf, plural, shortened } from './figures.ts'
+import { count, duration, moment, momentsOf, plural, shortened, shortenedAtWord } from './figures.ts'
 
 test.each([
   [0, '0 µs'],
@@ -34,4 +34,12 @@ test('times are shown in microseconds if they would look the same in millisecond
 
 test('a long text is cut between characters', () => {
   expect([shortened('abc', 3), shortened('abcd', 3), shortened('😀😀😀', 2)]).toEqual(['abc', 'ab…', '😀…'])
+})
+
+test.each([
+  ['the log is not found', 'the log is not found'],
+  ['the log entry is not contiguous', 'the log entry is …'],
+  ['an AssertionErrorWithALongName', 'an AssertionErrorWi…'],
+])('a title with "%s" ends after a whole word if it can', (text, expected) => {
+  expect(shortenedAtWord(text, 20)).toBe(expected)
 })

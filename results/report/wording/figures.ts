@@ -44,6 +44,13 @@ export function shortened(text: string, length: number): string {
   return characters.length <= length ? text : `${characters.slice(0, length - 1).join('')}…`
 }
 
+/** Like `shortened`, but ends after a whole word if that keeps most of the text. */
+export function shortenedAtWord(text: string, length: number): string {
+  const cut = shortened(text, length)
+  const end = cut.lastIndexOf(' ')
+  return cut === text || end < length / 2 ? cut : `${cut.slice(0, end)} …`
+}
+
 function digits(value: number): string {
   if (value >= 99.95) return value.toFixed(0)
   return String(Number(value.toFixed(value >= 9.995 ? 1 : 2)))
