@@ -1,4 +1,3 @@
-/** `npm run bench:states` makes the same comparison for every known bug, and for more seeds. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { planOf } from '../../controller/planning/planner/planner.ts'
