@@ -1,0 +1,25 @@
+# Lint, types, the tests, and one share of the long tests, for each commit.
+name: ci
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - name: Allow namespaces and strace for ordinary users
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
+      # As root, it installs the databases, and repeats some tests as an ordinary user.
+      - run: |
+          sudo chown -R root: .
+          sudo env "PATH=$PATH" CI=true .ci/run

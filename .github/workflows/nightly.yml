@@ -1,0 +1,36 @@
+# All tests, the commands of the guide, and the floors of the benchmarks.
+name: nightly
+on:
+  schedule:
+    - cron: '41 1 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - .ci/run --all
+          - npm ci && npm run guide
+          - npm ci && npm run bench:floors
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - name: Enable namespaces and disk faults
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y iproute2 nftables strace
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
+      - env:
+          COMMAND: ${{ matrix.command }}
+        run: |
+          sudo chown -R root: .
+          sudo env "PATH=$PATH" CI=true sh -c "$COMMAND"
