@@ -13,7 +13,7 @@ export function cpuSeconds(): number {
 }
 
 /** The ids of the children. Each stays in `/proc` until the event loop of this process has seen its exit. */
-export function children(pid = String(process.pid)): string[] {
+function children(pid = String(process.pid)): string[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
 }
 
