@@ -201,6 +201,16 @@ test('clusters that run side by side share their minutes', () => {
   expect([faults > 0, pace]).toEqual([true, { runs: 3, operations: 300, seconds: 60, faultsPerMinute: faults }])
 })
 
+test('a long run also counts for the time before the short ones that ended earlier', () => {
+  const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).at(0))
+  const coverage = new CampaignCoverage()
+  const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}
+  coverage.add({ ...run, id: 'short', seconds: 20 }, 50_000)
+  coverage.add({ ...run, id: 'long', seconds: 60 }, 60_000)
+  coverage.add({ ...run, id: 'after a break', seconds: 10 }, 100_000)
+  expect(coverage.tested().coverage?.real?.seconds).toBe(70)
+})
+
 test('a simulation of one run plays all named faults', { tags: ['slow'] }, async () => {
   const faults = ['disk', 'kill', 'partition']
   const results = new CampaignResults({ dir: newDir(), root, system: 'raft-kv-blind', known: () => [], modes: ['sim'] })

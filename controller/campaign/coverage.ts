@@ -21,7 +21,8 @@ export class CampaignCoverage {
   readonly #real = new Map<string, CampaignRun>()
   /** The time in which at least one cluster ran. */
   #realSeconds = 0
-  #lastEndMs = Number.NEGATIVE_INFINITY
+  /** The periods that it includes, in order. They do not overlap. */
+  readonly #periods: { readonly fromMs: number; readonly toMs: number }[] = []
 
   /** Adds the runs of an earlier process, and their time if its summary has it. */
   resume(runs: readonly CampaignRun[], before: Coverage | undefined): void {
@@ -41,8 +42,16 @@ export class CampaignCoverage {
     }
     this.#real.set(run.id, run)
     if (tally === undefined) return
-    this.#realSeconds += Math.min(seconds, (nowMs - this.#lastEndMs) / 1000)
-    this.#lastEndMs = nowMs
+    this.#addPeriod(nowMs - 1000 * seconds, nowMs)
+  }
+
+  /** A run may have begun before others that have already ended. */
+  #addPeriod(beganMs: number, toMs: number): void {
+    const overlapping = this.#periods.splice(this.#periods.findLastIndex((each) => each.toMs < beganMs) + 1)
+    const fromMs = Math.min(beganMs, overlapping[0]?.fromMs ?? beganMs)
+    const countedMs = overlapping.reduce((sum, each) => sum + each.toMs - each.fromMs, 0)
+    this.#periods.push({ fromMs, toMs })
+    this.#realSeconds += (toMs - fromMs - countedMs) / 1000
   }
 
   /** Learns what a part of the campaign can draw. Its options are valid once it has a run. */
