@@ -204,7 +204,6 @@ test('clusters that run side by side share their minutes', () => {
 test('a long run also counts for the time before the short ones that ended earlier', () => {
   const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).at(0))
   const coverage = new CampaignCoverage()
-  const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}
   coverage.add({ ...run, id: 'short', seconds: 20 }, 50_000)
   coverage.add({ ...run, id: 'long', seconds: 60 }, 60_000)
   coverage.add({ ...run, id: 'after a break', seconds: 10 }, 100_000)
