@@ -1,6 +1,6 @@
 /**
- * The order of the seeds in a campaign on real processes. Five minutes hold only about seven runs, and most seeds
- * concentrate on a few special scenarios. So the campaign begins with some seeds that play the general ones.
+ * The order of the consecutive seeds in a campaign on real processes. Most seeds concentrate on a few special scenarios, so
+ * some that play the general ones come first. `short-runs.ts` has the runs between them.
  */
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { parseSeed, seedAfter } from '../../planning/inputs/seed.ts'

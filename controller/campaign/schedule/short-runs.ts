@@ -41,7 +41,7 @@ const rows: readonly (readonly string[])[] = [
 
 /**
  * These faults need `strace` and a copy of each node's files. With power cuts and one of the others, it stops every system
- * call of the nodes, which doubles their cost. So only the rows with one of the names in `needTracer` have them.
+ * call of the nodes, which is expensive. So only the rows with one of the names in `needTracer` have them.
  */
 const tracedFaults = ['crash-point', 'disk', 'disk-step', 'power']
 const needTracer = [...tracedFaults, 'blackout', 'crash', 'stumble']
