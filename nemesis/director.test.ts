@@ -4,7 +4,7 @@ import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { Director } from './director.ts'
 import type { Step } from './plan/scenario.ts'
-import { faults as known } from './registry.ts'
+import { basicFaults as known } from './registry.ts'
 import { Schedule } from './schedule.ts'
 
 const nodes = ['n1', 'n2', 'n3']

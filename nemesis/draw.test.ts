@@ -5,7 +5,7 @@ import { UsageError } from '../cluster/base/usage.ts'
 import { systems } from '../cluster/systems/index.ts'
 import { drawFaults } from './draw.ts'
 import type { PlannedFault } from './plan/plan.ts'
-import { faults } from './registry.ts'
+import { basicFaults as faults, whyNotInjected } from './registry.ts'
 
 const all = Object.keys(faults)
 /** The default faults for third-party systems. */
@@ -165,7 +165,7 @@ test.each([
 ])('the crash points of %s are those that it supports', (_system, kind, expected) => {
   const targets = Object.keys(faults['crash-point'].picks).map((pick) => `crash-point:${pick}`)
   // Without strace, the whole fault is not supported.
-  const whyNot = (fault: string) => kind.runtimes.real?.whyNot(fault, { nodes: 1, options: {} })
+  const whyNot = (fault: string) => whyNotInjected(fault, kind.runtimes.real!, { nodes: 1, options: {} })
   const without = targets.filter((target) => whyNot(target) !== whyNot('crash-point'))
   const options = { faults: ['crash-point'], random: seededRandom('a'), durationMs: 600_000, nodes: 1, without }
   expect([...new Set(drawFaults(options).map(({ target }) => target.pick))].sort()).toEqual(expected)

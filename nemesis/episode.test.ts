@@ -19,7 +19,7 @@ import { drawFaults } from './draw.ts'
 import type { FaultEvidence, Recovery } from './plan/plan.ts'
 import { probesOf } from './recovery/baseline.ts'
 import { checkRecovery } from './recovery/recovery.ts'
-import { faults } from './registry.ts'
+import { basicFaults as faults } from './registry.ts'
 import { Schedule } from './schedule.ts'
 
 interface Episode {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { type ClusterView, resolveAt, resolveNodes } from '../cluster/interfaces/fault.ts'
 import type { Direction } from '../cluster/interfaces/fault-target.ts'
 import { resolveCut, resolveLinks } from './faults/link-faults.ts'
-import { builtInFaults, faults } from './registry.ts'
+import { builtInFaults, basicFaults as faults } from './registry.ts'
 
 const cutPicks = Object.keys(faults.partition.picks)
 const names = (count: number) => Array.from({ length: count }, (_, index) => `n${index + 1}`)

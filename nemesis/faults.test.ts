@@ -7,7 +7,7 @@ import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import { weatherOf } from './faults/link-faults.ts'
 import { clockErrorOf, effectsText, powerLossOf, sparedNotes } from './faults/node-faults.ts'
 import type { FaultEvidence, ResolvedTarget } from './plan/plan.ts'
-import { faults } from './registry.ts'
+import { basicFaults as faults } from './registry.ts'
 
 const registry: readonly [string, ControlFault][] = Object.entries(faults)
 const nodes = ['n1', 'n2', 'n3']

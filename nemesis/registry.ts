@@ -1,8 +1,9 @@
 /** The built-in faults, and how a user chooses among these and their own. */
 
 import { lookUp, setting, UsageError } from '../cluster/base/usage.ts'
-import { type Fault, nodePicks, type OwnFault } from '../cluster/interfaces/fault.ts'
+import { type Fault, type FaultTraits, needOf, nodePicks, type OwnFault } from '../cluster/interfaces/fault.ts'
 import type { Place, Target } from '../cluster/interfaces/fault-target.ts'
+import { type ClusterSettings, type Runtime, whyUnmet } from '../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../cluster/interfaces/system.ts'
 import type { SystemKind } from '../cluster/interfaces/system-kind.ts'
 import { diskStep } from './disk-steps/fault.ts'
@@ -12,8 +13,8 @@ import { partition, weather } from './faults/link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './faults/node-faults.ts'
 import { restart, upgrade } from './faults/restart-faults.ts'
 
-/** The faults that break a cluster, by name. A fault is skipped, with a note in the report, if the system has no control for it. */
-export const faults = {
+/** Each built-in fault is registered here, and nowhere else. An own fault of the same name replaces it. */
+export const builtInFaults = byName([
   partition,
   kill,
   pause,
@@ -21,25 +22,38 @@ export const faults = {
   weather,
   clock,
   disk,
-  'crash-point': crashPoint,
-} satisfies Record<string, Fault>
+  crashPoint,
+  diskStep,
+  restart,
+  upgrade,
+  membership,
+  moveLeader,
+  wipe,
+  hold,
+])
 
-/** The built-in faults that have code. Varied plans draw them with `--changes`. An own fault may take their names. */
+// Released seeds draw from the next three groups, so no fault may be added to them.
+
+/** The steps of scenarios name these faults, so an own fault cannot take their names. */
+export const basicFaults = { partition, kill, pause, power, weather, clock, disk, 'crash-point': crashPoint }
+
+/** Varied plans draw these with `--changes`, if they draw `kill`. */
 export const restartFaults = { restart, upgrade }
 
-/**
- * The faults that change a cluster as an operator does. Plans draw them only if they are named, or with `--changes`. A
- * fault of a user or a definition may have one of these names, and then replaces it.
- */
-export const changes = { membership, 'move-leader': moveLeader, wipe } satisfies Record<string, Fault>
+/** These change a cluster as an operator does. Plans draw them only if they are named, or with `--changes`. */
+export const changes = { membership, 'move-leader': moveLeader, wipe }
 
-/** An own fault may also take the name `disk-step` or `hold`. */
-export const builtInFaults: Readonly<Record<string, Fault>> = {
-  ...faults,
-  'disk-step': diskStep,
-  ...restartFaults,
-  ...changes,
-  hold,
+/** What the fault of this name declares. An own fault declares nothing, also if it has replaced a built-in one. */
+export function traitsOf(name: string, isOwn = false): FaultTraits {
+  return (!isOwn && Object.hasOwn(builtInFaults, name) && builtInFaults[name]) || {}
+}
+
+/** Returns why a runtime cannot inject a built-in fault, given as `NAME` or `NAME:TARGET`, or `undefined` if it can. */
+export function whyNotInjected(choice: string, runtime: Runtime, cluster: ClusterSettings): string | undefined {
+  const [name = '', pick] = choice.split(':')
+  const fault = Object.hasOwn(builtInFaults, name) ? builtInFaults[name] : undefined
+  const need = fault && needOf(fault, pick)
+  return need && whyUnmet(need, runtime, cluster)
 }
 
 /** The faults that a run of this system may use. Throws a `UsageError` if a name is taken, or a fault cannot run there. */
@@ -47,7 +61,7 @@ export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Rea
   const own = [...(system.faults ?? []), ...more].filter((fault) => 'code' in fault)
   for (const { code, name } of own) {
     const given = `the fault ${name} (${code.file})`
-    if (Object.hasOwn(faults, name)) throw new UsageError({ given, expected: 'a name that no built-in fault has' })
+    if (Object.hasOwn(basicFaults, name)) throw new UsageError({ given, expected: 'a name that no built-in fault has' })
     if ((system.faults ?? []).filter((other) => other.name === name).length > 1)
       throw new UsageError({ given, expected: 'a name that no other fault of the definition has' })
     if (system.runtimes.real?.startsNodes !== false || code.commands !== undefined) continue
@@ -111,14 +125,18 @@ export function nameIn(choice: string): string {
   return choice.split(':', 1)[0] ?? ''
 }
 
-/** Whether a choice names an own fault, or one that changes the cluster. Such faults overlap the steps of scenarios. */
+/** Whether a choice names none of the basic faults. Such faults overlap the steps of scenarios. */
 export function isExtra(choice: string): boolean {
-  return !Object.hasOwn(faults, nameIn(choice))
+  return !Object.hasOwn(basicFaults, nameIn(choice))
 }
 
 /** Whether a choice names the built-in fault `membership`. */
 export function isMembership(choice: string, { known = builtInFaults }: FaultNames): boolean {
   return known[nameIn(choice)] === membership
+}
+
+function byName(faults: readonly Fault[]): Readonly<Record<string, Fault>> {
+  return Object.fromEntries(faults.map((fault) => [fault.name, fault]))
 }
 
 const chosenPlaces: readonly Place[] = ['leader', 'follower', 'one']

@@ -7,7 +7,7 @@ import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
 import { type Script, ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { drawFaults } from './draw.ts'
 import type { PlannedFault, Trigger, TriggerEvent } from './plan/plan.ts'
-import { faults as registry } from './registry.ts'
+import { basicFaults as registry } from './registry.ts'
 import { Schedule } from './schedule.ts'
 
 const all = { pick: 'all', draw: 0 }

@@ -46,7 +46,7 @@ export const defaultTimeoutMs = 20_000
 
 /** Throws an error that names the wrong field. */
 export function defineFault(definition: ControlFault): ControlFault
-export function defineFault<Client = unknown>(definition: FaultDefinition<Client>): Fault<Client>
+export function defineFault<Client = unknown>(definition: FaultDefinition<Client>): OwnFault<Client>
 export function defineFault(definition: CommandFaultDefinition): Fault
 export function defineFault(definition: FaultDefinition | CommandFaultDefinition | ControlFault): Fault {
   if ('action' in definition) return definition

@@ -48,6 +48,19 @@ export type Action =
   /** Its changes remain when the fault ends. */
   | { readonly control: 'members'; readonly change: MemberChange }
 
+/** A means of breaking a system. `upgrade` starts the second version of a node, and only faults with code use it. */
+export type Control = Action['control'] | 'upgrade'
+
+/** A control, or a use of it that some runtimes lack although they have the control. */
+export type Need =
+  | Control
+  | `crashPoint:${CrashPoint}`
+  | `disk:${Extract<DiskDamage, string>}`
+  | `diskSteps:${StepDeath}`
+  | 'clock:rate'
+  | 'weather:duplicates'
+  | 'weather:reorders'
+
 /** `add-learner` adds a node, but promotes no learner while the fault lasts. */
 export type MemberChange =
   | 'remove'
@@ -71,8 +84,33 @@ export type DiskDamage =
 /** Made by `defineFault`. `Client` is what `connect` of the system's definition returns. */
 export type Fault<Client = unknown> = ControlFault | OwnFault<Client>
 
+/** What verdicts and reports must know about a built-in fault. Without a field, they take the reading that accuses least. */
+export interface FaultTraits {
+  /** One such fault in a sentence: `a power cut`. Default: `the fault NAME`. */
+  readonly noun?: string
+  /** Its label in a campaign's summary: `power cuts`. Default: its name. */
+  readonly title?: string
+  /** The labels of those picks that a summary names apart. */
+  readonly pickTitles?: Readonly<Record<string, string>>
+  /**
+   * The worst that it does. `verify` adds a fault to its search only if that is no worse than those of the failure.
+   *
+   * - `delay`: it slows the nodes down. No store may need its absence for its safety.
+   * - `separation`: the same, but for so long that nodes miss writes. It can therefore be the cause of a lost value.
+   * - `death`: it ends processes. A cause names these deaths instead of the fault.
+   * - `power loss`: the same, and it removes what the processes have not synced.
+   */
+  readonly harm?: 'delay' | 'separation' | 'death' | 'power loss'
+  /** It takes its nodes away from the cluster from its begin to its end, so the others must serve without them. */
+  readonly isOutage?: boolean
+  /** The states of nodes and links in the timeline show all that it does. Otherwise no stall counts while it lasts. */
+  readonly isInTimeline?: boolean
+  /** The name of a fault that does only a part of what this one does. `shrink` tries it instead. */
+  readonly milder?: string
+}
+
 /** How a fault is named and drawn, and which nodes and links it hits. */
-interface FaultTargets {
+interface FaultTargets extends FaultTraits {
   readonly name: string
   readonly summary: string
   /** All values that `Target.pick` may have, with their weights. Those of weight 0 occur only if they are chosen. */
@@ -93,6 +131,8 @@ interface FaultTargets {
 /** A fault with code of a user or a definition. */
 export interface OwnFault<Client = unknown> extends FaultTargets {
   readonly code: FaultCode<Client>
+  /** The control without which a built-in fault cannot run. */
+  readonly needs?: Control
 }
 
 /** A fault that uses one control of the system. It is synchronous, so simulations can repeat it. */
@@ -103,6 +143,45 @@ export interface ControlFault extends FaultTargets {
    * and shortly after its end. Not used for a fault that commands cause: `System.commands` observes that.
    */
   effect(resolved: ResolvedTarget, events: readonly SystemEvent[], target: Target): string | undefined
+}
+
+/** What a runtime must offer for one pick of a fault, or else for the fault as a whole. */
+export function needOf(fault: Fault, pick?: string): Need | undefined {
+  if ('code' in fault) return fault.needs
+  const picks = pick !== undefined && Object.hasOwn(fault.picks, pick) ? [pick] : Object.keys(fault.picks)
+  const [first, ...others] = picks.map((each) => needOfAction(fault.action({ pick: each, draw: 0 })))
+  return first === undefined || others.every((need) => need === first) ? first : controlIn(first)
+}
+
+export function controlIn(need: Need): Control {
+  return need.split(':', 1)[0] as Control
+}
+
+/** The controls that a fault may use. The code of a user can kill, pause and isolate its nodes. */
+export function controlsOf(fault: Fault): readonly Control[] {
+  if ('code' in fault) return fault.needs === undefined ? ['crash', 'pause', 'links'] : [fault.needs]
+  return [...new Set(Object.keys(fault.picks).map((pick) => fault.action({ pick, draw: 0 }).control))]
+}
+
+function needOfAction(action: Action): Need {
+  switch (action.control) {
+    case 'crashPoint':
+      return `crashPoint:${action.point}`
+    case 'disk':
+      return typeof action.damage === 'string' ? `disk:${action.damage}` : 'disk'
+    case 'diskSteps':
+      return `diskSteps:${action.death}`
+    case 'clock':
+      return action.error.ratePpm === 0 ? 'clock' : 'clock:rate'
+    case 'weather': {
+      // A mixture still has an effect if a runtime cannot imitate one of its parts.
+      const { duplicatePercent, lossPercent, reorderPercent } = action.weather
+      if (lossPercent > 0 || duplicatePercent > 0 === reorderPercent > 0) return 'weather'
+      return duplicatePercent > 0 ? 'weather:duplicates' : 'weather:reorders'
+    }
+    default:
+      return action.control
+  }
 }
 
 export function drawTarget({ picks, places }: Pick<Fault, 'picks' | 'places'>, random: Random): Target {

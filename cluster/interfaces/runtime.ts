@@ -1,12 +1,12 @@
 /**
  * A runtime is one way to run the nodes of a system: as processes, as a cluster that already runs, or in simulation. It
- * creates the system, and says which faults it cannot inject. `controller/tests/conformance/runtime.suite.ts` tests this contract.
+ * creates the system, and says which controls it has. `controller/tests/conformance/runtime.suite.ts` tests this contract.
  */
 
 import type { Clock } from '../base/clock.ts'
 import type { Random } from '../base/random.ts'
 import type { Options, Scalar } from '../base/settings.ts'
-import type { Fault } from './fault.ts'
+import { type Control, controlIn, type Fault, type Need } from './fault.ts'
 import type { CoveredFile } from './functions.ts'
 import type { SourceLine, Stacks } from './stacks.ts'
 import type { NodeId, NodeMessage, System } from './system.ts'
@@ -17,11 +17,10 @@ import type { WorkloadSpec } from './workload-spec.ts'
 export type Mode = 'real' | 'sim'
 
 export interface Runtime {
-  /**
-   * Returns why the runtime cannot inject a built-in fault, given as `NAME` or `NAME:TARGET`. Returns `undefined` if it
-   * can. The answer may depend on this machine, and may take a trial to find.
-   */
-  whyNot(fault: string, cluster: ClusterSettings): string | undefined
+  /** The controls that it implements. It refuses each fault that needs another one. */
+  readonly controls: readonly Control[]
+  /** Why one of them does not work for this cluster or on this machine. It may also say why it lacks a control. */
+  reasons?(cluster: ClusterSettings): Reasons
 }
 
 export interface ClusterSettings {
@@ -39,8 +38,8 @@ export interface RealRuntime extends Runtime {
   readonly statusPath?: string
   /** Describes what a run will do to the nodes. The user must agree to it first. Default faults: those of the definition. */
   consent?(options: Options, faults?: readonly Fault[]): string
-  /** Describes how the nodes are connected in a run with these kinds of faults. Absent if there is only one way. */
-  network?(faults: readonly string[], recordsMessages?: boolean): string
+  /** Describes how the nodes are connected in a run that uses these controls. Absent if there is only one way. */
+  network?(usedControls: readonly Control[], recordsMessages?: boolean): string
   /**
    * Checks whether the system can run on this machine, and throws a `DefinitionError` if not. Returns the version of its
    * program, unless that is part of faultline.
@@ -83,8 +82,8 @@ export interface Setup {
   readonly seed: string
   /** Says what the operations of a definition return. */
   readonly workload: WorkloadSpec
-  /** The kinds of the planned faults. Some of them require the nodes to be started differently. Default: none. */
-  readonly faults?: readonly string[]
+  /** The controls that the planned faults use. Some of them require the nodes to be started differently. Default: none. */
+  readonly usedControls?: readonly Control[]
   /** The timeout of the plan's operations, which the trial before the run allows too. */
   readonly opTimeoutMs?: number | undefined
   /** Present if the clients use sessions and retry. */
@@ -249,13 +248,13 @@ export interface Search {
 }
 
 /**
- * Why faults do not work, by `NAME` or `NAME:TARGET`. A function is a trial on this machine, which runs only if its fault
- * is wanted. All other reasons must hold on every machine.
+ * Why controls do not work. A function is a trial on this machine, which runs only if its control is wanted. All other
+ * reasons must hold on every machine. Plans store them, so those of a release keep their words.
  */
-export type Reasons = Readonly<Record<string, string | undefined | (() => string | undefined)>>
+export type Reasons = { readonly [need in Need]?: string | undefined | (() => string | undefined) }
 
-/** The reasons of the trials that fail on a machine, by the name of the fault. */
-export type FailedTrials = Readonly<Record<string, string>>
+/** The reasons of the trials that fail on a machine, by control. */
+export type FailedTrials = { readonly [need in Need]?: string }
 
 let assumed: FailedTrials | undefined
 
@@ -278,12 +277,15 @@ export function onMachine<Result>(failed: FailedTrials, call: () => Result): Res
   }
 }
 
-/** Implements `whyNot` with a table. The reason for a name applies to all its targets. */
-export function reasonIn(reasons: Reasons, fault: string): string | undefined {
-  const lookUp = (key = ''): string | undefined => {
-    const reason = Object.hasOwn(reasons, key) ? reasons[key] : undefined
+/** Returns why a runtime cannot meet a need, or `undefined` if it can. The reason for a control applies to all its uses. */
+export function whyUnmet(need: Need, runtime: Runtime, cluster: ClusterSettings): string | undefined {
+  const reasons = runtime.reasons?.(cluster) ?? {}
+  const lookUp = (key: Need): string | undefined => {
+    const reason = reasons[key]
     if (typeof reason !== 'function') return reason
     return assumed ? assumed[key] : reason()
   }
-  return lookUp(fault) ?? lookUp(fault.split(':', 1)[0])
+  const control = controlIn(need)
+  const lack = runtime.controls.includes(control) ? undefined : 'faultline cannot inject it into these nodes'
+  return (need === control ? undefined : lookUp(need)) ?? lookUp(control) ?? lack
 }

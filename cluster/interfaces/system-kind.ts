@@ -2,7 +2,7 @@
 
 import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
 import type { AuditSettings } from './audit-settings.ts'
-import type { Fault } from './fault.ts'
+import type { Control, Fault } from './fault.ts'
 import type { MessageFormats } from './message-formats.ts'
 import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
 import type { NodeId } from './system.ts'
@@ -46,8 +46,8 @@ export interface SystemKind {
   readonly reports: readonly Report[]
   /** The fields that would let its definition report more. Default: none. */
   readonly reportingFields?: readonly ('leads' | 'logEvents')[]
-  /** The field that its definition lacks for a fault, by the name of that fault. Default: none. */
-  readonly lackingFields?: Readonly<Record<string, string>>
+  /** The field that its definition lacks for a control. Default: none. */
+  readonly lackingFields?: { readonly [control in Control]?: string }
   /** What its nodes never do, so that no run can reach the situations that need it. */
   readonly lacks?: readonly ('failover' | 'snapshots' | 'disk' | 'crash points')[]
   /** Options with which its nodes take snapshots often. `sentOnlyIf` is a clause with a further condition for sending one. */

@@ -1,16 +1,34 @@
-/** Reasons why faults do not work, which several runtimes share. */
+/** What several runtimes share: their controls, and the reasons why some of these do not work. */
 
 import type { OptionSpec, Options } from '../base/settings.ts'
 import { upgradeOptions } from '../base/upgrade.ts'
 import type { SystemDefinition } from '../definitions/definition.ts'
 import type { RaftMapping } from '../interfaces/audit-settings.ts'
+import type { Control } from '../interfaces/fault.ts'
 import type { Reasons } from '../interfaces/runtime.ts'
 import { whyNoTracing } from '../machine/disk/tracer/traced-disk.ts'
 
+/** The controls of every runtime that starts its nodes, as processes or in simulation. */
+export const basicControls: readonly Control[] = ['crash', 'pause', 'links', 'weather', 'disk', 'crashPoint']
+
+/** The controls of the nodes of a definition, in both runtimes. */
+export const definitionControls: readonly Control[] = [
+  ...basicControls,
+  'holds',
+  'power',
+  'diskSteps',
+  'clock',
+  'stop',
+  'upgrade',
+  'members',
+  'leadership',
+  'wipe',
+]
+
 /** For systems whose messages travel over TCP. */
 export const hiddenByTcp: Reasons = {
-  'weather:duplicating': 'TCP hides duplicates from programs',
-  'weather:reordering': 'TCP hides the order of packets from programs',
+  'weather:duplicates': 'TCP hides duplicates from programs',
+  'weather:reorders': 'TCP hides the order of packets from programs',
 }
 
 /** Returns how to read the messages of a definition, if they can be held. */
@@ -29,18 +47,18 @@ export const noPeerPort = "the definition has no port for 'peers' or 'both', so 
 
 /** For systems that cannot change their members or their leader on request. */
 export const fixedCluster = {
-  membership: 'it cannot add and remove nodes without `members` in its definition',
-  'move-leader': 'faultline does not know how to transfer its leadership',
+  members: 'it cannot add and remove nodes without `members` in its definition',
+  leadership: 'faultline does not know how to transfer its leadership',
   wipe: 'faultline can wipe only the nodes of a definition that it starts',
 } satisfies Reasons
 
-/** The field that a definition lacks for each fault that changes its cluster. */
-export function lackingFields(definition: SystemDefinition): Readonly<Record<string, string>> {
+/** The field that a definition lacks for each control that changes its cluster. */
+export function lackingFields(definition: SystemDefinition): { readonly [control in Control]?: string } {
   const { applied, leads, logEvents, members, moveLeader, promises } = definition
   const knowsLeader = (leads ?? logEvents?.['leader-elected']) !== undefined
   return {
-    ...(!members && { membership: 'members' }),
-    ...(!(moveLeader && knowsLeader) && { 'move-leader': moveLeader ? 'leads' : 'moveLeader' }),
+    ...(!members && { members: 'members' }),
+    ...(!(moveLeader && knowsLeader) && { leadership: moveLeader ? 'leads' : 'moveLeader' }),
     ...(!(promises?.rejoinsEmpty && applied) && { wipe: promises?.rejoinsEmpty ? 'applied' : 'promises.rejoinsEmpty' }),
   }
 }
@@ -49,8 +67,8 @@ export function lackingFields(definition: SystemDefinition): Readonly<Record<str
 export function unsupportedChanges(definition: SystemDefinition, options: Options): Reasons {
   const lacking = Object.entries(lackingFields(definition))
   return {
-    ...Object.fromEntries(lacking.map(([fault, field]) => [fault, `its definition has no \`${field}\``])),
-    ...(!definition.members && { membership: fixedCluster.membership }),
+    ...Object.fromEntries(lacking.map(([control, field]) => [control, `its definition has no \`${field}\``])),
+    ...(!definition.members && { members: fixedCluster.members }),
     upgrade: definition.upgrade ? undefined : whyNoUpgrade(definition.options ?? {}, options),
   }
 }
@@ -60,12 +78,12 @@ const onlyFiles = 'faultline sees only the writes, syncs and renames of a third-
 /** For programs whose disks are controlled from outside, by a tracer. */
 export const tracedProgram: Reasons = {
   disk: whyNoTracing,
-  'disk-step': whyNoTracing,
-  'crash-point': whyNoTracing,
-  'crash-point:before-send': onlyFiles,
-  'crash-point:after-send': onlyFiles,
-  'crash-point:before-snapshot': onlyFiles,
-  'crash-point:after-snapshot': onlyFiles,
+  diskSteps: whyNoTracing,
+  crashPoint: whyNoTracing,
+  'crashPoint:before-send': onlyFiles,
+  'crashPoint:after-send': onlyFiles,
+  'crashPoint:before-snapshot': onlyFiles,
+  'crashPoint:after-snapshot': onlyFiles,
 }
 
 /** The reason against `upgrade` for a system whose definition has no second version, unless the options give one. */

@@ -97,14 +97,14 @@ export function withSecrets(kind: SystemKind): SystemKind {
           ...real,
           ...(consent && { consent: (stored, faults) => consent(values(stored), faults) }),
           ...(prepare && { prepare: (cluster) => prepare(filled(cluster)) }),
-          whyNot: (fault, cluster) => real.whyNot(fault, filled(cluster)),
+          reasons: (cluster) => real.reasons?.(filled(cluster)) ?? {},
           create: (setup) => real.create(filled(setup)),
         },
       }),
       ...(sim && {
         sim: {
           ...sim,
-          whyNot: (fault, cluster) => sim.whyNot(fault, filled(cluster)),
+          reasons: (cluster) => sim.reasons?.(filled(cluster)) ?? {},
           create: (setup) => sim.create(filled(setup)),
           ...(isolation && { isolation: { ...isolation, check: (cluster) => isolation.check(filled(cluster)) } }),
         },

@@ -5,7 +5,6 @@
 import { fileURLToPath } from 'node:url'
 import { type HttpBody, type HttpClient, HttpError, http } from '../definitions/clients/http.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { reasonIn } from '../interfaces/runtime.ts'
 import type { SystemKind } from '../interfaces/system-kind.ts'
 import { compileCache } from '../machine/processes/children.ts'
 import type { NodePlace } from '../runtimes/local/host.ts'
@@ -59,7 +58,7 @@ export const raftKvBlindSystem: SystemKind = {
   runtimes: {
     real: {
       ...processes,
-      whyNot: (fault, cluster) => reasonIn(hiddenByTcp, fault) ?? processes.whyNot(fault, cluster),
+      reasons: (cluster) => ({ ...processes.reasons?.(cluster), ...hiddenByTcp }),
       create: (setup) =>
         (setup.sessions ? processRuntime(withRetries(blindDefinition, setup.sessions)) : processes).create(setup),
     },

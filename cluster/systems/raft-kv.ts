@@ -3,19 +3,14 @@
  * when one of them runs.
  */
 
-import {
-  type ClusterSettings,
-  type Reasons,
-  reasonIn,
-  type Search,
-  type SimulatedRuntime,
-} from '../interfaces/runtime.ts'
+import type { Control } from '../interfaces/fault.ts'
+import type { ClusterSettings, Reasons, Search, SimulatedRuntime } from '../interfaces/runtime.ts'
 import { allReports, type SystemKind } from '../interfaces/system-kind.ts'
 import { bugs } from '../raft-kv/bugs/index.ts'
 import { raftKvOptions, staleReplicaOptions } from '../raft-kv/node/options.ts'
 import { search } from '../raft-kv/search.ts'
 import { attemptsPerTimeout } from '../runtimes/session-client.ts'
-import { fixedCluster, hiddenByTcp, noLinks, whyNoUpgrade } from '../runtimes/unsupported-faults.ts'
+import { basicControls, fixedCluster, hiddenByTcp, noLinks, whyNoUpgrade } from '../runtimes/unsupported-faults.ts'
 
 export { bugs }
 
@@ -26,12 +21,12 @@ const notTruncated = {
   'disk:truncate': 'these nodes cannot distinguish a truncated log from one that a crash left incomplete',
 }
 
-/** The faults that have no effect on a single node. */
+/** The controls that have no effect on a single node. */
 const withoutPeers: Reasons = {
-  partition: noLinks,
+  links: noLinks,
   weather: noLinks,
-  'crash-point:before-send': 'a single node sends no messages',
-  'crash-point:after-send': 'a single node sends no messages',
+  'crashPoint:before-send': 'a single node sends no messages',
+  'crashPoint:after-send': 'a single node sends no messages',
 }
 
 /** The built-in Raft key-value store, which can have the known bugs. */
@@ -94,26 +89,23 @@ const notImitated = 'the simulated black box does not imitate it'
 /** Simulates the Raft store, and shows of it only what a definition shows of real processes. */
 export const blackBoxRuntime: SimulatedRuntime = {
   isImitation: true,
-  whyNot: (fault, { nodes }) =>
-    reasonIn(
-      {
-        ...(nodes === 1 && withoutPeers),
-        ...bothSnapshotPoints(onlySyncs),
-        'disk-step': onlySyncs,
-        'crash-point:before-send': onlySyncs,
-        'crash-point:after-send': onlySyncs,
-        'crash-point:before-write': onlySyncs,
-        'crash-point:before-rename': onlySyncs,
-        clock: notImitated,
-        'disk:flip': notImitated,
-        'disk:truncate': notImitated,
-        restart: noSignals,
-        upgrade: noSignals,
-        'move-leader': fixedCluster['move-leader'],
-        wipe: fixedCluster.wipe,
-      },
-      fault,
-    ),
+  controls: [...basicControls, 'holds', 'power', 'members'],
+  reasons: ({ nodes }) => ({
+    ...(nodes === 1 && withoutPeers),
+    ...bothSnapshotPoints(onlySyncs),
+    diskSteps: onlySyncs,
+    'crashPoint:before-send': onlySyncs,
+    'crashPoint:after-send': onlySyncs,
+    'crashPoint:before-write': onlySyncs,
+    'crashPoint:before-rename': onlySyncs,
+    clock: notImitated,
+    'disk:flip': notImitated,
+    'disk:truncate': notImitated,
+    stop: noSignals,
+    upgrade: noSignals,
+    leadership: fixedCluster.leadership,
+    wipe: fixedCluster.wipe,
+  }),
   async create(setup) {
     const { programs, simulation } = await import('../raft-kv/index.ts')
     // An empty `bug` is the default of the definition's option.
@@ -126,24 +118,21 @@ interface BuiltIn extends Omit<SystemKind, 'runtimes' | 'operations' | 'isBlackB
   readonly program: 'raft-kv' | 'single-copy' | 'stale-replica'
   /** The links that faults may cut. */
   readonly links: 'peers' | 'clients'
-  /** The faults that it lacks in both runtimes. */
+  /** Why controls do not work, in both runtimes. */
   unsupported(cluster: ClusterSettings): Reasons
   readonly search?: Search
 }
 
 /** A system whose nodes run a program of this project, as processes or in simulation. */
 function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn): SystemKind {
-  const whyNot = (fault: string, cluster: ClusterSettings, more: Reasons): string | undefined => {
-    const traced = {
-      'crash-point:before-write': notMarked,
-      'crash-point:before-rename': notMarked,
-      'disk-step': notMarked,
-    }
-    return reasonIn(
-      { ...traced, wipe: 'its Raft does not survive the loss of a disk', ...unsupported(cluster), ...more },
-      fault,
-    )
-  }
+  const controls: readonly Control[] = [...basicControls, 'holds', 'power', 'clock', 'members', 'leadership']
+  const reasons = (cluster: ClusterSettings): Reasons => ({
+    'crashPoint:before-write': notMarked,
+    'crashPoint:before-rename': notMarked,
+    diskSteps: notMarked,
+    wipe: 'its Raft does not survive the loss of a disk',
+    ...unsupported(cluster),
+  })
   return {
     ...kind,
     operations: ['read', 'write', 'delete', 'append', 'cas', 'txn'],
@@ -157,7 +146,8 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
         startsNodes: true,
         isParallel: true,
         statusPath: '/status',
-        whyNot: (fault, cluster) => whyNot(fault, cluster, { upgrade: whyNoUpgrade(kind.options, cluster.options) }),
+        controls: [...controls, 'stop', 'upgrade'],
+        reasons: (cluster) => ({ ...reasons(cluster), upgrade: whyNoUpgrade(kind.options, cluster.options) }),
         async create(setup) {
           const { auditTraces, childEntry } = await import('../raft-kv/index.ts')
           const { realSystem } = await import('../runtimes/local/program-runner.ts')
@@ -166,7 +156,8 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
       },
       sim: {
         ...(search && { search }),
-        whyNot: (fault, cluster) => whyNot(fault, cluster, { ...notTruncated, restart: noSignals, upgrade: noSignals }),
+        controls,
+        reasons: (cluster) => ({ ...reasons(cluster), ...notTruncated, stop: noSignals, upgrade: noSignals }),
         async create(setup) {
           const { programs, simulation } = await import('../raft-kv/index.ts')
           return simulation({ ...setup, program: programs[program], links })
@@ -177,5 +168,5 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
 }
 
 function bothSnapshotPoints(reason: string): Reasons {
-  return { 'crash-point:before-snapshot': reason, 'crash-point:after-snapshot': reason }
+  return { 'crashPoint:before-snapshot': reason, 'crashPoint:after-snapshot': reason }
 }

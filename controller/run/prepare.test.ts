@@ -15,7 +15,7 @@ test('the directory of a run is unlocked if its system cannot be created', async
   const dir = join(root, 'latest')
   const real: RealRuntime = {
     startsNodes: true,
-    whyNot: () => undefined,
+    controls: [],
     create: () => Promise.reject(new Error(`no nodes in a directory that is ${isLocked(dir) ? 'locked' : 'free'}`)),
   }
   const plan = planOf({ system: 'raft-kv', seed: 'v2-plain-1', faults: [] })

@@ -5,7 +5,8 @@ import { storedOptions } from '../../cluster/base/secrets.ts'
 import { warn } from '../../cluster/base/warnings.ts'
 import { realClock } from '../../cluster/machine/processes/clock.ts'
 import type { MessageAudit } from '../../cluster/messages/audit/audit.ts'
-import { faultsOf, type Plan, setupOf } from '../../nemesis/plan/plan.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import { setupOf } from '../../nemesis/setup.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { withGuardedResults } from '../../workloads/definition/guard.ts'
@@ -71,7 +72,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const { system: kind, workload } = parts
   const watcher = options.failFast ? watcherOf(workload, plan) : undefined
   const runtime = runtimeOf(plan.system.name, kind, 'real')
-  const setup = setupOf(plan, withGuardedResults(workload))
+  const setup = setupOf(plan, withGuardedResults(workload), parts.faults)
   const systemVersion = asUsage(plan.system.name, () => runtime.prepare?.({ ...plan.system, options: setup.options }))
   await requireConsent(plan.system.name, runtime.consent?.(setup.options, Object.values(parts.faults)), {
     isGiven: options.mayTouch === true,
@@ -81,7 +82,6 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const codeFingerprint = codeFingerprintOf(plan.system, 'real', kind)
   const audit = auditOf(plan, kind)
   const recordsMessages = audit !== undefined
-  const faults = faultsOf(plan).map(({ fault }) => fault)
   const environment = {
     ...describeEnvironment('real', options.repeat),
     ...(options.isLibrary && { command: 'a program that called run' }),
@@ -90,7 +90,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...(codeFingerprint && { codeFingerprint }),
     ...(kind.fieldHashes && { definition: kind.fieldHashes }),
     ...(kind.protocol && { protocol: kind.protocol }),
-    ...(runtime.network && { network: runtime.network(faults, recordsMessages) }),
+    ...(runtime.network && { network: runtime.network(setup.usedControls ?? [], recordsMessages) }),
   }
   const stored = createDirectory(plan, environment, options)
   stored.reserveOutcome()

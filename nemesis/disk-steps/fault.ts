@@ -14,6 +14,9 @@ const texts: Readonly<Record<StepDeath, string>> = {
 export const diskStep = defineFault({
   name: 'disk-step',
   summary: 'kill nodes or cut their power at each distinct step of their disk work, and restart them at once',
+  noun: 'a crash at a disk step',
+  title: 'crashes in disk I/O',
+  harm: 'death',
   picks,
   places: ['all'],
   takesNodes: true,

@@ -17,6 +17,8 @@ const changes: Readonly<Record<MemberChange, number>> = {
 export const membership = defineFault({
   name: 'membership',
   summary: 'remove members, wipe them, and add them again as new members',
+  noun: 'a membership change',
+  title: 'membership changes',
   picks: changes,
   rarePicks: ['remove-several'],
   // With fewer nodes, a removal would leave a single voter.
@@ -34,6 +36,7 @@ export const membership = defineFault({
 export const moveLeader = defineFault({
   name: 'move-leader',
   summary: 'ask the leader to transfer its leadership to another member',
+  title: 'leadership transfers',
   picks: { leader: 1 },
   minNodes: 2,
   takesNodes: true,
@@ -54,6 +57,7 @@ export const moveLeader = defineFault({
 export const wipe = defineFault({
   name: 'wipe',
   summary: 'delete all data of a member, and restart it under its old name',
+  title: 'lost disks',
   picks: { follower: 2, leader: 1, idle: 2 },
   minNodes: 3,
   resolve: (target, view) => resolveNodes({ ...target, pick: target.pick === 'leader' ? 'leader' : 'follower' }, view),

@@ -26,6 +26,8 @@ const places: readonly Place[] = ['all']
 export const hold = defineFault({
   name: 'hold',
   summary: 'hold messages of Raft, such as a reply or a snapshot, then deliver them late',
+  title: 'delayed messages',
+  harm: 'separation',
   picks,
   places,
   takesNodes: true,

@@ -26,6 +26,11 @@ const cutPicks = {
 export const partition = defineFault({
   name: 'partition',
   summary: 'cut links between nodes, one-way or both ways, then heal them',
+  noun: 'a partition',
+  title: 'network partitions',
+  harm: 'separation',
+  isOutage: true,
+  isInTimeline: true,
   picks: cutPicks,
   takesNodes: true,
   resolve: resolveCut,
@@ -53,6 +58,9 @@ const weatherPlaces: readonly Place[] = ['leader', 'all']
 export const weather = defineFault({
   name: 'weather',
   summary: 'lose, duplicate, reorder and delay messages between all nodes, or only those from and to the leader',
+  noun: 'a bad network',
+  title: 'slow or lossy links',
+  harm: 'delay',
   picks: weatherPicks,
   places: weatherPlaces,
   resolve(target, view) {

@@ -12,6 +12,13 @@ import type { FaultEvidence, PowerCutLoss } from '../plan/plan.ts'
 export const kill = defineFault({
   name: 'kill',
   summary: 'kill nodes with SIGKILL, then restart them with the data on their disks',
+  noun: 'a kill',
+  title: 'process kills',
+  harm: 'death',
+  isOutage: true,
+  isInTimeline: true,
+  // A pause keeps the memory that a kill removes.
+  milder: 'pause',
   picks: { leader: 50, one: 15, minority: 10, majority: 10, all: 15, follower: 0 },
   takesNodes: true,
   resolve: resolveNodes,
@@ -23,6 +30,11 @@ export const kill = defineFault({
 export const pause = defineFault({
   name: 'pause',
   summary: 'pause nodes with SIGSTOP, then resume them',
+  noun: 'a pause',
+  title: 'process pauses',
+  harm: 'separation',
+  isOutage: true,
+  isInTimeline: true,
   picks: { leader: 55, one: 20, minority: 15, majority: 5, all: 5, follower: 0 },
   takesNodes: true,
   resolve: resolveNodes,
@@ -36,6 +48,13 @@ export const pause = defineFault({
 export const power = defineFault({
   name: 'power',
   summary: 'cut the power of nodes, which may lose unsynced writes, then restart them',
+  noun: 'a power cut',
+  title: 'power cuts',
+  harm: 'power loss',
+  isOutage: true,
+  isInTimeline: true,
+  // A kill keeps the unsynced data that a power cut removes.
+  milder: 'kill',
   // A lost write is noticed only if a majority of nodes has lost it, so most power cuts hit several nodes at once.
   picks: { all: 25, majority: 25, leader: 25, minority: 10, one: 8, follower: 7 },
   takesNodes: true,
@@ -110,6 +129,10 @@ const leaderOrOne: readonly Place[] = ['leader', 'one']
 export const crashPoint = defineFault({
   name: 'crash-point',
   summary: 'kill a node right before or after it writes, syncs, renames, sends or takes a snapshot, then restart it',
+  noun: 'a crash point',
+  title: 'crashes at a write',
+  harm: 'death',
+  isInTimeline: true,
   picks: crashPoints,
   // Nodes take few snapshots and rename few files, so the fault often ends before the next time.
   rarePicks: ['before-snapshot', 'after-snapshot', 'before-rename'],
@@ -132,6 +155,8 @@ const clockPicks = { slow: 40, fast: 30, back: 15, ahead: 15 }
 export const clock = defineFault({
   name: 'clock',
   summary: "make a node's clock run fast or slow, or its wall clock jump ahead or back, then correct it",
+  noun: 'a clock fault',
+  title: 'clock skews',
   picks: clockPicks,
   places: leaderOrOne,
   takesNodes: true,
@@ -182,6 +207,11 @@ const diskPlaces: readonly Place[] = ['leader', 'one', 'leader', 'minority']
 export const disk = defineFault({
   name: 'disk',
   summary: 'make disks slow, full or failing, or flip a bit, then repair them and restart the nodes that died',
+  noun: 'a disk fault',
+  title: 'disk faults',
+  pickTitles: { full: 'full disks', error: 'disk errors', flip: 'corrupt files' },
+  // `verify` adds only slow disks to its search.
+  harm: 'delay',
   picks: diskPicks,
   places: diskPlaces,
   takesNodes: true,

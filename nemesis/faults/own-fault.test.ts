@@ -7,7 +7,7 @@ import type { NodeAccess } from '../../cluster/interfaces/system.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import type { PlannedFault } from '../plan/plan.ts'
-import { faults } from '../registry.ts'
+import { basicFaults as faults } from '../registry.ts'
 import { Schedule } from '../schedule.ts'
 
 const never = () => new Promise<never>(() => {})

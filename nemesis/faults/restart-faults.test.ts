@@ -9,7 +9,7 @@ import { NodeChild } from '../../cluster/runtimes/local/node-child.ts'
 import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { drawFaults } from '../draw.ts'
 import type { PlannedFault } from '../plan/plan.ts'
-import { faults, restartFaults } from '../registry.ts'
+import { basicFaults as faults, restartFaults } from '../registry.ts'
 import { Schedule } from '../schedule.ts'
 import { stopNotes } from './restart-faults.ts'
 

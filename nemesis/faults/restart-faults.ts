@@ -3,6 +3,7 @@
 import { seededRandom } from '../../cluster/base/random.ts'
 import { defineFault } from '../../cluster/definitions/define-fault.ts'
 import type { DefinedNode } from '../../cluster/interfaces/defined-node.ts'
+import type { Fault } from '../../cluster/interfaces/fault.ts'
 import type { Evidence, FaultContext } from '../../cluster/interfaces/fault-code.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import { longestMs } from '../plan/plan-schema.ts'
@@ -10,7 +11,7 @@ import { longestMs } from '../plan/plan-schema.ts'
 /** Each wait of these faults ends with the main phase, or with the time that a node has to exit. */
 const timeoutMs = longestMs
 
-export const restart = defineFault({
+const rollingRestart = defineFault({
   name: 'restart',
   summary: 'stop a node with SIGTERM and restart it; with several nodes, a rolling restart',
   targets: ['leader', 'leader', 'one', 'all'],
@@ -22,7 +23,7 @@ export const restart = defineFault({
   },
 })
 
-export const upgrade = defineFault({
+const rollingUpgrade = defineFault({
   name: 'upgrade',
   summary: 'upgrade the nodes to a second version in a rolling restart; see --set upgrade.NAME=VALUE',
   targets: ['all'],
@@ -41,6 +42,10 @@ export const upgrade = defineFault({
     return roll(context, { verb: 'upgraded', nodes, pauseMs: [1000, 3000], whileDown })
   },
 })
+
+export const restart: Fault = { ...rollingRestart, needs: 'stop', noun: 'a restart', title: 'graceful restarts' }
+
+export const upgrade: Fault = { ...rollingUpgrade, needs: 'upgrade', noun: 'an upgrade', title: 'rolling upgrades' }
 
 /** The node stays down until the fault ends. If another fault cuts the shutdown short, it is repeated. */
 async function stopOne({ node, ready, release, stop }: FaultContext): Promise<Evidence> {

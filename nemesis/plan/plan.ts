@@ -6,9 +6,8 @@
 import type { Options } from '../../cluster/base/settings.ts'
 import type { ResolvedTarget, Target } from '../../cluster/interfaces/fault-target.ts'
 import type { Refusal } from '../../cluster/interfaces/operation.ts'
-import type { Setup, World } from '../../cluster/interfaces/runtime.ts'
+import type { World } from '../../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
-import type { WorkloadSpec } from '../../cluster/interfaces/workload-spec.ts'
 import type { Examination } from './examination.ts'
 import type { Scenarios } from './scenario.ts'
 
@@ -154,20 +153,6 @@ export function openingOf({
 }: Plan): { examination: Examination; atMs: number } | undefined {
   const timesMs = faults.flatMap(({ begin }) => ('atMs' in begin ? begin.atMs : begin.notBeforeMs))
   return examination && { examination, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
-}
-
-/** What a runtime needs to create the system of a plan. */
-export function setupOf(plan: Plan, workload: WorkloadSpec): Setup {
-  const { opTimeoutMs, seed, sessionTtl, system } = plan
-  return {
-    nodes: nodeNames(system),
-    options: { ...system.options, ...(system.bug !== undefined && { bug: system.bug }) },
-    seed,
-    workload,
-    faults: faultsOf(plan).map(({ fault }) => fault),
-    opTimeoutMs,
-    sessions: sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs },
-  }
 }
 
 export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {

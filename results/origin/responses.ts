@@ -1,6 +1,7 @@
 /** What is known about a node at the time of one response. */
 
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { traitsOf } from '../../nemesis/registry.ts'
 import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
 import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
 import { claimantsAt, electionsOf, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
@@ -174,13 +175,16 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, recor
     lacked,
     outages: deaths.toSorted((a, b) => Number(b.hadUnsyncedData) - Number(a.hadUnsyncedData)),
     elections: electionsOf(reigns).filter((each) => each === late || (fromUs <= each.timeUs && each.timeUs <= toUs)),
-    faults: active.filter((each) => !(killers.includes(each.planned.fault) && hasKilled(each))).map(namedFault),
+    faults: active.filter((each) => !(isKiller(each) && hasKilled(each))).map(namedFault),
     ...(lagUs > 0 && { lagUs }),
   }
 }
 
 /** The deaths say all about these faults. */
-const killers = ['kill', 'power', 'crash-point', 'disk-step']
+function isKiller({ isOwn, planned }: FaultEvidence): boolean {
+  const { harm } = traitsOf(planned.fault, isOwn)
+  return harm === 'death' || harm === 'power loss'
+}
 
 /** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */
 export function ownFault(response: Response, { faults, lastUs }: Records): Fact | undefined {

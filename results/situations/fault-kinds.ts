@@ -1,5 +1,5 @@
 /** The faults of a campaign in the field's words, with how often each took effect. */
-import { nameIn } from '../../nemesis/registry.ts'
+import { nameIn, traitsOf } from '../../nemesis/registry.ts'
 import type { Coverage, CoverageRow } from './coverage.ts'
 
 export interface FaultKind {
@@ -10,31 +10,11 @@ export interface FaultKind {
   readonly times: number
 }
 
-const titles: Readonly<Record<string, string>> = {
-  partition: 'network partitions',
-  kill: 'process kills',
-  pause: 'process pauses',
-  power: 'power cuts',
-  weather: 'slow or lossy links',
-  clock: 'clock skews',
-  disk: 'disk faults',
-  'disk:full': 'full disks',
-  'disk:error': 'disk errors',
-  'disk:flip': 'corrupt files',
-  'crash-point': 'crashes at a write',
-  'disk-step': 'crashes in disk I/O',
-  restart: 'graceful restarts',
-  upgrade: 'rolling upgrades',
-  membership: 'membership changes',
-  'move-leader': 'leadership transfers',
-  wipe: 'lost disks',
-  hold: 'delayed messages',
-}
-
 /** A fault of the user keeps its name. */
 export function faultTitle(name: string): string {
-  const [known] = [name, nameIn(name)].filter((each) => Object.hasOwn(titles, each))
-  return (known && titles[known]) || name
+  const [kind = '', pick = ''] = name.split(':')
+  const { pickTitles = {}, title = name } = traitsOf(kind)
+  return (Object.hasOwn(pickTitles, pick) && pickTitles[pick]) || title
 }
 
 /** The kinds that took effect, the most frequent first. */

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { reasonIn } from '../../cluster/interfaces/runtime.ts'
 import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { systems } from '../../cluster/systems/index.ts'
@@ -16,7 +15,7 @@ const { plan } = illegalRun()
 const { leads: _leads, logEvents: _logEvents, ...bare } = etcd
 const supported = (kind: SystemKind, unsupported = {}): SystemKind => ({
   ...kind,
-  runtimes: { real: { ...kind.runtimes.real!, whyNot: (fault) => reasonIn(unsupported, fault) } },
+  runtimes: { real: { ...kind.runtimes.real!, reasons: () => unsupported } },
 })
 const full = supported(systems.etcd)
 
@@ -44,7 +43,7 @@ test.each<[SituationName, RunSituations, RegExp]>([
   ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*cannot report their leader/],
   ['leader-change', quiet(full, { nodes: 1 }), /^never.*`--nodes 3`/],
   ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`/],
-  ['leader-change', quiet(supported(full, { kill: 'no' })), /--faults partition:isolate-leader/],
+  ['leader-change', quiet(supported(full, { crash: 'no' })), /--faults partition:isolate-leader/],
   ['leader-change', quiet(systems['single-copy'], { name: 'single-copy', nodes: 1 }), /only one node/],
   ['deposed-leader', quiet(elections), /^cannot be observed.*`leads`/],
   ['lagging-restart', quiet(full, { faults: ['kill'] }), /^never.*No write was acknowledged/],
@@ -54,7 +53,7 @@ test.each<[SituationName, RunSituations, RegExp]>([
   ['snapshot-installed', quiet(full, { name: 'etcd', options: { 'snapshot-count': 10 } }), /\| Use more runs/],
   ['unsynced-power-cut', quiet(full, { name: 'etcd' }), /^never.*`campaign --faults power`\.$/],
   ['unsynced-power-cut', quiet(full, { faults: ['power'] }), /^never.*found no unsynced data/],
-  ['crash-point', quiet(supported(full, { 'crash-point': 'no strace' })), /^never.*not supported here: no strace/],
+  ['crash-point', quiet(supported(full, { crashPoint: 'no strace' })), /^never.*not supported here: no strace/],
 ])('the advice for %s fits the system (%#)', (name, run, expected) => {
   expect(rowOf(name, run)).toMatch(expected)
 })

@@ -4,6 +4,7 @@ import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Report, SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
+import { whyNotInjected } from '../../nemesis/registry.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { pollLagUs } from '../timeline/reigns.ts'
 import {
@@ -156,7 +157,8 @@ function missOf(name: GeneralSituation, run: RecordedRun): Miss {
   const { faults } = needs[name]
   if (faults.length === 0) return snapshotMiss(name, run)
   const only = faults.length === 1 && { fault: withoutTarget(faults.join()) }
-  const whyNot = (fault: string): string | undefined => kind.runtimes[mode]?.whyNot(fault, plan.system)
+  const runtime = kind.runtimes[mode]
+  const whyNot = (fault: string): string | undefined => runtime && whyNotInjected(fault, runtime, plan.system)
   const fault = faults.find((each) => whyNot(each) === undefined)
   if (fault === undefined) {
     const reasons = faults.map((each) => `The fault ${withoutTarget(each)} is not supported here: ${whyNot(each)}.`)

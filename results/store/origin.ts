@@ -5,6 +5,7 @@ import type { HeldMessage } from '../../cluster/interfaces/hold.ts'
 import type { MemberState } from '../../cluster/interfaces/members.ts'
 import type { BrokenInvariant, NodeStatus } from '../../cluster/interfaces/system.ts'
 import type { Sighting } from '../../cluster/messages/audit/sightings.ts'
+import { traitsOf } from '../../nemesis/registry.ts'
 import type { Clues } from './clues.ts'
 
 export interface Origin {
@@ -207,9 +208,6 @@ export interface Loss {
   readonly lagUs?: number
 }
 
-/** These faults can lose a value without a death. Slow links and disks only delay, and other faults come with deaths. */
-const separating = ['partition', 'pause', 'hold']
-
 /**
  * The number of faults that could have lost a value. A single outage that removed data or hit all nodes explains the loss
  * by itself, also during a partition.
@@ -218,9 +216,9 @@ export function suspectedFaults({ faults, isLater, outages }: Loss): number {
   if (isLater) return 0
   const [first] = outages
   if (outages.length === 1 && (first?.hadUnsyncedData || first?.areAll)) return 1
-  return (
-    outages.length + faults.filter(({ fault, effect }) => effect !== undefined || separating.includes(fault)).length
-  )
+  // Slow links and disks lose nothing, and the outages already count the faults that kill.
+  const others = faults.filter(({ fault, effect }) => effect !== undefined || traitsOf(fault).harm === 'separation')
+  return outages.length + others.length
 }
 
 /** The deaths that lost a value, if no other fault can have. The node that shows a loss may only have passed the read on. */

@@ -1,7 +1,7 @@
 /** What the result of a campaign does not cover, the most important first. Each gap says how to close it. */
 import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import { nameIn } from '../../nemesis/registry.ts'
+import { nameIn, traitsOf } from '../../nemesis/registry.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { quoted } from '../report/wording/shell.ts'
 import { isOfRaft, type SituationName } from '../situations/count.ts'
@@ -18,9 +18,6 @@ export interface Gap {
 }
 
 type Finder = (summary: CampaignSummary) => Gap | undefined
-
-/** These find most bugs, and every replicated store meets them. */
-const basicFaults = ['partition', 'kill', 'pause', 'power']
 
 const finders: readonly Finder[] = [
   noFaults,
@@ -174,8 +171,9 @@ function neverEffective({ coverage }: CampaignSummary): CoverageRow[] {
   return faults.filter(({ name }) => !effective.includes(nameIn(name)))
 }
 
+/** Outages find most bugs, and every replicated store meets them. */
 function isBasic({ name }: CoverageRow): boolean {
-  return basicFaults.includes(nameIn(name))
+  return traitsOf(nameIn(name)).isOutage === true
 }
 
 /** A flag can bring back every other fault that was left out. */

@@ -5,7 +5,7 @@ import { definitionWarnings } from '../../definitions/check-definition.ts'
 import { writtenOf } from '../../definitions/clients/advice.ts'
 import { operationNames } from '../../definitions/clients/signatures.ts'
 import { commandFor } from '../../definitions/command-words.ts'
-import { type RealRuntime, type Reasons, reasonIn } from '../../interfaces/runtime.ts'
+import type { ClusterSettings, RealRuntime, Reasons } from '../../interfaces/runtime.ts'
 import { leaderReports, type SystemKind } from '../../interfaces/system-kind.ts'
 import { shown } from '../../machine/processes/run-command.ts'
 import { programVersion } from '../third-party/system.ts'
@@ -47,24 +47,25 @@ function runningRuntime(definition: ClusterDefinition): RealRuntime {
     const absent = needed.filter((name) => definition[name] === undefined)
     return absent.length === 0 ? undefined : `the definition has no command \`${absent.join('` and `')}\``
   }
-  const reasons = (nodes: number): Reasons => ({
+  const reasons = ({ nodes }: ClusterSettings): Reasons => ({
     ...fixedCluster,
-    kill: missing('kill', 'restart'),
+    crash: missing('kill', 'restart'),
     pause: missing('pause', 'resume'),
-    partition: nodes === 1 ? noLinks : missing('cut', 'heal'),
+    links: nodes === 1 ? noLinks : missing('cut', 'heal'),
     power: notStarted,
     disk: notStarted,
     clock: notStarted,
     weather: notStarted,
-    'crash-point': notStarted,
-    'disk-step': notStarted,
-    restart: notStarted,
+    crashPoint: notStarted,
+    diskSteps: notStarted,
+    stop: notStarted,
     upgrade: notStarted,
-    membership: 'faultline did not start the nodes, so it cannot wipe one and start it as a new member',
+    members: 'faultline did not start the nodes, so it cannot wipe one and start it as a new member',
   })
   return {
     startsNodes: false,
-    whyNot: (fault, { nodes }) => reasonIn(reasons(nodes), fault),
+    controls: ['crash', 'pause', 'links'],
+    reasons,
     consent: (options, faults = definition.faults) => warningOf({ ...definition, faults: faults ?? [] }, options),
     prepare: ({ options }) => programVersion(definition, options),
     async create(setup) {

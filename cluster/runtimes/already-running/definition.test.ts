@@ -70,6 +70,6 @@ test('a running cluster refuses members and their fault, and says why', () => {
   const text = "nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' } }\n"
   expect(() => clusterTemplate(`${text}members: {}`, '/')).toThrow('cannot wipe the nodes of a running cluster')
   expect(
-    runningCluster(clusterTemplate(text, '/')!).runtimes.real?.whyNot('membership', { nodes: 1, options: {} }),
+    runningCluster(clusterTemplate(text, '/')!).runtimes.real?.reasons?.({ nodes: 1, options: {} }).members,
   ).toContain('cannot wipe')
 })

@@ -13,6 +13,7 @@ import type { DefinedNode, SystemDefinition } from '../../definitions/definition
 import { servingNodes } from '../../definitions/nodes.ts'
 import { type Controls, type Link, peerLinks } from '../../interfaces/controls.ts'
 import { type EventWithoutTime, SystemEvents } from '../../interfaces/events.ts'
+import type { Control } from '../../interfaces/fault.ts'
 import type { Connection, FaultCommands, NodeAccess, NodeId, System } from '../../interfaces/system.ts'
 import type { SystemEvent } from '../../interfaces/system-event.ts'
 import type { WorkloadSpec } from '../../interfaces/workload-spec.ts'
@@ -30,8 +31,8 @@ export interface RunningSystemOptions {
   readonly options: DefinedNode['options']
   readonly logDirectory: string
   readonly clock: Clock
-  /** The names of the planned faults. Default: any fault may occur. */
-  readonly faults?: readonly string[]
+  /** The controls that the planned faults use. Default: any fault may occur. */
+  readonly usedControls?: readonly Control[]
 }
 
 /** At the start of a run, all nodes must accept connections within this time. */
@@ -186,7 +187,7 @@ export class RunningSystem implements System {
     }
     await prepareSystem({ ...this.#options, definition: this.#definition, signal: this.#stop.signal }, this.#nodes)
     for (const node of this.#nodes) this.#follow(node)
-    if (Object.keys(this.controls).length > 0 && this.#options.faults?.length !== 0) await this.#probes.start()
+    if (Object.keys(this.controls).length > 0 && this.#options.usedControls?.length !== 0) await this.#probes.start()
   }
 
   async #end(): Promise<void> {

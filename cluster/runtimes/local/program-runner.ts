@@ -49,7 +49,7 @@ const keepAliveMs = 600_000
 
 export type RealSystemOptions = Omit<ProcessSystemOptions, 'createRunner' | 'machineRandom'> &
   Omit<ProgramRunnerOptions, 'ports'> &
-  Pick<RealSetup, 'faults' | 'wire'>
+  Pick<RealSetup, 'usedControls' | 'wire'>
 
 /** Creates a system of this project's nodes, which is not started yet. */
 export function realSystem(options: RealSystemOptions): System {
@@ -70,7 +70,7 @@ export function realSystem(options: RealSystemOptions): System {
     traffic: {
       records: 'all',
       wire: options.wire,
-      holds: options.faults?.includes('hold') ? { mapping: {} } : undefined,
+      holds: options.usedControls?.includes('holds') ? { mapping: {} } : undefined,
     },
     machineRandom: seededRandom(seed).fork('machines'),
     createRunner: (site) => new ProgramRunner({ ...options, ports }, site),

@@ -6,19 +6,12 @@ import { definitionWarnings } from '../../definitions/check-definition.ts'
 import { words } from '../../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../../definitions/definition.ts'
 import { checkCommands } from '../../definitions/project/check-commands.ts'
-import {
-  type RealRuntime,
-  type RealSetup,
-  type Reasons,
-  reasonIn,
-  type SimulatedRuntime,
-  type SimulatedSetup,
-} from '../../interfaces/runtime.ts'
+import type { RealRuntime, RealSetup, Reasons, SimulatedRuntime, SimulatedSetup } from '../../interfaces/runtime.ts'
 import type { SystemKind } from '../../interfaces/system-kind.ts'
 import { codeDigest } from '../code/commands.ts'
 import { processSystem } from '../local/system.ts'
 import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
-import { fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
+import { basicControls, fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
 import { operationsByWorkload } from './operations.ts'
 import type { MaelstromOptions } from './runner.ts'
 import { ServedRequests } from './served-requests.ts'
@@ -41,7 +34,7 @@ const withReads = { readShare: 0.5 }
 const forgets =
   'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
 
-const withAmnesia = { kill: forgets, restart: forgets, upgrade: forgets, disk: forgets, 'crash-point': forgets }
+const withAmnesia = { crash: forgets, stop: forgets, upgrade: forgets, disk: forgets, crashPoint: forgets }
 
 const notTcp = 'only messages over TCP pass this crash point'
 
@@ -50,11 +43,11 @@ const noFiles = 'most of these programs keep nothing on disk'
 const unsupported: Reasons = {
   ...tracedProgram,
   ...fixedCluster,
-  hold: 'the router of Maelstrom messages cannot hold them',
-  'disk-step': noFiles,
+  holds: 'the router of Maelstrom messages cannot hold them',
+  diskSteps: noFiles,
   'disk:flip': noFiles,
   'disk:truncate': noFiles,
-  'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',
+  'weather:duplicates': 'a correct node executes a forwarded request twice if its message is duplicated',
   clock: 'many programs read the clock without a system call, so faultline cannot change it',
   power: 'faultline does not track what these programs sync',
 }
@@ -123,22 +116,19 @@ function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
     ...unsimulatedFaults,
     ...fixedCluster,
     upgrade: 'the simulation of programs for Maelstrom does not have it',
-    'weather:duplicating': unsupported['weather:duplicating'],
-    'crash-point:before-send': notTcp,
-    'crash-point:after-send': notTcp,
+    'weather:duplicates': unsupported['weather:duplicates'],
+    'crashPoint:before-send': notTcp,
+    'crashPoint:after-send': notTcp,
   }
   return {
     runsCode: true,
     isolation: isolationOf({ ports: {}, start: definition.start }, definition.directory),
-    whyNot: (fault, { nodes, options }) =>
-      reasonIn(
-        {
-          ...always,
-          ...(options.amnesia === true && { ...withAmnesia, power: forgets, 'disk-step': forgets }),
-          ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
-        },
-        fault,
-      ),
+    controls: [...basicControls, 'holds', 'power', 'diskSteps', 'clock', 'stop'],
+    reasons: ({ nodes, options }) => ({
+      ...always,
+      ...(options.amnesia === true && { ...withAmnesia, power: forgets, diskSteps: forgets }),
+      ...(nodes === 1 && { links: noLinks, weather: noLinks }),
+    }),
     async create(setup) {
       const [{ routedPrograms }, { createSimulation }] = await Promise.all([
         import('./runner.ts'),
@@ -156,11 +146,12 @@ function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
 function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['options']): RealRuntime {
   return {
     startsNodes: true,
-    whyNot: (fault, { options }) =>
-      reasonIn(
-        { ...unsupported, upgrade: whyNoUpgrade(specs, options), ...(options.amnesia === true && withAmnesia) },
-        fault,
-      ),
+    controls: [...basicControls, 'stop', 'upgrade'],
+    reasons: ({ options }) => ({
+      ...unsupported,
+      upgrade: whyNoUpgrade(specs, options),
+      ...(options.amnesia === true && withAmnesia),
+    }),
     prepare({ nodes, options }) {
       checkCommands({ ...definition, ports: {} }, options, nodes)
       neighbours(String(networkOption(definition, 'topology', options)), [])

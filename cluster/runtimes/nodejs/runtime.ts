@@ -5,16 +5,23 @@ import { fieldsWithCommands } from '../../definitions/command-words.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import type { Roster } from '../../definitions/nodes.ts'
 import { startOf } from '../../definitions/project/node-start.ts'
+import type { Control } from '../../interfaces/fault.ts'
 import {
   type ClusterSettings,
   type Reasons,
-  reasonIn,
   type SimulatedRuntime,
   SimulationRefused,
 } from '../../interfaces/runtime.ts'
 import type { SystemKind } from '../../interfaces/system-kind.ts'
 import { unnamedSecondVersion } from '../third-party/second-version.ts'
-import { hiddenByTcp, noLinks, noPeerPort, requestMapping, unsupportedChanges } from '../unsupported-faults.ts'
+import {
+  definitionControls,
+  hiddenByTcp,
+  noLinks,
+  noPeerPort,
+  requestMapping,
+  unsupportedChanges,
+} from '../unsupported-faults.ts'
 import { programOf } from './command.ts'
 import { guestFlags } from './guest/flags.ts'
 import { simulatedNodes } from './views.ts'
@@ -25,8 +32,8 @@ const noSnapshots = 'faultline does not see when a third-party program takes a s
 export const unsimulatedFaults: Reasons = {
   'disk:flip': onlyReal,
   'disk:truncate': onlyReal,
-  'crash-point:before-snapshot': noSnapshots,
-  'crash-point:after-snapshot': noSnapshots,
+  'crashPoint:before-snapshot': noSnapshots,
+  'crashPoint:after-snapshot': noSnapshots,
 }
 
 /** Adds the simulation to the system of a definition. */
@@ -36,18 +43,27 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
   const sim: SimulatedRuntime = {
     isolation: isolationOf(definition),
     runsCode: true,
-    whyNot: (fault, { nodes, options }) =>
-      reasonIn(
-        {
-          ...unsimulatedFaults,
-          ...unsupportedChanges(definition, options),
-          ...(requestMapping(definition) ? {} : hiddenByTcp),
-          partition: noPeers,
-          weather: noPeers,
-          ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
+    controls: definitionControls,
+    reasons(cluster) {
+      const changes = unsupportedChanges(definition, cluster.options)
+      return {
+        ...unsimulatedFaults,
+        ...changes,
+        ...(requestMapping(definition) ? {} : hiddenByTcp),
+        links: cluster.nodes === 1 ? noLinks : noPeers,
+        weather: cluster.nodes === 1 ? noLinks : noPeers,
+        // These three read the commands of the definition, so they wait until a fault needs them.
+        get members() {
+          return changes.members ?? whyNotSimulated('members', definition, cluster)
         },
-        fault,
-      ) ?? whyNotSimulated(fault, definition, { nodes, options }),
+        get leadership() {
+          return changes.leadership ?? whyNotSimulated('leadership', definition, cluster)
+        },
+        get upgrade() {
+          return changes.upgrade ?? whyNotSimulated('upgrade', definition, cluster)
+        },
+      }
+    },
     // Requests take most of the processor time, and most bugs need only a few of them during each fault. Races need more.
     rates: [2, 2, 3, 4, 10],
     drawWorld: (random) => ({
@@ -77,15 +93,15 @@ export function isolationOf(
   }
 }
 
-/** A fault may need commands that an ordinary start does not. */
-function whyNotSimulated(fault: string, definition: SystemDefinition, cluster: ClusterSettings): string | undefined {
-  const [name] = fault.split(':')
-  const field = name === 'membership' ? definition.members : name === 'move-leader' ? definition.moveLeader : undefined
+/** A control may need commands that an ordinary start does not. */
+function whyNotSimulated(control: Control, definition: SystemDefinition, cluster: ClusterSettings): string | undefined {
+  const field =
+    control === 'members' ? definition.members : control === 'leadership' ? definition.moveLeader : undefined
   if (field && fieldsWithCommands.has(field)) return 'its definition uses a command, and only requests are simulated'
   try {
-    const second = name === 'upgrade' ? unnamedSecondVersion(definition, cluster.options) : undefined
+    const second = control === 'upgrade' ? unnamedSecondVersion(definition, cluster.options) : undefined
     if (second) checkPrograms(second.definition, { ...cluster, options: second.options })
-    if (name === 'membership') checkPrograms(definition, cluster, { roster: { generations: new Map([['n1', 1]]) } })
+    if (control === 'members') checkPrograms(definition, cluster, { roster: { generations: new Map([['n1', 1]]) } })
     return undefined
   } catch (error) {
     if (error instanceof SimulationRefused) return error.message

@@ -5,8 +5,11 @@
  * A row does not force its scenarios on a system. It takes a seed that draws them anyway, and only puts them first. So the
  * limits of a definition hold, and the printed command repeats the run.
  */
+
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { type Control, controlsOf } from '../../../cluster/interfaces/fault.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { builtInFaults } from '../../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
@@ -40,10 +43,13 @@ const rows: readonly (readonly string[])[] = [
 ]
 
 /**
- * These faults need `strace` and a copy of each node's files. With power cuts and one of the others, it stops every system
+ * These controls need `strace` and a copy of each node's files. With power cuts and one of the others, it stops every system
  * call of the nodes, which is expensive. So only the rows with one of the names in `needTracer` have them.
  */
-const tracedFaults = ['crash-point', 'disk', 'disk-step', 'power']
+const tracedControls: readonly Control[] = ['crashPoint', 'disk', 'diskSteps', 'power']
+const tracedFaults = Object.values(builtInFaults)
+  .flatMap((fault) => (controlsOf(fault).some((control) => tracedControls.includes(control)) ? fault.name : []))
+  .sort()
 const needTracer = [...tracedFaults, 'blackout', 'crash', 'stumble']
 
 /** Operations per second and client. */

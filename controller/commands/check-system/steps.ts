@@ -15,7 +15,7 @@ import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { failoverBoundMs } from '../../../nemesis/examinations/bound.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, isSilent, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
-import { changes, restartFaults } from '../../../nemesis/registry.ts'
+import { changes, restartFaults, whyNotInjected } from '../../../nemesis/registry.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { fieldsText } from '../../../results/situations/table.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
@@ -194,7 +194,7 @@ function otherFaults({ given, kind, plan }: Check): Fault[] {
 }
 
 function hasMembership({ plan, runtime }: Check): boolean {
-  return runtime.whyNot('membership', plan.system) === undefined
+  return whyNotInjected('membership', runtime, plan.system) === undefined
 }
 
 function tellMisread({ given }: Check, faults: readonly string[]): void {

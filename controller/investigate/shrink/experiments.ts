@@ -1,5 +1,7 @@
 /** The last phase of a search: shows what a failure needs, by trying its reproducer with milder or fewer faults. */
+
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
+import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../../results/store/experiments.ts'
 import { withoutKind, withTasks } from '../../planning/inputs/fewer-faults.ts'
@@ -7,8 +9,6 @@ import { type Attempts, type Tally, untried } from './attempts.ts'
 import { chanceOfPasses } from './chance.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
 
-/** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
-const milder: Readonly<Record<string, string>> = { power: 'kill', kill: 'pause' }
 /** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer, or a try without one. */
 const mostTries = 12
 
@@ -44,7 +44,7 @@ export function isBeyondChance(passes: number, rate: Rate): boolean {
 function variationsOf(loop: Loop, mode: Attempts['mode']): { readonly variation: Variation; readonly varied: Loop }[] {
   const kinds = [...new Set(faultsOf(loop.plan).map(({ fault }) => fault))]
   const all = kinds.map((fault): { variation: Variation; varied: Loop } => {
-    const replacement = Object.hasOwn(milder, fault) ? milder[fault] : undefined
+    const replacement = traitsOf(fault).milder
     const varied = replacement === undefined ? undefined : replaced(loop, fault, replacement)
     return replacement !== undefined && varied !== undefined && canRun(varied, mode)
       ? { variation: { type: 'instead', fault, replacement }, varied }

@@ -20,8 +20,8 @@ beforeAll(() => assumeMachine({}))
 const dir = mkdtempSync(join(tmpdir(), 'faultline-round-trip-'))
 afterAll(() => rmSync(dir, { recursive: true }))
 
-const noStrace = { disk: 'no strace', 'crash-point': 'no strace', power: 'no strace' }
-const noNamespaces = { partition: 'no nft', weather: 'no nft' }
+const noStrace = { disk: 'no strace', crashPoint: 'no strace', power: 'no strace' }
+const noNamespaces = { links: 'no nft', weather: 'no nft' }
 const machines: FailedTrials[] = [{}, noStrace, noNamespaces, { ...noStrace, ...noNamespaces, clock: 'no compiler' }]
 
 const example = './docs/example/raft.yaml'

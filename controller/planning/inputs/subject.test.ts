@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { reasonIn } from '../../../cluster/interfaces/runtime.ts'
 import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
 import { fixedCluster } from '../../../cluster/runtimes/unsupported-faults.ts'
 import { planOf } from '../planner/planner.ts'
@@ -19,8 +18,8 @@ function countingSystem() {
     counts.trials++
     return 'it has no clock'
   }
-  const whyNot = (fault: string) => reasonIn({ ...fixedCluster, clock }, fault)
-  const system = { ...kind, runtimes: { real: { ...kind.runtimes.real!, whyNot } } }
+  const reasons = () => ({ ...fixedCluster, clock })
+  const system = { ...kind, runtimes: { real: { ...kind.runtimes.real!, reasons } } }
   return { counts, options: { seed: 'v2-1', system: inlineSystem, inline: { system } } }
 }
 

@@ -2,12 +2,12 @@
 
 import { type KnownBug, type RunSettings, readOptions } from '../../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../../cluster/base/usage.ts'
-import type { Fault } from '../../../cluster/interfaces/fault.ts'
+import { controlsOf, type Fault } from '../../../cluster/interfaces/fault.ts'
 import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { portableFormats } from '../../../cluster/messages/decode-file.ts'
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
-import { builtInFaults, nameIn } from '../../../nemesis/registry.ts'
+import { builtInFaults, nameIn, whyNotInjected } from '../../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'
 
@@ -15,7 +15,8 @@ export interface Subject {
   readonly name: string
   readonly kind: SystemPart
   readonly mode: Mode
-  readonly runtime: Runtime
+  /** Why its runtime cannot inject a built-in fault, given as `NAME` or `NAME:TARGET`. */
+  whyNotInjected(fault: string, cluster: ClusterSettings): string | undefined
   readonly bug: (KnownBug & { readonly name: string }) | undefined
   /** The settings that the bug or else the system asks for. */
   readonly preset: RunSettings
@@ -46,28 +47,31 @@ export function subjectOf(options: Pick<PlanOptions, 'system' | 'bug' | 'isSimul
   const bug =
     options.bug === undefined ? undefined : { ...lookUp('bug', kind.bugs ?? {}, options.bug), name: options.bug }
   const preset = bug?.reproduction ?? kind.defaults ?? {}
-  return { name, kind, mode, runtime, bug, preset, known: faultsFor(kind, inline), inline }
+  return { name, kind, ...inRuntime(mode, runtime), bug, preset, known: faultsFor(kind, inline), inline }
+}
+
+/** The part of a subject that depends on its runtime. */
+export function inRuntime(mode: Mode, runtime: Runtime): Pick<Subject, 'mode' | 'whyNotInjected'> {
+  return { mode, whyNotInjected: (fault, cluster) => whyNotInjected(fault, runtime, cluster) }
 }
 
 /** Returns why a fault, given as `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`, does not work; `undefined` if it does. */
 export type WhyNot = (fault: string) => string | undefined
 
-export function supportOf({ kind, known, mode, runtime, whyUndrawn }: Subject, cluster: ClusterSettings): WhyNot {
+export function supportOf(subject: Subject, cluster: ClusterSettings): WhyNot {
+  const { kind, known, mode, whyUndrawn } = subject
+  const whyNot: WhyNot = (choice) => subject.whyNotInjected(choice.split(':', 2).join(':'), cluster)
   return (choice) => {
     const name = nameIn(choice)
     const undrawn = whyUndrawn?.(name)
     if (undrawn !== undefined) return undrawn
     // An own fault may have replaced the built-in one of its name.
     if (known[name] !== builtInFaults[name]) return mode === 'sim' ? whyNotSimulated(known[name], kind) : undefined
-    if (name === 'hold')
-      return (
-        whyNoHold(kind, mode) ??
-        runtime.whyNot('weather', cluster) ??
-        runtime.whyNot(choice.split(':', 2).join(':'), cluster)
-      )
-    const { minNodes = 1 } = known[name] ?? {}
-    const tooFew = cluster.nodes < minNodes ? `it needs at least ${minNodes} nodes` : undefined
-    return runtime.whyNot(choice.split(':', 2).join(':'), cluster) ?? tooFew
+    const fault = known[name]
+    if (fault && controlsOf(fault).includes('holds'))
+      return whyNoHold(kind, mode) ?? whyNot('weather') ?? whyNot(choice)
+    const { minNodes = 1 } = fault ?? {}
+    return whyNot(choice) ?? (cluster.nodes < minNodes ? `it needs at least ${minNodes} nodes` : undefined)
   }
 }
 

@@ -12,7 +12,15 @@ import { withoutKind } from './fewer-faults.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { asWorkloadUsage, type Inline, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
 import { repeatPlan } from './repeat.ts'
-import { checkWithout, isLackOfMachine, type Subject, subjectOf, supportOf, unsupportedText } from './subject.ts'
+import {
+  checkWithout,
+  inRuntime,
+  isLackOfMachine,
+  type Subject,
+  subjectOf,
+  supportOf,
+  unsupportedText,
+} from './subject.ts'
 
 type Drawn = 'seed' | 'nodes' | 'workload' | 'clients' | 'durationMs' | 'opTimeoutMs' | 'sessionTtl'
 
@@ -72,7 +80,10 @@ function checkSupport(subject: Subject, plan: Plan, { file, without = [] }: Plan
   const whyNot = supportOf(subject, plan.system)
   const worksIn = (mode: Mode, fault: string): boolean => {
     const runtime = subject.kind.runtimes[mode]
-    return runtime !== undefined && !onMachine({}, () => supportOf({ ...subject, mode, runtime }, plan.system)(fault))
+    return (
+      runtime !== undefined &&
+      !onMachine({}, () => supportOf({ ...subject, ...inRuntime(mode, runtime) }, plan.system)(fault))
+    )
   }
   // A simulation skips the faults of real processes. Built-in stores skip basic faults in both runtimes.
   const isBuiltIn = real !== undefined && sim !== undefined && !sim.isolation

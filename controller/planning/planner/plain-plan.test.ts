@@ -1,10 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { reasonIn } from '../../../cluster/interfaces/runtime.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import { faults as allFaults } from '../../../nemesis/registry.ts'
+import { basicFaults as allFaults } from '../../../nemesis/registry.ts'
 import { workloads } from '../../../workloads/index.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { refuseUnsupported } from '../inputs/subject.ts'
@@ -34,7 +33,9 @@ test('a fault for which the main phase is too short is refused', () => {
 
 test('a fault that the user chose is refused with the reason if the system does not support it', () => {
   const usage = usageOf(() =>
-    refuseUnsupported(['pause', 'kill:leader'], (fault) => reasonIn({ kill: 'nodes keep no data' }, fault)),
+    refuseUnsupported(['pause', 'kill:leader'], (fault) =>
+      fault.startsWith('kill') ? 'nodes keep no data' : undefined,
+    ),
   )
   expect(usage.given).toContain('nodes keep no data')
   expect(usage.type).toBe('--faults pause')

@@ -3,7 +3,6 @@
 import { seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import type { Variations } from '../../../cluster/base/settings.ts'
 import { phraseParts, setting, UsageError } from '../../../cluster/base/usage.ts'
-import type { Runtime } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import type { PlanOptions } from '../inputs/options.ts'
@@ -83,14 +82,14 @@ function completePlan(given: PlanOptions, lacking: Set<string>): Plan {
 /** The subject without these kinds of faults and targets of `hold`. Adds to `lacking` each kind that the planner wants and this machine lacks. */
 function restricted(subject: Subject, without: readonly string[], lacking: Set<string>): Subject {
   checkWithout(subject, without)
-  const whyNot: Runtime['whyNot'] = (fault, cluster) => {
+  const whyNotInjected: Subject['whyNotInjected'] = (fault, cluster) => {
     if (without.includes(nameIn(fault)) || without.includes(fault)) return leftOutOnRequest
-    const why = subject.runtime.whyNot(fault, cluster)
-    if (why !== undefined && isLackOfMachine(fault, (each) => subject.runtime.whyNot(each, cluster)))
+    const why = subject.whyNotInjected(fault, cluster)
+    if (why !== undefined && isLackOfMachine(fault, (each) => subject.whyNotInjected(each, cluster)))
       lacking.add(nameIn(fault))
     return why
   }
-  return { ...subject, runtime: { whyNot } }
+  return { ...subject, whyNotInjected }
 }
 
 /** The audit only watches, so it changes nothing else in the plan. */

@@ -68,7 +68,7 @@ function lackedUntilV3(fault: string, { kind, known, mode }: Subject): string | 
   const runsPrograms = mode === 'sim' && kind.runtimes.sim?.runsCode
   if (known[fault] !== builtInFaults[fault]) return runsPrograms ? needsRealProcesses : undefined
   if (fault === 'wipe') return 'seeds before v4 do not draw it'
-  if (fault === 'move-leader' && kind.isBlackBox) return fixedCluster[fault]
+  if (fault === 'move-leader' && kind.isBlackBox) return fixedCluster.leadership
   const isNew = runsPrograms && ['membership', 'restart', 'upgrade'].includes(fault)
   return isNew ? 'the simulation of Node.js programs does not have it' : undefined
 }

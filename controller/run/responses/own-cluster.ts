@@ -1,12 +1,14 @@
 /** Tests what responses mean on a cluster that is started only for this, so that the run of each seed stays as it is. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '../../../cluster/base/clock.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
-import { type Plan, setupOf } from '../../../nemesis/plan/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { setupOf } from '../../../nemesis/setup.ts'
 import { withGuardedResults } from '../../../workloads/definition/guard.ts'
 import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { checkHealthy } from './healthy.ts'
@@ -15,14 +17,14 @@ import { type Finding, judgeIsolated } from './verdicts.ts'
 
 /** Uses the system, options and workload of the plan. Finds nothing if the signal is aborted. */
 export async function testOnProcesses(plan: Plan, signal?: AbortSignal): Promise<Finding[]> {
-  const { system: kind, workload } = partsOf(plan)
+  const { faults, system: kind, workload } = partsOf(plan)
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
   const clock = realClock()
   const aborted = new Promise<Finding[]>((done) => signal?.addEventListener('abort', () => done([])))
   try {
     const system = await runtimeOf(plan.system.name, kind, 'real').create({
-      ...setupOf(plan, withGuardedResults(workload)),
-      faults: [],
+      ...setupOf(plan, withGuardedResults(workload), faults),
+      usedControls: [],
       directory: join(logDirectory, 'nodes'),
       logDirectory,
       clock,
@@ -36,10 +38,10 @@ export async function testOnProcesses(plan: Plan, signal?: AbortSignal): Promise
 
 /** The same in the process that simulates Node.js programs, where the timers of the test use virtual time. */
 export async function testInSimulation(plan: Plan): Promise<Finding[]> {
-  const { system: kind, workload } = partsOf(plan)
+  const { faults, system: kind, workload } = partsOf(plan)
   const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
-    ...setupOf(plan, workload),
-    faults: [],
+    ...setupOf(plan, workload, faults),
+    usedControls: [],
     world: {},
     durationMs: plan.durationMs,
   })

@@ -9,7 +9,8 @@ import type { Cutoff, EndlessLoop, Observers, Simulation } from '../../../cluste
 import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { type Plan, setupOf } from '../../../nemesis/plan/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { setupOf } from '../../../nemesis/setup.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { onUncaught } from '../../terminal/uncaught.ts'
@@ -126,7 +127,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const traffic = isRecorded ? new RunWire(kind, audit) : undefined
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation: Simulation = await runtime.create({
-    ...setupOf(plan, workload),
+    ...setupOf(plan, workload, parts.faults),
     seed,
     world,
     wire: traffic?.wire ?? (audit && wireTo(audit, kind)),

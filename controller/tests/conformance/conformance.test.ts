@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
-import { faults } from '../../../nemesis/registry.ts'
+import { basicFaults as faults } from '../../../nemesis/registry.ts'
 import { caseCount, sampled } from '../../../scripts/case-count.ts'
 import { kvWorkloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'

@@ -1,4 +1,5 @@
 /** The contract of `cluster/interfaces/runtime.ts`, which every runtime must keep. The system must serve `register`, and survive kills and pauses. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,8 +9,9 @@ import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import { SharedControls } from '../../../nemesis/faults/shared-controls.ts'
-import { type Plan, setupOf } from '../../../nemesis/plan/plan.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
+import { setupOf } from '../../../nemesis/setup.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { subjectOf, supportOf } from '../../planning/inputs/subject.ts'
@@ -166,7 +168,7 @@ export function simulationSuite(name: string, options: () => Omit<PlanOptions, '
 
 async function create(plan: Plan, { inline, isSimulated }: PlanOptions, directory: string): Promise<Created> {
   const { system: kind, workload } = partsOf(plan, inline)
-  const setup = setupOf(plan, workload)
+  const setup = setupOf(plan, workload, builtInFaults)
   if (!isSimulated) {
     const places = { directory: join(directory, 'nodes'), logDirectory: directory }
     return {

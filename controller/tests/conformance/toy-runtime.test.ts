@@ -62,7 +62,9 @@ function toyNodes({ nodes, options, onTrace }: Setup & Observers, clock: Clock):
   }
 }
 
-const whyNot: Runtime['whyNot'] = (fault) => (/^(kill|pause)\b/.test(fault) ? undefined : 'toys are simple')
+const controls: Runtime['controls'] = ['crash', 'pause']
+
+const lacksControl = 'faultline cannot inject it into these nodes'
 
 const toy: SystemKind = {
   summary: 'a map',
@@ -72,9 +74,9 @@ const toy: SystemKind = {
   isBlackBox: true,
   reports: [],
   runtimes: {
-    real: { startsNodes: true, whyNot, create: (setup) => toyNodes(setup, setup.clock) },
+    real: { startsNodes: true, controls, create: (setup) => toyNodes(setup, setup.clock) },
     sim: {
-      whyNot,
+      controls,
       create(setup) {
         const clock = new Scheduler()
         // It yields to the event loop, as a runtime with child processes would.
@@ -106,13 +108,13 @@ test.each(['v2-1', '1'])(
     for (let at = 0; at < runs.count; at++) {
       const { plan, outcome } = await simulate(runs.at(at))
       expect(faultsOf(plan).filter(({ fault }) => fault !== 'kill' && fault !== 'pause')).toEqual([])
-      expect([plan.leftOut?.partition, outcome.outcome]).toEqual(['toys are simple', 'valid'])
+      expect([plan.leftOut?.partition, outcome.outcome]).toEqual([lacksControl, 'valid'])
     }
   },
 )
 
-test('a named fault is refused with the reason of the runtime', () => {
-  expect(() => planOf({ system: 'toy', seed: 'v2-1', isSimulated: true, faults: ['power'] })).toThrow('toys are simple')
+test('a named fault is refused if the runtime has not declared its control', () => {
+  expect(() => planOf({ system: 'toy', seed: 'v2-1', isSimulated: true, faults: ['power'] })).toThrow(lacksControl)
 })
 
 test('the broken toy is illegal, and gets a report', async () => {

@@ -1,21 +1,7 @@
 /** Words the experiments that show what a failure needs. */
+import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Experiment, ReproducerFacts } from '../../store/experiments.ts'
 import { plural } from './figures.ts'
-
-const nouns: Readonly<Record<string, string>> = {
-  partition: 'a partition',
-  kill: 'a kill',
-  pause: 'a pause',
-  power: 'a power cut',
-  weather: 'a bad network',
-  clock: 'a clock fault',
-  disk: 'a disk fault',
-  'crash-point': 'a crash point',
-  'disk-step': 'a crash at a disk step',
-  restart: 'a restart',
-  upgrade: 'an upgrade',
-  membership: 'a membership change',
-}
 
 /** One sentence for each experiment, without its subject: `needs a power cut; passed 12 of 12 tries with a kill instead`. */
 export function experimentSentences(experiments: readonly Experiment[]): string[] {
@@ -53,5 +39,5 @@ function conditionOf(experiment: Experiment): string {
 }
 
 function nounOf(fault: string): string {
-  return nouns[fault] ?? `the fault ${fault}`
+  return traitsOf(fault).noun ?? `the fault ${fault}`
 }

@@ -7,7 +7,7 @@ import { UsageError } from '../../../../cluster/base/usage.ts'
 import type { Mode } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
-import { builtInFaults, changes, restartFaults } from '../../../../nemesis/registry.ts'
+import { builtInFaults, changes, restartFaults, traitsOf } from '../../../../nemesis/registry.ts'
 import type { Layer } from '../../../../results/findings/relation.ts'
 import { withoutKind } from '../../../planning/inputs/fewer-faults.ts'
 import type { PlanOptions } from '../../../planning/inputs/options.ts'
@@ -46,11 +46,6 @@ const topicsOfLayer: Readonly<Record<Layer, readonly (keyof typeof topics)[]>> =
   crash: ['disks', 'catchingUp'],
   recovery: ['progress', 'catchingUp'],
 }
-
-/** These faults only delay, so no store may need their absence for its safety. */
-const delays = ['partition', 'pause', 'weather', 'hold', 'disk']
-/** These end a process. `power` is worse, because it also removes what the process has not synced. */
-const deaths = ['kill', 'crash-point', 'disk-step']
 
 /** The planner deals all of its scenarios at least twice for a main phase of this length. */
 const dealtMs = 200_000
@@ -143,7 +138,11 @@ function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): [
   const used = kindsIn([plan, ...otherPlans])
   // If faultline does not start the nodes, the operator has allowed only the faults of the failed run.
   const isOwnCluster = system.runtimes.real?.startsNodes !== false
-  const milder = isOwnCluster ? [...delays, ...(used.some(isDeath) ? deaths : [])].filter(isBuiltIn) : []
+  const isMilder = (kind: string): boolean => {
+    const { harm } = traitsOf(kind, !isBuiltIn(kind))
+    return harm === 'delay' || harm === 'separation' || (harm === 'death' && used.some(isDeath))
+  }
+  const milder = isOwnCluster ? Object.keys(known).filter(isMilder) : []
   const isOpen = isOwnCluster && originalOf(reproducer).hasDrawnFaults === true
   const isWorse = (kind: string): boolean => !isOpen && ![...used, ...milder].includes(kind)
   // These faults overlap the steps of other scenarios, which then rarely reach their aim.
@@ -181,7 +180,8 @@ function kindsIn(plans: readonly Plan[]): string[] {
 }
 
 function isDeath(kind: string): boolean {
-  return kind === 'power' || deaths.includes(kind)
+  const { harm } = traitsOf(kind)
+  return harm === 'death' || harm === 'power loss'
 }
 
 /** Many correct systems need an operator after a disk error. Only the variations repeat such a fault. */

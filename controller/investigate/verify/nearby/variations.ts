@@ -1,8 +1,10 @@
 /** Variations of a plan. None makes more nodes fail at once than the plan did. */
+
 import type { Random } from '../../../../cluster/base/random.ts'
 import type { Target } from '../../../../cluster/interfaces/fault-target.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario, Step } from '../../../../nemesis/plan/scenario.ts'
+import { builtInFaults, traitsOf } from '../../../../nemesis/registry.ts'
 
 /** The same faults with other lengths, targets and orders. In `swapShare` of the cases, leader and follower swap roles. */
 export function varied(plan: Plan, random: Random, swapShare = 0.25): Plan {
@@ -23,7 +25,7 @@ export function enlarged(plan: Plan, random: Random): Plan {
 }
 
 /** Faults that take nodes away. Each can replace another. */
-const outages = ['kill', 'pause', 'power', 'partition']
+const outages = Object.keys(builtInFaults).filter((name) => traitsOf(name).isOutage)
 
 /** Replaces about half of the outages by those of other kinds. Only the kinds of `allowed` are used. */
 export function withOtherKinds(plan: Plan, allowed: Plan, random: Random): Plan {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../../../cluster/base/usage.ts'
 import { faultsOf } from '../../../../nemesis/plan/plan.ts'
-import { builtInFaults, faults } from '../../../../nemesis/registry.ts'
+import { builtInFaults, basicFaults as faults } from '../../../../nemesis/registry.ts'
 import { caseCount } from '../../../../scripts/case-count.ts'
 import { workloadOptions } from '../../../../workloads/definition/options.ts'
 import { workloadNamed } from '../../../../workloads/index.ts'

@@ -2,8 +2,10 @@
  * The workloads and faults that campaigns draw if no flag names them: all that the system supports, except for those that
  * its `vary` leaves out. The defaults of a single run are no limit.
  */
+
 import type { RunSettings, Variations } from '../../../../cluster/base/settings.ts'
 import { UsageError } from '../../../../cluster/base/usage.ts'
+import { controlsOf } from '../../../../cluster/interfaces/fault.ts'
 import { isDefinitionFile } from '../../../../cluster/systems/load.ts'
 import { builtInFaults, nameIn } from '../../../../nemesis/registry.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
@@ -54,8 +56,13 @@ export function fieldsToAdd({ kind, known, name }: Subject, nodes: number): Read
     known[fault] === builtInFaults[fault] &&
     nodes >= (known[fault]?.minNodes ?? 1) &&
     !isExcluded(kind.vary ?? {}, fault)
-  const lacking = Object.entries(isDefinitionFile(name) ? (kind.lackingFields ?? {}) : {})
-  return Object.fromEntries(lacking.filter(([fault]) => isOpen(fault)))
+  const lacking = isDefinitionFile(name) ? (kind.lackingFields ?? {}) : {}
+  const fields = Object.values(builtInFaults).flatMap((fault) =>
+    controlsOf(fault).flatMap((control) =>
+      lacking[control] && isOpen(fault.name) ? [[fault.name, lacking[control]]] : [],
+    ),
+  )
+  return Object.fromEntries(fields)
 }
 
 /** The built-in workloads that the operations of a system certainly serve. */

@@ -6,7 +6,7 @@
 import { type Random, weighted } from '../../../../cluster/base/random.ts'
 import type { Target } from '../../../../cluster/interfaces/fault-target.ts'
 import type { PlannedFault } from '../../../../nemesis/plan/plan.ts'
-import type { faults } from '../../../../nemesis/registry.ts'
+import type { basicFaults as faults } from '../../../../nemesis/registry.ts'
 
 /** One fault of a composite. */
 export type Part = Omit<PlannedFault, 'id' | 'composite'>

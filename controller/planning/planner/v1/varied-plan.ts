@@ -21,7 +21,7 @@ const usualFaults = [...defaults.faults, 'power', 'weather:slow', 'weather:crawl
 const fewestForMembership = 3
 
 export function variedPlan(subject: Subject, given: PlanOptions): Plan {
-  const { bug, kind, known, runtime } = subject
+  const { bug, kind, known } = subject
   const reproduction = bug?.reproduction
   // Simulated runs are cheap, so with a bug only the options of the nodes are fixed.
   const search = given.isSimulated ? kind.runtimes.sim?.search : undefined
@@ -36,7 +36,7 @@ export function variedPlan(subject: Subject, given: PlanOptions): Plan {
     (given.faults ?? vary.faults) === undefined &&
     (reproduction?.faults?.some((name) => Object.hasOwn(changes, nameIn(name))) ||
       (given.hasChanges === true && pick('changes', search ? [true, false] : [true, false, false, false])))
-  const hasMembers = runtime.whyNot('membership', largestCluster(kind)) === undefined
+  const hasMembers = subject.whyNotInjected('membership', largestCluster(kind)) === undefined
   const changesMembers = hasMembers && (addsChanges || chosen?.some((name) => isMembership(name, { known })))
   const isSizeOpen = !search && vary.nodes === undefined && named.nodes === undefined
   const sized = changesMembers ? withRoomForChanges(ranges, isSizeOpen && kind.nodes.max >= 5) : ranges

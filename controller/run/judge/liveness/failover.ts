@@ -1,4 +1,5 @@
 /** Finds out whether a run shows a failover: in an examination, or in the writes that the clients sent during a fault. */
+
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
@@ -9,6 +10,7 @@ import {
   measuredFailoverUs,
 } from '../../../../nemesis/plan/examination.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
+import { traitsOf } from '../../../../nemesis/registry.ts'
 import { isAcknowledgedWrite } from '../../../../nemesis/triggers.ts'
 
 export interface FailoverRun {
@@ -32,8 +34,6 @@ export interface Failover {
 
 export interface Outage extends Omit<Majority, 'nodes'>, Period {}
 
-/** The faults that take a node away from its cluster. */
-const outageFaults = ['partition', 'kill', 'pause', 'power']
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
 const settleUs = 120_000
 /** Writes that pause for less than this time have not waited for an election. */
@@ -81,16 +81,23 @@ function outagesIn({ changes, events, evidence, nodes }: FailoverRun): Outage[] 
       ? [{ fromUs: invocation.timeUs, untilUs: completion.timeUs, node: completion.node ?? invocation.node }]
       : [],
   )
-  const all = evidence.flatMap(({ beganUs, effect, endedUs, planned, resolved }) =>
+  const all = evidence.flatMap(({ beganUs, effect, endedUs, isOwn, planned, resolved }) =>
     effect === undefined || beganUs === undefined || endedUs === undefined || resolved === undefined
       ? []
-      : { name: planned.fault, nodes: resolved.nodes, fromUs: beganUs, untilUs: endedUs, planned },
+      : {
+          name: planned.fault,
+          isOutage: traitsOf(planned.fault, isOwn).isOutage,
+          nodes: resolved.nodes,
+          fromUs: beganUs,
+          untilUs: endedUs,
+          planned,
+        },
   )
   const faults = all.filter((each) => !isOfExamination(each))
   const healthy = writes.slice(0, firstFrom(Math.min(...all.map(({ fromUs }) => fromUs)), writes))
   const hasOneWriter = new Set(healthy.map(({ node }) => node)).size === 1
   const outages: Outage[] = []
-  for (const fault of faults.filter(({ name }) => outageFaults.includes(name))) {
+  for (const fault of faults.filter(({ isOutage }) => isOutage)) {
     const { fromUs, untilUs } = fault
     const resumedUs = resumptionUs(fault, writes)
     const before = writes.slice(firstFrom(fromUs - shortestFaultUs, writes), firstFrom(fromUs, writes))

@@ -1,9 +1,11 @@
 /** The facts about the main phase of a run that the checks of liveness share. */
+
 import type { Matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
 import type { Absence, Examined, Idleness } from '../../../../nemesis/plan/examination.ts'
 import { type FaultEvidence, nodeNames, type Plan } from '../../../../nemesis/plan/plan.ts'
+import { traitsOf } from '../../../../nemesis/registry.ts'
 import { type Phase, peersOf, phasesOf } from '../../../../results/timeline/phases.ts'
 import type { Reign } from '../../../../results/timeline/reigns.ts'
 import { type Period, timelineOf } from '../../../../results/timeline/timeline.ts'
@@ -40,8 +42,6 @@ export interface RunPeriods extends LivenessRun {
   readonly failoverUs: number
 }
 
-/** The phases show all that these faults do. Any other fault, also a future one, is an excuse for the system. */
-const plainFaults = ['partition', 'kill', 'pause', 'power', 'crash-point']
 /** A faster failover has not waited for a timeout. */
 const shortestFailoverUs = 100_000
 
@@ -52,7 +52,7 @@ export function periodsOfRun(run: LivenessRun): RunPeriods {
   const timeline = timelineOf(events)
   const phases = phasesOf(timeline, nodeNames(plan.system), { fromUs: 0, toUs })
   const disturbances = evidence.flatMap(({ beganUs, endedUs = Infinity, isOwn, planned }) =>
-    beganUs === undefined || (plainFaults.includes(planned.fault) && !isOwn) ? [] : { fromUs: beganUs, toUs: endedUs },
+    beganUs === undefined || traitsOf(planned.fault, isOwn).isInTimeline ? [] : { fromUs: beganUs, toUs: endedUs },
   )
   const absences = examinations.flatMap((each) => each.absences)
   const writes = [
