@@ -61,7 +61,7 @@ test('the package runs in an empty project, also on a Node.js version that canno
 
 test("the package loads a user's TypeScript, and its types fit", async () => {
   writeFileSync(join(project, 'any.ts'), model)
-  cpSync(join(root, 'checker/fixtures/valid-touching-intervals.jsonl'), join(project, 'history.jsonl'))
+  cpSync(join(root, 'checker/tests/fixtures/valid-touching-intervals.jsonl'), join(project, 'history.jsonl'))
   expect(await typed('check --model ./any.ts history.jsonl')).toMatchObject({ exitCode: 0 })
   expect(await typed('init')).toMatchObject({ exitCode: 0 })
   expect((await typed('check-system ./my-store.ts')).stderr).toContain("the command 'my-store' is not installed")

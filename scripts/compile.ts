@@ -52,7 +52,7 @@ async function bundle({ source, exports, commands, dist }: PackageCode): Promise
       minify: false,
       rolldownOptions: {
         cwd: source,
-        transform: { inject: { 'Map.groupBy': [join(root, 'checker/group-by.ts'), 'groupBy'] } },
+        transform: { inject: { 'Map.groupBy': [join(root, 'checker/base/data/group-by.ts'), 'groupBy'] } },
         input: Object.fromEntries(entries.map((entry) => [compiled(entry, ''), join(source, entry)])),
         // The depth of the directories matters: `packageRoot` is two directories above its chunk.
         output: {

@@ -1,9 +1,9 @@
 /** An anomaly of a history, in one form for all models. */
 
+import type { CoreExplanation } from '../base/object-model.ts'
+import { byCall, type Operation } from '../base/operation.ts'
+import type { PartitionResult } from '../base/result.ts'
 import { isObjectName, objects } from '../models/index.ts'
-import type { CoreExplanation } from '../object-model.ts'
-import { byCall, type Operation } from '../operation.ts'
-import type { PartitionResult } from '../result.ts'
 import type { CheckInput } from './check-input.ts'
 import { type Diagnosis, diagnosisOf, type Explaining } from './diagnose.ts'
 

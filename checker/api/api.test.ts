@@ -1,16 +1,16 @@
 /** The parts of `check` around the engines: events, partitions, limits, progress, annotations, choice of the engine. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Annotation } from '../annotation.ts'
-import { check } from '../check/check.ts'
-import type { CallOrReturn } from '../check/events.ts'
-import type { Progress } from '../check/watch.ts'
+import type { Annotation } from '../base/annotation.ts'
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
+import type { Decision } from '../base/procedure.ts'
+import { check } from '../engines/check/check.ts'
+import type { CallOrReturn } from '../engines/check/events.ts'
+import type { Progress } from '../engines/check/watch.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'
 import { minimize } from '../explain/minimize.ts'
-import type { Model } from '../model.ts'
 import { casRegister, type KvInput, type KvOutput, register } from '../models/index.ts'
-import type { Operation } from '../operation.ts'
-import type { Decision } from '../procedure.ts'
 
 type KvOperation = Operation<KvInput, KvOutput>
 

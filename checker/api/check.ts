@@ -1,12 +1,13 @@
 /** Checks operations of the right shape. Each illegal partition offers a core, also if its engine found none. */
-import type { CheckOptions, CheckResult } from '../check/check.ts'
-import type { CallOrReturn, SequencedOperation } from '../check/events.ts'
-import { checkInClientOrder } from '../check/ties.ts'
+
+import type { Model } from '../base/model.ts'
+import { byCall, type Operation } from '../base/operation.ts'
+import type { PartitionResult } from '../base/result.ts'
+import type { CheckOptions, CheckResult } from '../engines/check/check.ts'
+import type { CallOrReturn, SequencedOperation } from '../engines/check/events.ts'
+import { checkInClientOrder } from '../engines/check/ties.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'
 import { exactCore, longHistory } from '../explain/minimize.ts'
-import type { Model } from '../model.ts'
-import { byCall, type Operation } from '../operation.ts'
-import type { PartitionResult } from '../result.ts'
 
 /**
  * Decides whether a history is linearizable. The history is a list of operations with times, or a list of calls and

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import type { Json } from '../base/data/json.ts'
 import { checkHistory } from '../cli/check-history.ts'
 import { readHistory } from '../formats/guess.ts'
-import type { Json } from '../json.ts'
 import { check } from './check.ts'
 import { checkInputOf } from './check-input.ts'
 import { diagnose } from './diagnose.ts'

@@ -3,7 +3,12 @@
  * of its sentence. Otherwise a smallest illegal part is searched. In a long partition, the core is searched in an excerpt.
  */
 
-import type { CheckOptions } from '../check/check.ts'
+import type { Model, Start } from '../base/model.ts'
+import { wrapModelErrors } from '../base/model-error.ts'
+import type { Arrow, CoreExplanation, Proof } from '../base/object-model.ts'
+import { byCall, isPending, type Operation } from '../base/operation.ts'
+import type { PartitionResult } from '../base/result.ts'
+import type { CheckOptions } from '../engines/check/check.ts'
 import type { WeakerConsistency } from '../explain/consistency.ts'
 import { type Deadline, deadlineOf } from '../explain/deadline.ts'
 import { timeFormatOf } from '../explain/evidence.ts'
@@ -12,11 +17,6 @@ import { longestPrefixBy } from '../explain/longest-prefix.ts'
 import { coreAround, coreOfWindow, longHistory, type Minimized, reduced, smallestCore } from '../explain/minimize.ts'
 import { type DeadEnd, deadEndText, type NameOf, operationText } from '../explain/stuck.ts'
 import { type Budget, defaultBudget, isIllegalByBruteForce } from '../explain/trial.ts'
-import type { Model, Start } from '../model.ts'
-import { wrapModelErrors } from '../model-error.ts'
-import type { Arrow, CoreExplanation, Proof } from '../object-model.ts'
-import { byCall, isPending, type Operation } from '../operation.ts'
-import type { PartitionResult } from '../result.ts'
 import type { CheckInput } from './check-input.ts'
 
 export interface Diagnosis<Op> extends Minimized<Op> {

@@ -4,10 +4,10 @@
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Model } from '../model.ts'
+import { isSameData } from '../base/data/plain-data.ts'
+import type { Model } from '../base/model.ts'
 import { casRegister, objects } from '../models/index.ts'
 import { declareSignatures, signaturesOf } from '../models/shape.ts'
-import { isSameData } from '../plain-data.ts'
 import type { AnyOperation } from './anomaly.ts'
 import { check } from './guarded-check.ts'
 import { nextStates, type Reference, references } from './references.fixture.ts'

@@ -1,8 +1,9 @@
 /** What the last reads of a key-value store show: lost appends, and replicas that differ. Keys without a name are `''`. */
-import type { HistoryEvent } from '../formats/events/history.ts'
-import type { Matched } from '../formats/events/pairs.ts'
-import { groupBy } from '../group-by.ts'
-import { isFields, type Json } from '../json.ts'
+
+import { groupBy } from '../base/data/group-by.ts'
+import { isFields, type Json } from '../base/data/json.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { Matched } from '../base/history/pairs.ts'
 import { damageOf } from './anomaly.ts'
 
 export interface LostAppends {

@@ -1,10 +1,11 @@
 /** `check` as programs import it. Their operations have passed no reader, so they are inspected first. */
-import type { CheckOptions, CheckResult } from '../check/check.ts'
-import { type CallOrReturn, isSequence, pairCalls, type SequencedOperation } from '../check/events.ts'
-import type { Model } from '../model.ts'
+
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
+import type { CheckOptions, CheckResult } from '../engines/check/check.ts'
+import { type CallOrReturn, isSequence, pairCalls, type SequencedOperation } from '../engines/check/events.ts'
 import type { BuiltInModel, InputOf, NotBuiltIn, OutputOf } from '../models/objects.ts'
 import { fieldOf, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
-import type { Operation } from '../operation.ts'
 import { check as checkWithCore } from './check.ts'
 import { inspect, nameOf, shown } from './inspect.ts'
 

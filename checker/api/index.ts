@@ -1,14 +1,21 @@
 /** A linearizability checker: takes a model and a history, returns a verdict and its proof. */
-export type { Annotation } from '../annotation.ts'
+export type { Annotation } from '../base/annotation.ts'
+export type { Model, Move, Procedure, Shrinking, Simplified, Start, StepContext } from '../base/model.ts'
+export { ModelError } from '../base/model-error.ts'
+export { type Arrow, type IsolationLevel, isolationLevels, type LogRules } from '../base/object-model.ts'
+export { isPending, type Operation } from '../base/operation.ts'
+export type { Decision, Limits } from '../base/procedure.ts'
 export {
   type CheckOptions,
   type CheckResult,
   type PartitionResult,
   replay,
   type Verdict,
-} from '../check/check.ts'
-export type { CallOrReturn, SequencedOperation } from '../check/events.ts'
-export type { Progress } from '../check/watch.ts'
+} from '../engines/check/check.ts'
+export type { CallOrReturn, SequencedOperation } from '../engines/check/events.ts'
+export type { Progress } from '../engines/check/watch.ts'
+export { nothingPolled } from '../engines/logs/model.ts'
+export { explainIsolation, type IsolationContext, type IsolationExplanation } from '../engines/transactions/explain.ts'
 export { type WeakerConsistency, type WeakerConsistencyOptions, weakerConsistency } from '../explain/consistency.ts'
 export type { Answer, Guarantees } from '../explain/consistency-sessions.ts'
 export type { AnomalyKind, Explanation } from '../explain/evidence.ts'
@@ -17,13 +24,6 @@ export { type LongestPrefix, longestPrefix } from '../explain/longest-prefix.ts'
 export { type Minimized, type MinimizeOptions, minimize } from '../explain/minimize.ts'
 export { adviseUnknown, type UnknownAdvice } from '../explain/unknown.ts'
 export { batchesOf } from '../formats/events/batches.ts'
-export { nothingPolled } from '../logs/model.ts'
-export type { Model, Move, Procedure, Shrinking, Simplified, Start, StepContext } from '../model.ts'
-export { ModelError } from '../model-error.ts'
-export { type Arrow, type IsolationLevel, isolationLevels, type LogRules } from '../object-model.ts'
-export { isPending, type Operation } from '../operation.ts'
-export type { Decision, Limits } from '../procedure.ts'
-export { explainIsolation, type IsolationContext, type IsolationExplanation } from '../transactions/explain.ts'
 export { type Anomaly, damageOf } from './anomaly.ts'
 export { type CheckInput, type CustomModel, checkInputOf, kvCheckInput } from './check-input.ts'
 export { type Diagnosis, describeCore, diagnose } from './diagnose.ts'

@@ -1,10 +1,10 @@
 import { expect, expectTypeOf, test } from 'vitest'
-import type { Model } from '../model.ts'
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
 import { casRegister, type InputOf, type OutputOf, objects, register, wholeKv, withInitial } from '../models/index.ts'
 import type { ObjectName } from '../models/objects.ts'
-import type { Operation } from '../operation.ts'
-import { checkInWorker } from '../threads/worker.ts'
 import { check, minimize, recorder } from './index.ts'
+import { checkInWorker } from './threads/worker.ts'
 
 type AnyModel = Model<unknown, unknown, unknown>
 type Row = readonly [input: unknown, output: unknown, rest?: object]

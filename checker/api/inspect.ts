@@ -2,6 +2,9 @@
  * Inspects the operations that a program passes to `check`. Each fact in them is then checked, refused or named in a
  * note. Ids and times are inspected for every model, inputs and outputs for the built-in ones.
  */
+
+import { isPending, type Operation } from '../base/operation.ts'
+import { plural } from '../base/text/plural.ts'
 import {
   fieldOf,
   functionOf,
@@ -15,8 +18,6 @@ import {
   type Signatures,
 } from '../models/shape.ts'
 import { DataValues, isData, isEqualValue } from '../models/shape-data.ts'
-import { isPending, type Operation } from '../operation.ts'
-import { plural } from '../plural.ts'
 
 type AnyOperation = Operation<unknown, unknown>
 

@@ -3,9 +3,9 @@
  * still open counts as indeterminate. So the monitor checks the whole history again whenever it has grown enough.
  */
 
-import { check } from '../check/check.ts'
-import type { HistoryEvent } from '../formats/events/history.ts'
-import type { LogRules } from '../object-model.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { LogRules } from '../base/object-model.ts'
+import { check } from '../engines/check/check.ts'
 import { objectCheckInput } from './check-input.ts'
 import { diagnose } from './diagnose.ts'
 

@@ -1,10 +1,10 @@
 /**
  * Errors for options that do not fit the history. If they were ignored, a verdict would claim more than was checked.
  */
-import type { HistoryEvent } from '../formats/events/history.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import type { LogRules } from '../base/object-model.ts'
 import { isModelName, isObjectName, models, objects, traitsOf } from '../models/index.ts'
-import type { LogRules } from '../object-model.ts'
-import type { KvValue } from '../register/kv-operations.ts'
 
 export class OptionError extends Error {
   readonly problem: string

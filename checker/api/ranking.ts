@@ -9,11 +9,11 @@
  * If the anomaly of 2 or 3 is vague, a few more keys are tried. Each key is named only after a check has found it illegal.
  */
 
-import type { CheckOptions } from '../check/check.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { Matched } from '../base/history/pairs.ts'
+import type { CheckOptions } from '../engines/check/check.ts'
 import { eventsOf } from '../formats/events/batches.ts'
-import type { HistoryEvent } from '../formats/events/history.ts'
-import type { Matched } from '../formats/events/pairs.ts'
-import { groupBy } from '../group-by.ts'
 import { type Anomaly, type AnyInput, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
 import type { Explaining } from './diagnose.ts'

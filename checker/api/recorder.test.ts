@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import type { Model } from '../model.ts'
+import type { Model } from '../base/model.ts'
 import { casRegister, objects, register, wholeKv } from '../models/index.ts'
 import { recorder } from './index.ts'
 

@@ -1,11 +1,12 @@
 /** Records the calls of a test as a history, and asserts that it is linearizable. It depends on no test runner. */
-import type { CheckOptions, CheckResult } from '../check/check.ts'
-import type { Model } from '../model.ts'
+
+import type { KvInput, KvValue } from '../base/history/kv-operations.ts'
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
+import type { CheckOptions, CheckResult } from '../engines/check/check.ts'
 import type { BuiltInModel, InputOf, OutputOf } from '../models/objects.ts'
 import { fieldOf, fits, isLiteral, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
 import { DataValues } from '../models/shape-data.ts'
-import type { Operation } from '../operation.ts'
-import type { KvInput, KvValue } from '../register/kv-operations.ts'
 import { assertRecorded, type Call, operationsOf } from './assertion.ts'
 import { shown } from './inspect.ts'
 

@@ -3,7 +3,7 @@
  * is not blind to a field that a model ignores.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Model } from '../model.ts'
+import type { Model } from '../base/model.ts'
 import { appendKv, casRegister, objects, register, wholeKv } from '../models/index.ts'
 
 export interface Reference<S = unknown, I = unknown> {

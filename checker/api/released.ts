@@ -2,22 +2,23 @@
  * The names of the first release (commit 6088cb4), so that programs written for it keep working. New programs use what
  * stands behind them. `CHANGELOG.md` lists the names that are gone.
  */
-import type { CheckOptions, CheckResult } from '../check/check.ts'
-import type { History, ReadOptions } from '../formats/events/history.ts'
-import { HistoryError, pairs } from '../formats/events/pairs.ts'
+
+import type { History, ReadOptions } from '../base/history/history.ts'
+import type { KvInput, KvOutput, KvValue } from '../base/history/kv-operations.ts'
+import { HistoryError, pairs } from '../base/history/pairs.ts'
+import type { Operation } from '../base/operation.ts'
+import type { CheckOptions, CheckResult } from '../engines/check/check.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { type ModelName, modelNamed, withInitial } from '../models/index.ts'
-import type { Operation } from '../operation.ts'
-import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'
 import { check } from './guarded-check.ts'
 
+export type { Move, Shrinking, Start } from '../base/model.ts'
 export {
   type WeakerConsistency as Weaker,
   type WeakerConsistencyOptions as WeakerOptions,
   weakerConsistency as weaker,
 } from '../explain/consistency.ts'
-export type { Move, Shrinking, Start } from '../model.ts'
 export { OptionError as Misfit, UnknownModel } from './option-error.ts'
 
 /** Reads a text for `checkHistory`. */

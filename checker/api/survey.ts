@@ -7,13 +7,14 @@
  * time after its call, or never, which includes what it did before. So each further anomaly is illegal without any of the
  * earlier ones. Its name is derived from the original operations, including the discarded responses.
  */
-import { type CheckOptions, check } from '../check/check.ts'
+
+import { groupBy } from '../base/data/group-by.ts'
+import type { CoreExplanation } from '../base/object-model.ts'
+import { byCall } from '../base/operation.ts'
+import type { PartitionResult } from '../base/result.ts'
+import { type CheckOptions, check } from '../engines/check/check.ts'
 import { noDeadline } from '../explain/deadline.ts'
 import { longestPrefixBy } from '../explain/longest-prefix.ts'
-import { groupBy } from '../group-by.ts'
-import type { CoreExplanation } from '../object-model.ts'
-import { byCall } from '../operation.ts'
-import type { PartitionResult } from '../result.ts'
 import {
   type Anomaly,
   type AnyInput,

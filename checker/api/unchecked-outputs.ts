@@ -1,8 +1,9 @@
 /** Finds the parts of recorded outputs that a built-in model does not check. */
-import type { HistoryEvent } from '../formats/events/history.ts'
-import { matched, type RecordedOperation } from '../formats/events/pairs.ts'
+
+import { isFields } from '../base/data/json.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import { matched, type RecordedOperation } from '../base/history/pairs.ts'
 import type { Unchecked } from '../formats/events/unchecked.ts'
-import { isFields } from '../json.ts'
 
 /** Adds the fields that the outputs of the events have, and those of their operations lack. */
 export function addDroppedFields(

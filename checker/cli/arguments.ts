@@ -1,14 +1,14 @@
 /** The arguments of the command line, and the text that explains them. */
 import { parseArgs } from 'node:util'
-import type { ReadOptions } from '../formats/events/history.ts'
+import type { ReadOptions } from '../base/history/history.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import { type IsolationLevel, isolationLevels } from '../base/object-model.ts'
 import { type FormatName, formats } from '../formats/guess.ts'
 import { roleNamed, roles } from '../formats/recorded/roles.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { readScalar } from '../formats/text/value-reader.ts'
 import { type WriterName, writers } from '../formats/write.ts'
 import { models, objects } from '../models/index.ts'
-import { type IsolationLevel, isolationLevels } from '../object-model.ts'
-import type { KvValue } from '../register/kv-operations.ts'
 import type { CheckHistoryOptions } from './check-history.ts'
 
 export interface Arguments {

@@ -1,8 +1,8 @@
 /** Reads the history at a path: a file, the standard input, or the folder of a run. */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import type { History, ReadOptions } from '../base/history/history.ts'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
-import type { History, ReadOptions } from '../formats/events/history.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
 import { seemsPlain } from '../formats/plain-operations.ts'
 import {

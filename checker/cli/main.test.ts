@@ -27,7 +27,7 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
 const valid = '[0 :invoke :write 1]\n[0 :ok :write 1]\n[0 :invoke :read nil]\n[0 :ok :read 1]\n'
 const illegal = '[0 :invoke :read nil]\n[0 :ok :read 3]\n'
-const fixtures = join(import.meta.dirname, '../fixtures')
+const fixtures = join(import.meta.dirname, '../tests/fixtures')
 
 function file(name: string, text: string): string {
   const path = join(dir, name)

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** The executable `porcupine-ts`. */
-import { escapeWorkflowCommands } from '../workflow-commands.ts'
+import { escapeWorkflowCommands } from '../base/text/workflow-commands.ts'
 import { runWatched } from './memory.ts'
 
 const [illegal, damaged, crashed] = [1, 254, 255]

@@ -1,8 +1,8 @@
 /** Formats the results of the command line, as text for a terminal and as JSON. */
 import { customModelName } from '../api/check-input.ts'
-import { plural } from '../plural.ts'
-import type { Verdict } from '../result.ts'
-import { visible } from '../visible.ts'
+import type { Verdict } from '../base/result.ts'
+import { plural } from '../base/text/plural.ts'
+import { visible } from '../base/text/visible.ts'
 import type { Cause, CheckedHistory, CheckedKind, Headline } from './check-history.ts'
 
 /** The version of the JSON output. It increases with every change that is not just an addition. */

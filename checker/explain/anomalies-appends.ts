@@ -1,6 +1,6 @@
 /** Anomalies of append-only texts: each read shows which appends took effect before it. */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,

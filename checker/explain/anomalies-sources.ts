@@ -1,7 +1,7 @@
 /** Anomalies of values without a possible writer: never written, written only by failed operations, written later. */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { observedValue, writtenValue } from '../register/kv-facts.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import { observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 import {
   type Anomaly,
   firstOf,

@@ -3,8 +3,9 @@
  * replaced (`findContradiction`), and no operation in between can have written it again.
  */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { groupBy } from '../group-by.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
 import {
   changesBetween,
   contradictsValue,
@@ -13,8 +14,7 @@ import {
   observedValue,
   requiredValue,
   writtenValue,
-} from '../register/kv-facts.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+} from '../engines/register/kv-facts.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,

@@ -1,8 +1,8 @@
 /** Anomalies that versions show: the version of a key counts its changes, so each version belongs to one state. */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { observedValue, writtenValue } from '../register/kv-facts.ts'
-import { changes } from '../register/kv-operations.ts'
+import { changes } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import { observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,

@@ -25,10 +25,10 @@
  * a guarantee.
  */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { isPending } from '../operation.ts'
-import { observedValue, writtenValue } from '../register/kv-facts.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import { isPending } from '../base/operation.ts'
+import { observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 
 /** `unknown`: a budget ran out, or the guarantee is not defined for these operations. */
 export type Answer = 'yes' | 'no' | 'unknown'

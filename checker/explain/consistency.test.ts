@@ -1,12 +1,12 @@
 /** Compares the tests of weaker consistency with a search over all orders, and tests their sentences. */
 import { describe, expect, test } from 'vitest'
-import { check } from '../check/check.ts'
-import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
+import type { KvState, KvValue } from '../base/history/kv-operations.ts'
+import { pairs, type RecordedOperation } from '../base/history/pairs.ts'
+import { check } from '../engines/check/check.ts'
+import { requiredValue, writtenValue } from '../engines/register/kv-facts.ts'
+import { plain, randomHistory, type Shape } from '../engines/register/register-histories.fixture.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
 import { appendKv, casRegister, type KvModel } from '../models/index.ts'
-import { requiredValue, writtenValue } from '../register/kv-facts.ts'
-import type { KvState, KvValue } from '../register/kv-operations.ts'
-import { plain, randomHistory, type Shape } from '../register/register-histories.fixture.ts'
 import { sessionsOf, weakerConsistency } from './consistency.ts'
 import type { Answer, Guarantees, SessionHistory } from './consistency-sessions.ts'
 

@@ -4,11 +4,11 @@
  * without an answer may take effect after the next operations of its session.
  */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { groupBy } from '../group-by.ts'
-import { byCall, isPending } from '../operation.ts'
-import { requiredValue, writtenValue } from '../register/kv-facts.ts'
-import type { KvModel, KvState, KvValue } from '../register/kv-operations.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { KvModel, KvState, KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import { byCall, isPending } from '../base/operation.ts'
+import { requiredValue, writtenValue } from '../engines/register/kv-facts.ts'
 import { type Answer, type Guarantees, type SessionHistory, sessionGuarantees } from './consistency-sessions.ts'
 
 export interface WeakerConsistency {

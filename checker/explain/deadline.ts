@@ -1,5 +1,5 @@
 /** The time limit of an explanation, which all its checks share. Without a limit, it never reads the clock. */
-import type { CheckOptions } from '../check/check.ts'
+import type { CheckOptions } from '../engines/check/check.ts'
 
 export interface Deadline {
   isOver(): boolean

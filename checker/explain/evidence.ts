@@ -1,10 +1,10 @@
 /** The facts that the anomalies are searched in, and the phrases of their sentences. */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { groupBy } from '../group-by.ts'
-import type { Operation } from '../operation.ts'
-import { writtenValue } from '../register/kv-facts.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import type { Operation } from '../base/operation.ts'
+import { writtenValue } from '../engines/register/kv-facts.ts'
 
 /** Worst first. `no order`: the history is illegal, but shows no anomaly with a name. */
 export type AnomalyKind =

@@ -7,8 +7,8 @@
  * Operations are only dropped in ways that keep a legal history legal, so an illegal excerpt proves that the history is
  * illegal. The reverse does not hold, because the anomaly may need an operation that was dropped. Then there is no excerpt.
  */
-import type { Model, Start } from '../model.ts'
-import { byCall, isPending, type Operation } from '../operation.ts'
+import type { Model, Start } from '../base/model.ts'
+import { byCall, isPending, type Operation } from '../base/operation.ts'
 import { endingWith } from './longest-prefix.ts'
 import { type Budget, removableOf, Trial } from './trial.ts'
 import { beginningAt } from './windows.ts'

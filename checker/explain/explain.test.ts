@@ -3,14 +3,14 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
-import { check } from '../check/check.ts'
-import type { HistoryEvent } from '../formats/events/history.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { KvState, KvValue } from '../base/history/kv-operations.ts'
+import { pairs, type RecordedOperation } from '../base/history/pairs.ts'
+import { check } from '../engines/check/check.ts'
+import { plain, randomHistory } from '../engines/register/register-histories.fixture.ts'
 import { readJsonl } from '../formats/events/jsonl.ts'
-import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
 import { appendKv, casRegister, type KvModel, modelNamed } from '../models/index.ts'
-import type { KvState, KvValue } from '../register/kv-operations.ts'
-import { plain, randomHistory } from '../register/register-histories.fixture.ts'
 import { explain } from './explain.ts'
 import { minimize } from './minimize.ts'
 
@@ -103,7 +103,7 @@ const sentences: Record<string, [kind: string, text: string]> = {
 }
 
 test.each(Object.entries(sentences))('%s is explained in a sentence', (name, [kind, text]) => {
-  const history = readJsonl(readFileSync(join(import.meta.dirname, '../fixtures', `${name}.jsonl`), 'utf8'))
+  const history = readJsonl(readFileSync(join(import.meta.dirname, '../tests/fixtures', `${name}.jsonl`), 'utf8'))
   const found = explained(modelNamed(history.model), history.events)
   expect([found.kind, found.text]).toEqual([kind, text])
 })
@@ -371,10 +371,12 @@ test.each(Object.entries(more))('%s is explained in a sentence', (_, { model, li
 })
 
 test('a legal history shows no anomaly', () => {
-  const files = readdirSync(join(import.meta.dirname, '../fixtures')).filter((name) => /^valid-.*jsonl$/.test(name))
+  const files = readdirSync(join(import.meta.dirname, '../tests/fixtures')).filter((name) =>
+    /^valid-.*jsonl$/.test(name),
+  )
   expect(files.length).toBeGreaterThan(3)
   for (const file of files) {
-    const history = readJsonl(readFileSync(join(import.meta.dirname, '../fixtures', file), 'utf8'))
+    const history = readJsonl(readFileSync(join(import.meta.dirname, '../tests/fixtures', file), 'utf8'))
     const { operations, failed } = pairs(history.events)
     expect(explain(operations, { history: operations, failed }).kind, file).toBe('no order')
   }

@@ -29,9 +29,9 @@
  * - **diverging reads**: two operations saw different values although nothing can have written either between them.
  */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { byCall } from '../operation.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import { byCall } from '../base/operation.ts'
 import { doubleAppend, lostAppend, readOfFailedAppend, staleAppendRead } from './anomalies-appends.ts'
 import { phantomRead, readFromTheFuture, readOfFailedWrite, unexpectedInitialValue } from './anomalies-sources.ts'
 import {

@@ -3,10 +3,11 @@
  * engine returns `illegal` without this operation (`stuck`). Each prefix of a legal history is legal, so bisection over
  * the number of returns finds the longest one.
  */
-import { type CheckOptions, check } from '../check/check.ts'
-import { blockedAt } from '../check/partition.ts'
-import type { Model } from '../model.ts'
-import { isPending, type Operation } from '../operation.ts'
+
+import type { Model } from '../base/model.ts'
+import { isPending, type Operation } from '../base/operation.ts'
+import { type CheckOptions, check } from '../engines/check/check.ts'
+import { blockedAt } from '../engines/check/partition.ts'
 import { type Deadline, noDeadline } from './deadline.ts'
 
 export interface LongestPrefix<Op> {

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
 import { examine } from '../api/examine.ts'
-import type { HistoryEvent } from '../formats/events/history.ts'
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import type { KvInput, KvValue } from '../register/kv-operations.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import type { KvInput, KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
 import { explain } from './explain.ts'
 
 /** `w2?` is a write without a response, `w2` an acknowledged one, and `n1:2` a read. They run one after the other. */

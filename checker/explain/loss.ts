@@ -14,10 +14,10 @@
  * `loss.test.ts` compares that with a search through all orders.
  */
 
-import type { RecordedOperation } from '../formats/events/pairs.ts'
-import { groupBy } from '../group-by.ts'
-import { findContradiction, observedValue, writtenValue } from '../register/kv-facts.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import type { RecordedOperation } from '../base/history/pairs.ts'
+import { findContradiction, observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 import { type Evidence, isAckedChange, precedes, writersOf } from './evidence.ts'
 
 /** Only so many observations after a change are searched for two that lack it. This is fast in long histories. */

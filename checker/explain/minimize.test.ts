@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
-import { check } from '../check/check.ts'
-import type { HistoryEvent } from '../formats/events/history.ts'
-import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
+import { pairs, type RecordedOperation } from '../base/history/pairs.ts'
+import { check } from '../engines/check/check.ts'
+import { bruteForce, plain, randomHistory } from '../engines/register/register-histories.fixture.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
 import { appendKv, casRegister, type KvModel, register, withInitial } from '../models/index.ts'
-import { bruteForce, plain, randomHistory } from '../register/register-histories.fixture.ts'
 import { coreAround, minimize } from './minimize.ts'
 
 const noise: Line[] = Array.from({ length: 30 }, (_, i) => [

@@ -2,9 +2,9 @@
  * Reduces an illegal history to a core: a few operations that are illegal without the others. No step can make a legal
  * history illegal, and each result is checked again. So the core proves that the whole history is illegal.
  */
-import type { Model, Start } from '../model.ts'
-import { byCall, isPending, type Operation } from '../operation.ts'
-import type { PartitionResult } from '../result.ts'
+import type { Model, Start } from '../base/model.ts'
+import { byCall, isPending, type Operation } from '../base/operation.ts'
+import type { PartitionResult } from '../base/result.ts'
 import { endingWith, longestPrefixBy } from './longest-prefix.ts'
 import { type Budget, defaultBudget, isIllegalByBruteForce, maxSizeToConfirm, removableOf, Trial } from './trial.ts'
 import { coreFromAnyState, shrunk } from './windows.ts'

@@ -8,10 +8,10 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { isAbsent, needsData, recordedFiles } from '../../scripts/recorded-data.ts'
 import { kvCheckInput } from '../api/check-input.ts'
 import { diagnose } from '../api/diagnose.ts'
-import { check } from '../check/check.ts'
+import { check } from '../engines/check/check.ts'
 import { readHistory } from '../formats/index.ts'
 
-const golden = join(import.meta.dirname, '../fixtures', 'recorded-sentences.txt')
+const golden = join(import.meta.dirname, '../tests/fixtures', 'recorded-sentences.txt')
 
 const folders = ['porcupine/etcd', 'porcupine/kv', 'knossos/cas-register/bad'] as const
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { check } from '../api/check.ts'
 import { diagnose } from '../api/diagnose.ts'
-import type { Model } from '../model.ts'
-import type { Operation } from '../operation.ts'
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
 
 type Call = readonly [input: string, output?: number]
 

@@ -1,8 +1,9 @@
 /** Describes where an illegal history gets stuck: the operation that cannot be placed, and the state that it met. */
-import { nextStates } from '../check/replay.ts'
-import type { Model } from '../model.ts'
-import { isPending, type Operation } from '../operation.ts'
-import { plural } from '../plural.ts'
+
+import type { Model } from '../base/model.ts'
+import { isPending, type Operation } from '../base/operation.ts'
+import { plural } from '../base/text/plural.ts'
+import { nextStates } from '../engines/check/replay.ts'
 
 /** The end of the longest order that the model accepts. */
 export interface DeadEnd<Op> {

@@ -1,7 +1,8 @@
 /** Checks candidates for a core, one after the other, within a common budget. */
-import { check } from '../check/check.ts'
-import type { Model } from '../model.ts'
-import type { Operation } from '../operation.ts'
+
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
+import { check } from '../engines/check/check.ts'
 import { type Deadline, noDeadline } from './deadline.ts'
 
 export interface Budget {

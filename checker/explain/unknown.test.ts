@@ -1,10 +1,10 @@
 /** The advice for a key that was not decided. */
 import { expect, test } from 'vitest'
-import { check } from '../check/check.ts'
-import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
+import { pairs, type RecordedOperation } from '../base/history/pairs.ts'
+import type { PartitionResult } from '../base/result.ts'
+import { check } from '../engines/check/check.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
 import { casRegister } from '../models/index.ts'
-import type { PartitionResult } from '../result.ts'
 import { adviseUnknown } from './unknown.ts'
 
 function undecided(lines: readonly Line[], more: (operations: readonly RecordedOperation[]) => object = () => ({})) {

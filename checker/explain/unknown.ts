@@ -1,10 +1,10 @@
 /** Describes an undecided partition: how far the search came, why it is hard, and what to change in the workload. */
 
-import { groupBy } from '../group-by.ts'
-import { logEngine } from '../logs/model.ts'
-import { isPending, type Operation } from '../operation.ts'
-import { plural } from '../plural.ts'
-import type { PartitionResult } from '../result.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import { isPending, type Operation } from '../base/operation.ts'
+import type { PartitionResult } from '../base/result.ts'
+import { plural } from '../base/text/plural.ts'
+import { logEngine } from '../engines/logs/model.ts'
 
 export interface UnknownAdvice {
   readonly key: string | undefined

@@ -4,9 +4,9 @@
  * again.
  */
 
-import type { Model, Shrinking, Start } from '../model.ts'
-import { isPending, type Operation } from '../operation.ts'
-import { placeOf } from '../place-of.ts'
+import { placeOf } from '../base/data/place-of.ts'
+import type { Model, Shrinking, Start } from '../base/model.ts'
+import { isPending, type Operation } from '../base/operation.ts'
 import { type Budget, Trial } from './trial.ts'
 
 /** The number of returns for which an illegal window is searched. */

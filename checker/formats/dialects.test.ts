@@ -1,6 +1,6 @@
 /** Histories of other tools in all supported dialects: one legal and one illegal history for each. */
 import { describe, expect, test } from 'vitest'
-import type { ReadOptions } from './events/history.ts'
+import type { ReadOptions } from '../base/history/history.ts'
 import { readHistory } from './guess.ts'
 import { verdictOf } from './verdict.fixture.ts'
 import { writers } from './write.ts'

@@ -5,11 +5,11 @@
  * model needs are kept.
  */
 
-import { answerOf, isDefault, requestOf } from '../etcd/requests.ts'
-import { spanOf } from '../etcd/watches.ts'
-import { type Fields, isFields, type Json, unknownFields } from '../json.ts'
-import { UnreadableOp } from '../object-model.ts'
-import type { History, ReadOptions } from './events/history.ts'
+import { type Fields, isFields, type Json, unknownFields } from '../base/data/json.ts'
+import type { History, ReadOptions } from '../base/history/history.ts'
+import { UnreadableOp } from '../base/object-model.ts'
+import { answerOf, isDefault, requestOf } from '../engines/etcd/requests.ts'
+import { spanOf } from '../engines/etcd/watches.ts'
 import { type Draft, inOrder, type Timed } from './events/order.ts'
 import { FormatError, textOf } from './text/text.ts'
 import { ValueReader } from './text/value-reader.ts'

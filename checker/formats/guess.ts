@@ -1,8 +1,8 @@
 /** Guesses the format of a history from the beginning of its text, and reads it. */
 
-import { plural } from '../plural.ts'
+import type { History, ReadOptions } from '../base/history/history.ts'
+import { plural } from '../base/text/plural.ts'
 import { readEtcdOperations } from './etcd-report.ts'
-import type { History, ReadOptions } from './events/history.ts'
 import { readJsonl } from './events/jsonl.ts'
 import { isRefusal, withRefusals } from './events/normalize.ts'
 import { readPlainOperations } from './plain-operations.ts'

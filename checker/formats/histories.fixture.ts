@@ -1,7 +1,7 @@
 /** Random consistent histories, for tests of formats. */
 import fc from 'fast-check'
-import type { Json } from '../json.ts'
-import type { HistoryEvent } from './events/history.ts'
+import type { Json } from '../base/data/json.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
 
 type Function = 'read' | 'write' | 'delete' | 'append' | 'cas'
 

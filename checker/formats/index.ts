@@ -1,16 +1,14 @@
 /** Reads and writes histories in faultline's own format and in those of Jepsen, Porcupine and etcd. */
-import { type Codec, UnreadableOp } from '../object-model.ts'
-import type { Operation } from '../operation.ts'
-import type { History, HistoryEvent, ReadOptions } from './events/history.ts'
+
+import type { History, HistoryEvent, ReadOptions } from '../base/history/history.ts'
+import { decodedOperations } from '../base/history/pairs.ts'
+import { type Codec, UnreadableOp } from '../base/object-model.ts'
+import type { Operation } from '../base/operation.ts'
 import { expandDrains } from './events/order.ts'
-import { decodedOperations } from './events/pairs.ts'
 import { formats } from './guess.ts'
 
-export type { Json } from '../json.ts'
-export { visible } from '../visible.ts'
-export { escapeWorkflowCommands } from '../workflow-commands.ts'
-export type { Header, History, HistoryEvent, ReadOptions } from './events/history.ts'
-export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
+export type { Json } from '../base/data/json.ts'
+export type { Header, History, HistoryEvent, ReadOptions } from '../base/history/history.ts'
 export {
   HistoryError,
   type Matched,
@@ -18,7 +16,10 @@ export {
   type Pairs,
   pairs,
   type RecordedOperation,
-} from './events/pairs.ts'
+} from '../base/history/pairs.ts'
+export { visible } from '../base/text/visible.ts'
+export { escapeWorkflowCommands } from '../base/text/workflow-commands.ts'
+export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
 export { type FormatName, formats, guessFormat, readHistory } from './guess.ts'
 export { FormatError, type Text, textOf } from './text/text.ts'
 export { readScalar } from './text/value-reader.ts'

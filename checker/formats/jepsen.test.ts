@@ -1,7 +1,7 @@
 /** Tests of Jepsen's histories: their notations, the meaning of ops, and mistakes that would change the verdict. */
 import { describe, expect, test } from 'vitest'
-import type { ReadOptions } from './events/history.ts'
-import { pairs } from './events/pairs.ts'
+import type { ReadOptions } from '../base/history/history.ts'
+import { pairs } from '../base/history/pairs.ts'
 import { readHistory } from './guess.ts'
 import { verdictOf } from './verdict.fixture.ts'
 

@@ -2,7 +2,7 @@
  * A sequential history for each model, and its text in each format. Each response is determined: by the operations before
  * it, or by another response where the system has a choice. So no other response is legal in its place.
  */
-import { type Fields, isFields, type Json } from '../json.ts'
+import { type Fields, isFields, type Json } from '../base/data/json.ts'
 import { writeJsonl } from './write.ts'
 
 export interface Step {

@@ -3,9 +3,9 @@
  * each place, so a changed one must not pass unless a note names it. No reader or model takes part in that argument.
  */
 import { expect, test } from 'vitest'
+import { type Fields, isFields, type Json } from '../base/data/json.ts'
+import { HistoryError } from '../base/history/pairs.ts'
 import { checkHistory, withSuccessRequired } from '../cli/check-history.ts'
-import { type Fields, isFields, type Json } from '../json.ts'
-import { HistoryError } from './events/pairs.ts'
 import { readHistory } from './guess.ts'
 import * as law from './law.fixture.ts'
 import { FormatError } from './text/text.ts'

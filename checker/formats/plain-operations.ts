@@ -8,9 +8,9 @@
  * accepts only records whose meaning does not depend on the others, so each becomes its events at once. At the first
  * other text it gives up, and `recorded.ts` reads the history from its start. A test compares the results of both.
  */
-import type { Json } from '../json.ts'
+import type { Json } from '../base/data/json.ts'
+import type { History, ReadOptions } from '../base/history/history.ts'
 import { impliedModel } from './events/functions.ts'
-import type { History, ReadOptions } from './events/history.ts'
 import { normalized } from './events/normalize.ts'
 import { type Draft, inOrderOfTime } from './events/order.ts'
 import { withSharedTimes } from './recorded/split-transactions.ts'

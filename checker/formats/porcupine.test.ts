@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { pairs } from './events/pairs.ts'
+import { pairs } from '../base/history/pairs.ts'
 import { readHistory } from './guess.ts'
 import { verdictOf } from './verdict.fixture.ts'
 

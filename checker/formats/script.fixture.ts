@@ -1,7 +1,7 @@
 /** Short histories for tests, with one line per event. */
 
-import type { Json } from '../json.ts'
-import type { HistoryEvent } from './events/history.ts'
+import type { Json } from '../base/data/json.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
 
 export type Line = Omit<HistoryEvent, 'index'>
 

@@ -1,10 +1,10 @@
 /** Writes histories for other checkers. */
 
-import { type Fields, isFields, type Json } from '../json.ts'
+import { type Fields, isFields, type Json } from '../base/data/json.ts'
+import type { History, HistoryEvent } from '../base/history/history.ts'
+import { HistoryError, inRealTime, matched } from '../base/history/pairs.ts'
 import { isStoreName } from '../models/index.ts'
-import type { History, HistoryEvent } from './events/history.ts'
 import { encodeEvent, encodeHeader } from './events/jsonl.ts'
-import { HistoryError, inRealTime, matched } from './events/pairs.ts'
 import { isOpaque } from './recorded/answers.ts'
 import { lacksInvocations, noInvocations, withoutAnyValues } from './recorded/transactions.ts'
 

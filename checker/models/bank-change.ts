@@ -1,6 +1,6 @@
 /** Explains two reads of a bank whose difference the transfers between them cannot make. */
-import type { CoreExplanation } from '../object-model.ts'
-import { byCall, type Operation } from '../operation.ts'
+import type { CoreExplanation } from '../base/object-model.ts'
+import { byCall, type Operation } from '../base/operation.ts'
 import type { Balances, BankInput, BankOutput } from './bank-operations.ts'
 
 type BankOperation = Operation<BankInput, BankOutput>

@@ -2,10 +2,10 @@
  * Jepsen's bank test: `transfer` moves an amount between two accounts, `read` returns the balances of all accounts.
  * Histories do not record the initial balances, so any are accepted. An account that a read leaves out has the balance 0.
  */
-import { type BankRead, type BankTransfer, guessOrder } from '../collections/bank-order.ts'
-import { groupBy } from '../group-by.ts'
-import { isFields, type Json } from '../json.ts'
-import type { Procedure } from '../model.ts'
+
+import { groupBy } from '../base/data/group-by.ts'
+import { isFields, type Json } from '../base/data/json.ts'
+import type { Procedure } from '../base/model.ts'
 import {
   answerText,
   type Codec,
@@ -15,9 +15,10 @@ import {
   type ObjectModel,
   throwUnexpected,
   throwUnknownFunction,
-} from '../object-model.ts'
-import { byCall, isPending, type Operation } from '../operation.ts'
-import type { Decision } from '../procedure.ts'
+} from '../base/object-model.ts'
+import { byCall, isPending, type Operation } from '../base/operation.ts'
+import type { Decision } from '../base/procedure.ts'
+import { type BankRead, type BankTransfer, guessOrder } from '../engines/collections/bank-order.ts'
 import { balanceOf, explainChange } from './bank-change.ts'
 import type { Balances, BankInput, BankOutput, Transfer } from './bank-operations.ts'
 

@@ -3,12 +3,13 @@
  * The others consist of two operations. The later one makes a claim about the key, such as that it had version 3. The
  * earlier one left the key in a state that contradicts the claim, and no change that fulfils it can lie between them.
  */
-import { check } from '../check/check.ts'
+
+import type { CoreExplanation, PartitionContext, Proof } from '../base/object-model.ts'
+import { isPending } from '../base/operation.ts'
+import { check } from '../engines/check/check.ts'
 import { explain } from '../explain/explain.ts'
 import { longHistory, smallestCore } from '../explain/minimize.ts'
 import { defaultBudget, isIllegalByBruteForce } from '../explain/trial.ts'
-import type { CoreExplanation, PartitionContext, Proof } from '../object-model.ts'
-import { isPending } from '../operation.ts'
 import { plainModel, tagsIn, windowsBefore, withoutConditions } from './conditional-parts.ts'
 import {
   type ConditionalInput,

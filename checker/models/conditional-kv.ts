@@ -1,8 +1,8 @@
 /** The model of a key-value store with conditional writes. `conditional-step.ts` has its rules. */
 
-import { type Fields, isFields, type Json } from '../json.ts'
-import { isItem, keyOf, type ObjectModel, type RecordedOp, throwUnexpected } from '../object-model.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import { type Fields, isFields, type Json } from '../base/data/json.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
+import { isItem, keyOf, type ObjectModel, type RecordedOp, throwUnexpected } from '../base/object-model.ts'
 import { explainConditional } from './conditional-anomalies.ts'
 import { decideConditional } from './conditional-search.ts'
 import {

@@ -1,8 +1,8 @@
 /** What the history of a key with conditional writes says about its tags, and simpler histories that follow from it. */
-import { groupBy } from '../group-by.ts'
-import type { Model } from '../model.ts'
-import { isPending } from '../operation.ts'
-import type { KvInput, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { KvInput, KvOutput, KvState, KvValue } from '../base/history/kv-operations.ts'
+import type { Model } from '../base/model.ts'
+import { isPending } from '../base/operation.ts'
 import {
   type ConditionalModel,
   isObserver,

@@ -7,9 +7,10 @@
  * histories are checked, each of which is legal if the whole one is: a window before the operation where the search got
  * stuck, and the values without the conditions. Only if that decides nothing, it searches the whole history.
  */
-import { check } from '../check/check.ts'
-import { isPending } from '../operation.ts'
-import type { Decision, Limits } from '../procedure.ts'
+
+import { isPending } from '../base/operation.ts'
+import type { Decision, Limits } from '../base/procedure.ts'
+import { check } from '../engines/check/check.ts'
 import {
   isWrite,
   plainModel,

@@ -1,9 +1,10 @@
 /** Searches the order of a long history with conditional writes in segments. `conditional-search.ts` says why. */
-import { type SearchResult, search } from '../general/search.ts'
-import { groupBy } from '../group-by.ts'
-import { isPending } from '../operation.ts'
-import { placeOf } from '../place-of.ts'
-import type { Limits } from '../procedure.ts'
+
+import { groupBy } from '../base/data/group-by.ts'
+import { placeOf } from '../base/data/place-of.ts'
+import { isPending } from '../base/operation.ts'
+import type { Limits } from '../base/procedure.ts'
+import { type SearchResult, search } from '../engines/general/search.ts'
 import { optional } from './conditional-parts.ts'
 import {
   type ConditionalModel,

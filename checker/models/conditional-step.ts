@@ -7,9 +7,10 @@
  * - A tag that is a string is opaque. It may come back with its value, as a hash of the content does.
  * - If no response showed the new tag, it is unknown until a read shows it or a condition matches it.
  */
-import type { Model } from '../model.ts'
-import type { Operation } from '../operation.ts'
-import type { KvInput, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+
+import type { KvInput, KvOutput, KvState, KvValue } from '../base/history/kv-operations.ts'
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
 import { kvModel } from './kv.ts'
 
 /** A version, or an opaque tag such as an ETag. */

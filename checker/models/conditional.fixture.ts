@@ -1,5 +1,5 @@
 /** A simulated store with conditional writes, which can have a bug. */
-import type { KvValue } from '../register/kv-operations.ts'
+import type { KvValue } from '../base/history/kv-operations.ts'
 import type { ConditionalInput, ConditionalOperation, ConditionalOutput, Tag } from './conditional-step.ts'
 
 export const tagKinds = ['versions', 'revisions', 'hashes', 'unique', 'none'] as const

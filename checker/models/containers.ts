@@ -2,10 +2,10 @@
  * Queues, stacks and priority queues. They have a common model, and differ in the item that is taken next. The state is
  * the list of items in the order in which they are taken; for a stack, the last one is taken first.
  */
-import type { Container } from '../collections/container-replay.ts'
-import { decideContainer } from '../collections/containers.ts'
-import { groupBy } from '../group-by.ts'
-import type { Model } from '../model.ts'
+
+import { groupBy } from '../base/data/group-by.ts'
+import { hashOfData } from '../base/data/plain-data.ts'
+import type { Model } from '../base/model.ts'
 import {
   answerText,
   callText,
@@ -16,9 +16,10 @@ import {
   onlyFor,
   throwUnexpected,
   throwUnknownFunction,
-} from '../object-model.ts'
-import type { Operation } from '../operation.ts'
-import { hashOfData } from '../plain-data.ts'
+} from '../base/object-model.ts'
+import type { Operation } from '../base/operation.ts'
+import type { Container } from '../engines/collections/container-replay.ts'
+import { decideContainer } from '../engines/collections/containers.ts'
 import { isSameList } from './list.ts'
 
 export type ContainerInput<Put extends string, Take extends string> =

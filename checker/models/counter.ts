@@ -1,6 +1,6 @@
 /** A counter: `add` changes the sum and may return it, `read` returns it. */
-import { decideBounds } from '../collections/counter-bounds.ts'
-import type { Model } from '../model.ts'
+
+import type { Model } from '../base/model.ts'
 import {
   answerText,
   callText,
@@ -8,8 +8,9 @@ import {
   type ObjectModel,
   throwUnexpected,
   throwUnknownFunction,
-} from '../object-model.ts'
-import type { Operation } from '../operation.ts'
+} from '../base/object-model.ts'
+import type { Operation } from '../base/operation.ts'
+import { decideBounds } from '../engines/collections/counter-bounds.ts'
 
 export type CounterInput =
   /** The amount may be negative. */

@@ -1,14 +1,14 @@
 /** The built-in models, by name. */
 
-import type { KvModel } from '../register/kv-operations.ts'
+import type { KvModel } from '../base/history/kv-operations.ts'
 import { appendKv, casRegister, register } from './kv.ts'
 import { isObjectName, objects } from './objects.ts'
 
-export type { EtcdAnswer, EtcdRequest } from '../etcd/requests.ts'
-export type { LogInput, LogOutput } from '../logs/operations.ts'
-export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp } from '../object-model.ts'
-export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
-export type { TxnInput, TxnOutput, TxnPart } from '../transactions/model.ts'
+export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../base/history/kv-operations.ts'
+export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp } from '../base/object-model.ts'
+export type { EtcdAnswer, EtcdRequest } from '../engines/etcd/requests.ts'
+export type { LogInput, LogOutput } from '../engines/logs/operations.ts'
+export type { TxnInput, TxnOutput, TxnPart } from '../engines/transactions/model.ts'
 export type { Balances, BankInput, BankOutput } from './bank-operations.ts'
 export type { ConditionalInput, ConditionalOutput, Tag } from './conditional-step.ts'
 export type { ContainerInput, ContainerOutput } from './containers.ts'

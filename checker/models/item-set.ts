@@ -2,10 +2,11 @@
  * A set with the functions `add`, `remove`, `contains` and `read`. `add` may return whether the item is new, `remove`
  * whether the item was present. Without reads of the whole set, each item is checked on its own.
  */
-import { decideGrowth } from '../collections/growth.ts'
-import { groupBy } from '../group-by.ts'
-import type { Json } from '../json.ts'
-import type { Model } from '../model.ts'
+
+import { groupBy } from '../base/data/group-by.ts'
+import type { Json } from '../base/data/json.ts'
+import { placeOf } from '../base/data/place-of.ts'
+import type { Model } from '../base/model.ts'
 import {
   answerText,
   type CoreExplanation,
@@ -17,9 +18,9 @@ import {
   onlyFor,
   throwUnexpected,
   throwUnknownFunction,
-} from '../object-model.ts'
-import type { Operation } from '../operation.ts'
-import { placeOf } from '../place-of.ts'
+} from '../base/object-model.ts'
+import type { Operation } from '../base/operation.ts'
+import { decideGrowth } from '../engines/collections/growth.ts'
 
 export type SetInput =
   | { readonly f: 'add' | 'remove' | 'contains'; readonly key?: string; readonly value: Item }

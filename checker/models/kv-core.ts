@@ -4,10 +4,10 @@
  * removed. With versions, a weaker model allows to remove any operation.
  */
 
-import type { Model } from '../model.ts'
-import type { Operation } from '../operation.ts'
-import { failedExpectation, requiredValue, writtenValue } from '../register/kv-facts.ts'
-import { changes, type KvInput, type KvOutput, type KvValue } from '../register/kv-operations.ts'
+import { changes, type KvInput, type KvOutput, type KvValue } from '../base/history/kv-operations.ts'
+import type { Model } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
+import { failedExpectation, requiredValue, writtenValue } from '../engines/register/kv-facts.ts'
 
 type KvOperation = Operation<KvInput, KvOutput>
 

@@ -1,17 +1,17 @@
 /** Moves that make a history smaller must keep a legal history legal. Brute force over all orders checks this. */
 import { describe, expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
-import { chances } from '../chances.fixture.ts'
-import { beginningAt, endingWith } from '../explain/windows.ts'
-import type { Start } from '../model.ts'
-import { findContradiction } from '../register/kv-facts.ts'
+import type { Start } from '../base/model.ts'
+import { findContradiction } from '../engines/register/kv-facts.ts'
 import {
   bruteForce,
   type KvOperation,
   plain,
   randomHistory,
   type Shape,
-} from '../register/register-histories.fixture.ts'
+} from '../engines/register/register-histories.fixture.ts'
+import { beginningAt, endingWith } from '../explain/windows.ts'
+import { chances } from '../tests/chances.fixture.ts'
 import type { KvModel } from './index.ts'
 import { shrinkingKv } from './kv-shrink.ts'
 

@@ -4,16 +4,17 @@
  * change. The key holds one value in a segment. A blind refusal is a refused compare-and-set that does not say what it
  * found. The moves do not support versions and appends.
  */
-import type { Move, Shrinking, Start } from '../model.ts'
-import { isPending, type Operation } from '../operation.ts'
+
+import type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../base/history/kv-operations.ts'
+import type { Move, Shrinking, Start } from '../base/model.ts'
+import { isPending, type Operation } from '../base/operation.ts'
 import {
   failedExpectation,
   findContradiction,
   provesOtherValue,
   requiredValue,
   writtenValue,
-} from '../register/kv-facts.ts'
-import type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+} from '../engines/register/kv-facts.ts'
 
 type KvOperation = Operation<KvInput, KvOutput>
 type KvMove = Move<KvInput, KvOutput>

@@ -3,9 +3,10 @@
  * observed are replaced by one value, so that more operations and states are equal. If no output has a version, the
  * state has no version either.
  */
-import type { Simplified } from '../model.ts'
-import type { Operation } from '../operation.ts'
-import type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+
+import type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../base/history/kv-operations.ts'
+import type { Simplified } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
 
 type KvOperation = Operation<KvInput, KvOutput>
 

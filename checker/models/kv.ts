@@ -2,9 +2,7 @@
  * The model of one key of a key-value store, with reads, writes, deletes, appends and compare-and-sets. `register`,
  * `cas-register` and `append-kv` are this model with some of these functions.
  */
-import type { Procedure } from '../model.ts'
-import type { Operation } from '../operation.ts'
-import { appends } from '../register/appends.ts'
+
 import {
   changes,
   type KvInput,
@@ -12,9 +10,12 @@ import {
   type KvOutput,
   type KvState,
   type KvValue,
-} from '../register/kv-operations.ts'
-import { registerSearch } from '../register/search.ts'
-import { versions } from '../register/versions.ts'
+} from '../base/history/kv-operations.ts'
+import type { Procedure } from '../base/model.ts'
+import type { Operation } from '../base/operation.ts'
+import { appends } from '../engines/register/appends.ts'
+import { registerSearch } from '../engines/register/search.ts'
+import { versions } from '../engines/register/versions.ts'
 import { relaxedKv, removableGroups } from './kv-core.ts'
 import { shrinkingKv } from './kv-shrink.ts'
 import { simplifyKv } from './kv-simplify.ts'

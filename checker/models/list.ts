@@ -1,6 +1,7 @@
 /** A list with `append` and `read`. One read shows the order of all appends before it. */
-import { decideGrowth } from '../collections/growth.ts'
-import type { Model } from '../model.ts'
+
+import { hashOfData } from '../base/data/plain-data.ts'
+import type { Model } from '../base/model.ts'
 import {
   answerText,
   callText,
@@ -11,8 +12,8 @@ import {
   onlyFor,
   throwUnexpected,
   throwUnknownFunction,
-} from '../object-model.ts'
-import { hashOfData } from '../plain-data.ts'
+} from '../base/object-model.ts'
+import { decideGrowth } from '../engines/collections/growth.ts'
 import { itemsOf } from './item-set.ts'
 
 export type ListInput =

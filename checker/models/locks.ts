@@ -15,8 +15,8 @@ import {
   throwUnexpected,
   throwUnknownFunction,
   UnreadableOp,
-} from '../object-model.ts'
-import { isPending, type Operation } from '../operation.ts'
+} from '../base/object-model.ts'
+import { isPending, type Operation } from '../base/operation.ts'
 
 export interface MutexInput {
   readonly f: 'acquire' | 'release'

@@ -1,6 +1,7 @@
 /** Small histories of each object with their verdicts. */
-import type { HistoryEvent } from '../formats/events/history.ts'
-import type { Json } from '../json.ts'
+
+import type { Json } from '../base/data/json.ts'
+import type { HistoryEvent } from '../base/history/history.ts'
 import type { ObjectName } from './objects.ts'
 
 /** One operation: function, value, output (`undefined` if it did not return), time of call and time of return. */

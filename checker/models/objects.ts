@@ -2,11 +2,12 @@
  * The models of all other objects, by name. Their codecs define the functions, values and outputs in a history. (A
  * register with compare-and-set, with or without versions, is `cas-register` in `models`.)
  */
-import { etcd } from '../etcd/model.ts'
-import { log } from '../logs/model.ts'
-import type { Model } from '../model.ts'
-import type { IsolationLevel, Item, LogRules, ObjectModel, PartitionContext } from '../object-model.ts'
-import { transactions } from '../transactions/model.ts'
+
+import type { Model } from '../base/model.ts'
+import type { IsolationLevel, Item, LogRules, ObjectModel, PartitionContext } from '../base/object-model.ts'
+import { etcd } from '../engines/etcd/model.ts'
+import { log } from '../engines/logs/model.ts'
+import { transactions } from '../engines/transactions/model.ts'
 import { bank, bankTotal } from './bank.ts'
 import { conditionalKv } from './conditional-kv.ts'
 import { priorityQueue, queue, stack, unorderedQueue } from './containers.ts'

@@ -1,5 +1,5 @@
 /** The signatures of the model with conditional writes. */
-import type { KvInput } from '../register/kv-operations.ts'
+import type { KvInput } from '../base/history/kv-operations.ts'
 import type { ConditionalInput, ConditionalOutput } from './conditional-step.ts'
 import { fieldOf, flag, optional, record, type Signature, type Signatures, shape, text, whole } from './shape.ts'
 import { kvFunctions } from './shapes-kv.ts'

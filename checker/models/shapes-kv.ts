@@ -1,5 +1,5 @@
 /** The signatures of the key-value models. */
-import type { KvInput, KvOutput } from '../register/kv-operations.ts'
+import type { KvInput, KvOutput } from '../base/history/kv-operations.ts'
 import {
   fieldOf,
   flag,

@@ -1,5 +1,5 @@
 /** The signatures of counters, collections, locks, banks and transactions. */
-import type { TxnInput, TxnOutput } from '../transactions/spec/transaction.ts'
+import type { TxnInput, TxnOutput } from '../engines/transactions/spec/transaction.ts'
 import { type CounterInput, counter } from './counter.ts'
 import {
   anything,

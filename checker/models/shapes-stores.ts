@@ -1,6 +1,6 @@
 /** The signatures of logs and of etcd, whose inputs and outputs usually come from their codecs. */
-import type { Action, EtcdAnswer, EtcdRequest } from '../etcd/requests.ts'
-import type { Poll, Write } from '../logs/operations.ts'
+import type { Action, EtcdAnswer, EtcdRequest } from '../engines/etcd/requests.ts'
+import type { Poll, Write } from '../engines/logs/operations.ts'
 import {
   fieldOf,
   flag,

@@ -4,7 +4,7 @@
  * that the put was not applied. `ErrMaybe` means that a repeated request was refused, but the first one may have been
  * applied.
  */
-import type { Json } from '../json.ts'
+import type { Json } from '../base/data/json.ts'
 import {
   answerText,
   callText,
@@ -12,8 +12,8 @@ import {
   type ObjectModel,
   throwUnexpected,
   throwUnknownFunction,
-} from '../object-model.ts'
-import type { Operation } from '../operation.ts'
+} from '../base/object-model.ts'
+import type { Operation } from '../base/operation.ts'
 
 export type VersionedInput =
   | { readonly f: 'get'; readonly key?: string }

@@ -1,7 +1,7 @@
 /** The model of a whole key-value store as one object, for operations that touch several keys at once. */
-import { groupBy } from '../group-by.ts'
-import type { Model } from '../model.ts'
-import type { KvInput, KvModel, KvOutput, KvState } from '../register/kv-operations.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import type { KvInput, KvModel, KvOutput, KvState } from '../base/history/kv-operations.ts'
+import type { Model } from '../base/model.ts'
 import { declareSignatures, signaturesOf } from './shape.ts'
 import { wholeKvSignatures } from './shapes-kv.ts'
 

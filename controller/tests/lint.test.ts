@@ -41,7 +41,7 @@ const forbidden = [
 ] as const
 
 const allowed = [
-  ['checker/models/good.ts', '../operation.ts'],
+  ['checker/models/good.ts', '../base/operation.ts'],
   ['cluster/raft-kv/sim/good.ts', '../raft-kv/raft/message.ts'],
   ['cluster/systems/raft-kv.ts', '../raft-kv/audit/audit.ts'],
   ['controller/commands/built-in-store/zoo.ts', '../../cluster/raft-kv/index.ts'],
@@ -69,12 +69,14 @@ test('an import against the order of the folders or past the door of our Raft st
   expect(broken).toEqual(new Set(forbidden.map(([file]) => `${file} lint/style/noRestrictedImports`)))
 })
 
-test.each(['cluster', 'controller'])(
+test.each(['checker', 'cluster', 'controller'])(
   'the sub-folders of %s import each other in the order of the architecture',
   (top) => {
     const page = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
     const order = Array.from(page.matchAll(new RegExp(`^\\| \`${top}/([\\w-]+)/\` \\|`, 'gm')), ([, name]) => name!)
-    const folders = readdirSync(join(root, top), { withFileTypes: true }).filter((entry) => entry.isDirectory())
+    const folders = readdirSync(join(root, top), { withFileTypes: true }).filter(
+      (entry) => entry.isDirectory() && entry.name !== 'node_modules',
+    )
     expect(order.toSorted()).toEqual(folders.map(({ name }) => name).sort())
     expect(order.length).toBeLessThanOrEqual(8)
     const pairs = order.flatMap((from, at) => order.map((to, other) => ({ from, to, isForbidden: other > at })))

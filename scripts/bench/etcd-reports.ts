@@ -1,8 +1,8 @@
 /** Generates legal reports in the layout of etcd's robustness tests: `client-N/operations.json`. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { chances } from '../../checker/chances.fixture.ts'
-import { simulated } from '../../checker/etcd/simulated-store.fixture.ts'
+import { simulated } from '../../checker/engines/etcd/simulated-store.fixture.ts'
+import { chances } from '../../checker/tests/chances.fixture.ts'
 
 /** Ten clients send all kinds of requests about ten keys. 0.5 % of the responses are lost. */
 export function writeMixedReport(folder: string, requests: number): void {

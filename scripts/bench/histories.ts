@@ -4,8 +4,8 @@
  */
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs'
 import { type HistoryEvent, writers } from 'porcupine-ts/formats'
-import { chances } from '../../checker/chances.fixture.ts'
-import type { Json } from '../../checker/json.ts'
+import type { Json } from '../../checker/base/data/json.ts'
+import { chances } from '../../checker/tests/chances.fixture.ts'
 
 export interface Shape {
   readonly object: keyof typeof objects

@@ -2,9 +2,10 @@
  * Generates random histories of a register from a shape and a seed. Each operation takes effect at a random moment
  * between its call and its return, and some never return. So the histories are legal, until reads are corrupted.
  */
-import { type Chance, chances } from '../../checker/chances.fixture.ts'
-import type { Operation } from '../../checker/operation.ts'
-import type { KvInput, KvOutput, KvValue } from '../../checker/register/kv-operations.ts'
+
+import type { KvInput, KvOutput, KvValue } from '../../checker/base/history/kv-operations.ts'
+import type { Operation } from '../../checker/base/operation.ts'
+import { type Chance, chances } from '../../checker/tests/chances.fixture.ts'
 
 export type KvOperation = Operation<KvInput, KvOutput>
 

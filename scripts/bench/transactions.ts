@@ -1,5 +1,5 @@
 /** Generates legal histories of transactions, as events in the format `jepsen-json`, one on each line. */
-import { chances } from '../../checker/chances.fixture.ts'
+import { chances } from '../../checker/tests/chances.fixture.ts'
 import { randomFrom } from './histories.ts'
 
 type Part = readonly [f: 'r' | 'w', key: number, value: number | null]

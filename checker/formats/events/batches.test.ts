@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import type { Matched } from '../../base/history/pairs.ts'
 import { batchesOf, eventsOf } from './batches.ts'
-import type { HistoryEvent } from './history.ts'
-import type { Matched } from './pairs.ts'
 
 function readOf(key: string, place: number): Matched {
   const invocation: HistoryEvent = { index: 2 * place, timeUs: 2 * place, process: 0, type: 'invoke', f: 'read', key }

@@ -2,8 +2,8 @@
  * Splits a long history into batches, because a check needs about as much memory again as the history that it is given.
  * Keys are independent, so a history is linearizable exactly if the history of each group of keys is.
  */
-import type { HistoryEvent } from './history.ts'
-import type { Matched } from './pairs.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import type { Matched } from '../../base/history/pairs.ts'
 
 /** A shorter history is checked as a whole. */
 export const opsPerBatch = 100_000

@@ -1,8 +1,8 @@
 /** The names by which the functions of the models are known in recorded histories, and the models that have them. */
-import type { Fields, Json } from '../../json.ts'
+import type { Fields, Json } from '../../base/data/json.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import { HistoryError } from '../../base/history/pairs.ts'
 import { models, objects } from '../../models/index.ts'
-import type { HistoryEvent } from './history.ts'
-import { HistoryError } from './pairs.ts'
 
 /** The name in lower case, without punctuation and namespace: `client_id`, `ClientId` and `:op/client-id` are one name. */
 export function plainName(name: string): string {

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import type { Header, HistoryEvent } from '../../base/history/history.ts'
+import { pairs } from '../../base/history/pairs.ts'
 import { anEvent, script } from '../script.fixture.ts'
 import { FormatError } from '../text/text.ts'
-import type { Header, HistoryEvent } from './history.ts'
 import { Decoder, decode, encodeEvent, encodeHeader, readJsonl } from './jsonl.ts'
-import { pairs } from './pairs.ts'
 
 const header: Header = { 'faultline-history': 1, workload: 'register', model: 'register', initial: null, seed: 'é' }
 const events = script([

@@ -4,10 +4,10 @@
  * can be read alone, by a person or by `jq`, and a line that was cut off by a crash is detected.
  */
 
+import type { Header, History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
 import { isModelName, isObjectName } from '../../models/index.ts'
 import { FormatError, type Text } from '../text/text.ts'
 import { ValueReader } from '../text/value-reader.ts'
-import type { Header, History, HistoryEvent, ReadOptions } from './history.ts'
 import { Unchecked } from './unchecked.ts'
 
 /** Return one line, including the line break. */

@@ -1,9 +1,9 @@
 /** Normalizes versions and values. Their meaning can only be detected from the whole history. */
 
-import { type Fields, isFields, type Json } from '../../json.ts'
-import { partIn } from '../../transactions/codec.ts'
+import { type Fields, isFields, type Json } from '../../base/data/json.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import { partIn } from '../../engines/transactions/codec.ts'
 import { functionOf, isTxnFunction } from './functions.ts'
-import type { HistoryEvent } from './history.ts'
 
 /** Returns the changed events and a note about the change; `undefined` if nothing is to be changed. */
 type Normalizer = (events: readonly HistoryEvent[]) => readonly [readonly HistoryEvent[], note: string] | undefined

@@ -2,11 +2,11 @@
  * Puts the events of a history in order, and gives each process at most one open operation. The readers create events
  * as drafts; their positions, times and processes are filled in here.
  */
-import { groupBy } from '../../group-by.ts'
-import type { Json } from '../../json.ts'
+import { groupBy } from '../../base/data/group-by.ts'
+import type { Json } from '../../base/data/json.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import { HistoryError, type Matched, matched } from '../../base/history/pairs.ts'
 import { FormatError } from '../text/text.ts'
-import type { HistoryEvent } from './history.ts'
-import { HistoryError, type Matched, matched } from './pairs.ts'
 
 export type Draft = { -readonly [field in keyof HistoryEvent]: HistoryEvent[field] }
 

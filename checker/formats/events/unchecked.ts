@@ -1,5 +1,5 @@
 /** Collects the recorded facts that a verdict does not cover, and names them in one note. */
-import { isFields, type Json } from '../../json.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
 
 const maxNamed = 12
 

@@ -1,7 +1,7 @@
 /** What the answer of a key-value store says, in all the forms that clients record. */
-import { type Fields, isFields, type Json, unknownFields } from '../../json.ts'
+import { type Fields, isFields, type Json, unknownFields } from '../../base/data/json.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
 import { plainName } from '../events/functions.ts'
-import type { HistoryEvent } from '../events/history.ts'
 import { type AnswerRole, answerRoleOf, outcomeIn } from './roles.ts'
 import { errorIn } from './statuses.ts'
 

@@ -2,9 +2,9 @@
  * Finds the fields that hold conditions, tags and statuses. What such a field means depends on the whole history, so it
  * gets no role, and its values are passed to `conditions.ts`.
  */
-import { type Fields, isFields, type Json } from '../../json.ts'
+import { type Fields, isFields, type Json } from '../../base/data/json.ts'
+import type { ReadOptions } from '../../base/history/history.ts'
 import { plainName, remembered, withPlainNames } from '../events/functions.ts'
-import type { ReadOptions } from '../events/history.ts'
 import { Unreadable } from '../text/value-reader.ts'
 import { functionIn, isCondition, isCount, kindOf } from './condition-names.ts'
 import type { RawRecord, Records } from './records.ts'

@@ -2,7 +2,7 @@
  * Decides what a response proves: its status, and flags such as `found`. A flag can mean several things, so the other
  * responses of the history count as evidence. In doubt, the reading that says less is taken, with a note.
  */
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
 import type { Tag } from '../../models/conditional-step.ts'
 import type { Unchecked } from '../events/unchecked.ts'
 import { isError, type Op } from './answers.ts'

@@ -1,5 +1,5 @@
 /** The notes on responses that can be read in several ways. Each says which reading the verdict rests on. */
-import { plural } from '../../plural.ts'
+import { plural } from '../../base/text/plural.ts'
 
 const sentences = {
   conflict: (count: string) =>

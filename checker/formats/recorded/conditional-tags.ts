@@ -1,5 +1,5 @@
 /** Finds the condition of each recorded operation, and the tag that its response shows. */
-import type { Fields, Json } from '../../json.ts'
+import type { Fields, Json } from '../../base/data/json.ts'
 import type { Tag } from '../../models/conditional-step.ts'
 import { isError, type Op } from './answers.ts'
 import { isCondition, isCount, kindOf, tagFamilies, type Variant } from './condition-names.ts'

@@ -1,12 +1,12 @@
 /** Histories with conditional writes and statuses, as people record them. */
 import { describe, expect, test } from 'vitest'
 import { checkInputOf } from '../../api/check-input.ts'
-import { chances } from '../../chances.fixture.ts'
+import type { Fields } from '../../base/data/json.ts'
+import type { History, ReadOptions } from '../../base/history/history.ts'
 import { checkHistory } from '../../cli/check-history.ts'
-import type { Fields } from '../../json.ts'
 import { simulatedStore, tagKinds } from '../../models/conditional.fixture.ts'
 import type { ConditionalOperation } from '../../models/conditional-step.ts'
-import type { History, ReadOptions } from '../events/history.ts'
+import { chances } from '../../tests/chances.fixture.ts'
 import { readHistory } from '../guess.ts'
 import { writers } from '../write.ts'
 

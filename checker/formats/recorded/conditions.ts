@@ -2,9 +2,9 @@
  * Reads conditional writes as they are recorded, for the model `conditional-kv`. This file finds the request and the
  * response of each operation, with its condition and its tag. `conditional-answers.ts` decides what the response proves.
  */
-import { type Fields, isFields, type Json } from '../../json.ts'
+import { type Fields, isFields, type Json } from '../../base/data/json.ts'
+import type { ReadOptions } from '../../base/history/history.ts'
 import { plainName, remembered } from '../events/functions.ts'
-import type { ReadOptions } from '../events/history.ts'
 import type { Op } from './answers.ts'
 import { functionIn, isCondition, isCount, kindOf } from './condition-names.ts'
 import { type ConditionContext, type Exchange, Responses } from './conditional-answers.ts'

@@ -1,5 +1,5 @@
 /** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
 import { FormatError } from '../text/text.ts'
 import { Unreadable, ValueReader } from '../text/value-reader.ts'
 import type { RawRecord, Records } from './records.ts'

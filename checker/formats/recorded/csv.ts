@@ -2,9 +2,10 @@
  * Reads a table as records: CSV (RFC 4180) as programs and spreadsheets save it, with commas, semicolons, tabs or bars.
  * The header names the fields, whose roles `roles.ts` finds as for any other notation.
  */
-import { plural } from '../../plural.ts'
+
+import type { ReadOptions } from '../../base/history/history.ts'
+import { plural } from '../../base/text/plural.ts'
 import { plainName } from '../events/functions.ts'
-import type { ReadOptions } from '../events/history.ts'
 import {
   extended,
   FormatError,

@@ -2,7 +2,7 @@
  * The record of a whole delete may have a value. That can be its response, an argument, or an unused field of Go. It
  * counts as the response only if it has the form of one, and no write could have stored it.
  */
-import { isFields, type Json } from '../../json.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
 import { plainName, remembered } from '../events/functions.ts'
 import type { Op } from './answers.ts'
 import { functionIn, isCondition, kindOf } from './condition-names.ts'

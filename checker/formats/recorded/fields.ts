@@ -1,5 +1,5 @@
 /** Reads the fields of records by their roles: functions, processes, times and the facts about a response. */
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
 import { remembered, storeFunction } from '../events/functions.ts'
 import { Unchecked } from '../events/unchecked.ts'
 import { Unreadable } from '../text/value-reader.ts'

@@ -1,6 +1,6 @@
 /** Finds the offsets of sends that Kafka acknowledged without one. */
-import { groupBy } from '../../group-by.ts'
-import { isFields, type Json } from '../../json.ts'
+import { groupBy } from '../../base/data/group-by.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
 import type { Draft } from '../events/order.ts'
 
 export interface UnplacedSend {

@@ -1,5 +1,5 @@
 /** Finds the rewinds of Jepsen's final polls in a notation that does not record them, such as `history.txt`. */
-import { isFields, type Json } from '../../json.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
 import type { Draft } from '../events/order.ts'
 
 /** What the events show of one key. */

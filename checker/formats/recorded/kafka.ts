@@ -2,8 +2,8 @@
  * Reads the histories of Jepsen's Kafka workload (`jepsen.tests.kafka`), which Maelstrom's `kafka` also records, for the
  * model `log`. Their polls do not say where they start, so this follows the position of each consumer.
  */
-import { isFields, type Json } from '../../json.ts'
-import { plural } from '../../plural.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
+import { plural } from '../../base/text/plural.ts'
 import { plainName } from '../events/functions.ts'
 import type { Draft } from '../events/order.ts'
 import type { Op } from './answers.ts'

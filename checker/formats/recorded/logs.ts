@@ -1,8 +1,8 @@
 /** Tells the history of a log or a watch from that of a queue, which also has `send` and `poll`, and finds its positions. */
-import { isFields, type Json } from '../../json.ts'
-import { isPosition } from '../../logs/operations.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import { isPosition } from '../../engines/logs/operations.ts'
 import { plainName } from '../events/functions.ts'
-import type { HistoryEvent } from '../events/history.ts'
 
 type Op = Required<Pick<HistoryEvent, 'type' | 'f' | 'value'>>
 

@@ -6,7 +6,8 @@
  * - an answer that only repeats the argument (`repeats.ts`)
  * - a transaction whose writes are known only at its end (`transactions.ts`)
  */
-import { type Fields, isFields, type Json } from '../../json.ts'
+import { type Fields, isFields, type Json } from '../../base/data/json.ts'
+import type { History, ReadOptions } from '../../base/history/history.ts'
 import { isStoreName } from '../../models/index.ts'
 import {
   impliedModel,
@@ -16,7 +17,6 @@ import {
   takesNothing,
   withPlainNames,
 } from '../events/functions.ts'
-import type { History, ReadOptions } from '../events/history.ts'
 import type { Draft } from '../events/order.ts'
 import type { Unchecked } from '../events/unchecked.ts'
 import { endingOf, endOf, isOpaque, isRepeated, type Op } from './answers.ts'

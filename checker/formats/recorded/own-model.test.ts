@@ -1,7 +1,7 @@
 /** A model that the user wrote receives every recorded field. */
 import { expect, test } from 'vitest'
 import { customCheckInput } from '../../api/check-input.ts'
-import type { Model } from '../../model.ts'
+import type { Model } from '../../base/model.ts'
 import { readHistory } from '../guess.ts'
 import { verdictOf } from '../verdict.fixture.ts'
 

@@ -5,9 +5,9 @@
  * `get`, and `addRecordedFields` adds what these forms lack. Otherwise `readAsRecorded` finds only the client, the
  * times and the outcome of each operation, and passes on its request and its response as they were recorded.
  */
-import { type Fields as Data, isFields, type Json } from '../../json.ts'
+import { type Fields as Data, isFields, type Json } from '../../base/data/json.ts'
+import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
 import { isStoreFunction, plainName, storeFunction } from '../events/functions.ts'
-import type { History, HistoryEvent, ReadOptions } from '../events/history.ts'
 import { type Draft, inOrder, ofLog, type Timed } from '../events/order.ts'
 import { FormatError } from '../text/text.ts'
 import { Unreadable } from '../text/value-reader.ts'

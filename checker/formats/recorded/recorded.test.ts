@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { data, isAbsent, needsData, recordedCases, recordedFiles } from '../../../scripts/recorded-data.ts'
+import { pairs } from '../../base/history/pairs.ts'
 import { main } from '../../cli/main.ts'
 import { longestPrefix } from '../../explain/longest-prefix.ts'
 import { casRegister } from '../../models/index.ts'
-import { pairs } from '../events/pairs.ts'
 import { guessFormat, readHistory } from '../guess.ts'
 import { verdictOf } from '../verdict.fixture.ts'
 
@@ -96,7 +96,7 @@ function wantedCases(): readonly string[] {
 }
 
 function fixtures(): string[] {
-  const path = join(import.meta.dirname, '../../fixtures')
+  const path = join(import.meta.dirname, '../../tests/fixtures')
   return readdirSync(path).flatMap((name) => (name.endsWith('.jsonl') ? [join(path, name)] : []))
 }
 

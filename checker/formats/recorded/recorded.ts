@@ -5,10 +5,10 @@
  * `meaning.ts` what the values mean.
  */
 
-import { isFields, type Json } from '../../json.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
+import type { History, ReadOptions } from '../../base/history/history.ts'
 import { isStoreName } from '../../models/index.ts'
 import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainNames } from '../events/functions.ts'
-import type { History, ReadOptions } from '../events/history.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrder, ofLog, type Timed } from '../events/order.ts'
 import { saysNothing } from '../events/unchecked.ts'

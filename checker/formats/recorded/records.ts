@@ -2,9 +2,9 @@
  * Reads the records of a history in any notation: maps or tuples in EDN or JSON, or lines of a log. A record is an event
  * or a whole operation. What its fields mean is decided in `roles.ts`.
  */
-import type { Json } from '../../json.ts'
-import { plural } from '../../plural.ts'
-import { partIn } from '../../transactions/codec.ts'
+import type { Json } from '../../base/data/json.ts'
+import { plural } from '../../base/text/plural.ts'
+import { partIn } from '../../engines/transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from '../events/functions.ts'
 import { invalidByteIn, lineFinder, notUtf8, piecesIn, type Text, withLineFeeds } from '../text/text.ts'
 import { Unreadable, ValueReader } from '../text/value-reader.ts'

@@ -1,5 +1,5 @@
 /** Finds the responses that say nothing, as they only repeat their argument: `:ok :enqueue 1` after `:invoke :enqueue 1`. */
-import { groupBy } from '../../group-by.ts'
+import { groupBy } from '../../base/data/group-by.ts'
 import { functionOf, isTxnFunction, takesNothing } from '../events/functions.ts'
 import type { Op } from './answers.ts'
 

@@ -2,9 +2,9 @@
  * The roles of the fields in a recorded history, and the names by which each role is known. Capitals and punctuation in
  * names do not matter. A field without a known role can change what an operation means, so such a history is refused.
  */
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
+import type { HistoryEvent, ReadOptions } from '../../base/history/history.ts'
 import { plainName, remembered } from '../events/functions.ts'
-import type { HistoryEvent, ReadOptions } from '../events/history.ts'
 import { Unreadable } from '../text/value-reader.ts'
 import { hasList, isPoll, positionNames } from './logs.ts'
 import type { RawRecord, Records } from './records.ts'

@@ -2,8 +2,9 @@
  * Finds histories that seem to have one record for each part of a transaction. As separate operations, the parts would be
  * checked key by key, which misses anomalies such as read skew. Such a history is therefore refused.
  */
+
+import type { HistoryEvent } from '../../base/history/history.ts'
 import { isStoreFunction } from '../events/functions.ts'
-import type { HistoryEvent } from '../events/history.ts'
 import type { Op } from './answers.ts'
 import type { Records } from './records.ts'
 

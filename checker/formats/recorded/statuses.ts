@@ -1,5 +1,5 @@
 /** What an HTTP status, or the error of a store, proves about an operation. */
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
 import { outcomeIn } from './roles.ts'
 
 /**

@@ -1,5 +1,5 @@
 /** Reads times in any notation and unit, as whole nanoseconds. */
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
 import { Unreadable } from '../text/value-reader.ts'
 
 const decimal = /^(-?)(\d+)(?:\.(\d*))?$/

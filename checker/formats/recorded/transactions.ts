@@ -1,8 +1,8 @@
 /** Completes the requests of transactions in histories that record them partly or not at all. */
-import type { Json } from '../../json.ts'
-import { anyValue, inRequestOrder, isAnyValue, partIn } from '../../transactions/codec.ts'
+import type { Json } from '../../base/data/json.ts'
+import type { HistoryEvent } from '../../base/history/history.ts'
+import { anyValue, inRequestOrder, isAnyValue, partIn } from '../../engines/transactions/codec.ts'
 import { isTxnFunction } from '../events/functions.ts'
-import type { HistoryEvent } from '../events/history.ts'
 import type { Op } from './answers.ts'
 
 /** Whether a value is a list of reads, writes and appends, in any spelling. */

@@ -1,7 +1,7 @@
 /** Finds the facts of recorded responses that their events do not carry, so that no model can check them. */
-import { isFields, type Json } from '../../json.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
+import type { HistoryEvent, ReadOptions } from '../../base/history/history.ts'
 import { plainName } from '../events/functions.ts'
-import type { HistoryEvent, ReadOptions } from '../events/history.ts'
 import { saysNothing, type Unchecked } from '../events/unchecked.ts'
 import { isError, type Op } from './answers.ts'
 import { answerRoleOf, answerRoles, isIgnored, isSkipped } from './roles.ts'

@@ -2,7 +2,7 @@
  * Refuses a history with a field whose role is unknown, because the field can change what an operation means. Users type
  * what the message advises. So it never offers to ignore a field that seems to carry meaning.
  */
-import { type Json, unknownFields } from '../../json.ts'
+import { type Json, unknownFields } from '../../base/data/json.ts'
 import { Unreadable } from '../text/value-reader.ts'
 import { unknownOutcome } from './answers.ts'
 import { isPoll, positionNames } from './logs.ts'

@@ -2,10 +2,10 @@
  * Reads the histories of Maelstrom's workloads that have no sequential model: echoes, unique ids, and sets and counters
  * that only converge. This package cannot check them. `faultline check` passes them to the workload of the same name.
  */
-import { isFields, type Json } from '../../json.ts'
-import { plural } from '../../plural.ts'
+import { isFields, type Json } from '../../base/data/json.ts'
+import type { History, ReadOptions } from '../../base/history/history.ts'
+import { plural } from '../../base/text/plural.ts'
 import { plainName, withPlainNames } from '../events/functions.ts'
-import type { History, ReadOptions } from '../events/history.ts'
 import { type Draft, ofLog } from '../events/order.ts'
 import type { Unchecked } from '../events/unchecked.ts'
 import { Unreadable } from '../text/value-reader.ts'

@@ -45,7 +45,7 @@ test('a character has the same line and column in pieces as in one string', () =
   )
 })
 
-const fixtures = join(import.meta.dirname, '../../fixtures')
+const fixtures = join(import.meta.dirname, '../../tests/fixtures')
 const recorded = readdirSync(fixtures, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile() && /\.(?:jsonl?|edn|log|csv)$/.test(entry.name))
   .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'))

@@ -2,7 +2,7 @@
  * The text of a history, whole or in pieces, and how it is decoded from bytes. Invalid UTF-8 is an error, because a
  * decoder would replace it by other characters.
  */
-import { placeOf } from '../../place-of.ts'
+import { placeOf } from '../../base/data/place-of.ts'
 
 /**
  * A string, or the pieces of a text that may be too long for one (512 MB). Each piece but the last ends with a line

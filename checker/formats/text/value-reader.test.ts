@@ -5,7 +5,7 @@ import { parseEDNString, toEDNString } from 'edn-data'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isAbsent, needsData, recordedFiles } from '../../../scripts/recorded-data.ts'
-import type { Json } from '../../json.ts'
+import type { Json } from '../../base/data/json.ts'
 import { FormatError } from './text.ts'
 import { ValueReader } from './value-reader.ts'
 

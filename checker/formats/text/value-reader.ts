@@ -6,8 +6,8 @@
  * characters become strings, and a ratio becomes a string such as "1/3". Numbers are compared by value, so 1, 1N and 1.0
  * are equal.
  */
-import type { Json } from '../../json.ts'
-import type { KvValue } from '../../register/kv-operations.ts'
+import type { Json } from '../../base/data/json.ts'
+import type { KvValue } from '../../base/history/kv-operations.ts'
 import { extended, FormatError, piecesIn, positionIn, sharedStrings, type Text } from './text.ts'
 
 const maximumDepth = 200

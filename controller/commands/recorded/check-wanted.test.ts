@@ -10,7 +10,7 @@ interface Wanted {
   readonly neverSays: string[]
 }
 
-const folder = join(import.meta.dirname, '../../../checker/fixtures/histories')
+const folder = join(import.meta.dirname, '../../../checker/tests/fixtures/histories')
 
 test.for(wanted().map((each) => [each.line, each] as const))('%s', async ([, { line, says, neverSays }]) => {
   const [file = '', code, ...options] = line.split(' ')

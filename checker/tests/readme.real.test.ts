@@ -1,0 +1,47 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import * as root from '../api/index.ts'
+import * as worker from '../api/threads/worker.ts'
+import * as visualize from '../api/visualize/index.ts'
+import * as formats from '../formats/index.ts'
+import * as models from '../models/index.ts'
+
+/** The examples import the package by name. These are the source modules behind its names. */
+const modules: Readonly<Record<string, object>> = {
+  'fast-check': fc,
+  'porcupine-ts': root,
+  'porcupine-ts/formats': formats,
+  'porcupine-ts/models': models,
+  'porcupine-ts/visualize': visualize,
+  'porcupine-ts/worker': worker,
+}
+
+/** The examples use `await`, so they run inside an async function. */
+const AsyncFunction = Object.getPrototypeOf(async () => {}).constructor
+
+test('the examples of the README run and print what their comments say', async () => {
+  const { stripTypeScriptTypes } = await import('node:module')
+  const text = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8')
+  const printed: unknown[] = []
+  for (const [, example = ''] of text.matchAll(/```ts\n(.*?)```/gs)) {
+    const body = stripTypeScriptTypes(example)
+      .replace(/^import \* as (\w+) from ('[^']*')/gm, 'const $1 = modules[$2]')
+      .replace(/^import \{([^}]*)\} from '([^']*)'/gm, (_, names, from) => {
+        return `const {${String(names).replace(/type \w+/g, '')}} = modules['${from}']`
+      })
+    const tests = new Map<string, () => Promise<void>>()
+    const runner = { test: (title: string, run: () => Promise<void>) => tests.set(title, run) }
+    const log = (...line: readonly unknown[]) => printed.push(line.join(' '))
+    await new AsyncFunction('modules', 'console', body)({ ...modules, 'node:test': runner }, { log })
+    for (const [title, run] of tests) await run().then(() => log('passed:', title))
+  }
+  expect(printed).toEqual([
+    'passed: the cache is linearizable',
+    'the history is not linearizable',
+    'illegal',
+    'stale read: c1 got the acknowledgement of a write of 3 to the register at event 3. Afterwards c3 read the register=2 at event 5. Nothing wrote 2 again.',
+    'valid',
+  ])
+})
