@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { readSmallFiles } from '../results/store/load.ts'
 import { type OutcomeName, outcomes } from '../results/store/outcome.ts'
-import { problemsOf } from '../results/store/problems.ts'
 import { latest } from '../results/store/run.ts'
 import type { Case } from './cases.ts'
 
@@ -42,7 +41,7 @@ export async function runCase(
   const { cause, invariant, outcome, verdict } = stored
   const checked = await faultline('check', latest, '--brief')
   const isFinding = outcomes[outcome].exitCode === 1
-  const isKnown = knownCrash !== undefined && problemsOf(stored).every(({ name }) => name.includes(knownCrash))
+  const isKnown = knownCrash !== undefined && stored.problems.every(({ name }) => name.includes(knownCrash))
   const [mistake] = [
     ...(outcome === 'harness' ? ['the tester failed'] : []),
     ...(isCorrect && isFinding && !isKnown ? ['a false alarm'] : []),

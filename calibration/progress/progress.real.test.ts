@@ -4,7 +4,6 @@ import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
 import { explanationOf } from '../../results/report/headline/headline.ts'
-import { problemsOf } from '../../results/store/problems.ts'
 
 const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'
 const longKill = '--plain --nodes 3 --clients 3 --with rate=5 --faults kill:leader --scenario none --fault-length 20'
@@ -30,7 +29,7 @@ const cases = [
 for (const [options, problem, tag] of cases) {
   test(`${options} ${problem ? `fails with ${problem}` : 'passes'}`, { tags: [tag] }, async () => {
     const outcome = await outcomeOf(options)
-    const names = problemsOf(outcome).map(({ name }) => name)
+    const names = outcome.problems.map(({ name }) => name)
     expect(problem ? names : outcome.outcome, explanationOf(outcome)).toEqual(problem ? [problem] : 'valid')
   })
 }

@@ -42,7 +42,15 @@ function resultOf({ plan, ...planned }: PlannedRun, idle?: string, understood = 
   const audited = { messages: 100, understood, mapping: {}, uncheckedRules: [] }
   const outcome = { outcome: 'valid', verdict: 'valid', cause: 'fine', counts, audited } as const
   const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) }, allScenarios)
-  return { ...planned, seedNumber: numberOf(plan.seed), outcome: 'valid', cause: 'fine', seconds: 30, tally }
+  return {
+    ...planned,
+    seedNumber: numberOf(plan.seed),
+    outcome: 'valid',
+    cause: 'fine',
+    seconds: 30,
+    failures: [],
+    tally,
+  }
 }
 
 /** Does, or resumes, a campaign whose runs are only imagined. */

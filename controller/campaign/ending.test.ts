@@ -9,7 +9,16 @@ import { endingText } from './ending.ts'
 const many = <Item>(length: number, item: (at: number) => Item) => Array.from({ length }, (_none, at) => item(at))
 
 function finding(at: number, fields: Partial<FindingRow> = {}): FindingRow {
-  const seen = { campaign: 'b', since: 'b', status: 'new', hits: 3, runs: 40, groups: {}, bugs: {} } as const
+  const seen = {
+    campaign: 'b',
+    since: 'b',
+    status: 'new',
+    hits: 3,
+    runs: 40,
+    groups: {},
+    workloads: [],
+    bugs: {},
+  } as const
   const example = { cause: 'A long stack trace.\n'.repeat(50), dir: `results/runs/${at}`, isShrunk: false }
   return { ...seen, ...example, signature: `store/illegal/cause-${at}`, outcome: 'illegal', ...fields }
 }

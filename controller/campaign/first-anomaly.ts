@@ -10,7 +10,6 @@ import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
-import { problemsOf } from '../../results/store/problems.ts'
 import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
@@ -39,7 +38,7 @@ export class ResponseTests {
 
   /** Whether the anomalies of a run prove nothing about the store. Prints a doubt that is too weak for that. */
   async discredits({ plan, outcome, run }: Judged, mode: Mode, print = console.log): Promise<boolean> {
-    const problems = problemsOf(outcome)
+    const problems = outcome.problems
     if (!problems.some(({ type }) => type === 'anomaly') || !isTestable(plan.system.name)) return false
     const earlier = this.#misreads.get(plan.workload.name)
     const test = earlier ?? this.#test(plan, mode).then(firstMisread)
@@ -84,7 +83,7 @@ function noteDoubt(dir: string, { isEvident, text }: Finding): void {
   try {
     const { outcome, plan } = readSmallFiles(dir)
     if (outcome === undefined) return
-    const superseded = misreadNotes(plan, problemsOf(outcome))
+    const superseded = misreadNotes(plan, outcome.problems)
     writeOutcome(dir, { ...outcome, notes: [note, ...outcome.notes.filter((each) => !superseded.includes(each))] })
     writeReport(dir)
   } catch (error) {

@@ -63,7 +63,7 @@ test.each([
 ])('a campaign whose runs saw %j begins with the lack of a failover: %s', (seen, isSaid) => {
   const runs = seen.map((hasFailedOver, at): CampaignRun => {
     const run = { id: `run ${at}`, mode: 'real', group: 'register', outcome: 'valid', cause: '', seconds: 1 } as const
-    return { ...run, ...(hasFailedOver !== undefined && { hasFailedOver }) }
+    return { ...run, failures: [], ...(hasFailedOver !== undefined && { hasFailedOver }) }
   })
   const summary = campaignSummary({ name: 'night', exitCode: 0, planned: runs.length, runs })
   const firstLines = (text: string): string => text.split('\n').slice(0, 3).join('\n')

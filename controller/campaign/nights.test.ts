@@ -1,8 +1,10 @@
 /** What one campaign hands on to the next: revisions that passed, and the known issues of a file. */
+
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { linesExcusing, readIssues } from '../../results/findings/issues-file.ts'
+import { withFailures } from '../../results/findings/older-releases.ts'
 import { changesCommand, revisionsText } from '../../results/findings/revisions.ts'
 import { backText, statusText } from '../../results/findings/rows.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
@@ -33,9 +35,11 @@ function night({ commits = ['aa'], fails = '', issues = '', workload = 'register
   const known = () => readFindings(root)
   const results = new CampaignResults({ dir, root, system, known, revision, modes: ['sim'], issues: issuesOf(issues) })
   const run = { mode: 'sim', group: workload, workload, cause: '', seconds: 1 } as const
-  results.add({ ...run, id: '1', outcome: 'valid' })
+  results.add({ ...run, id: '1', outcome: 'valid', failures: [] })
   if (fails)
-    results.add({ ...run, id: '2', outcome: 'illegal', signature: fails, ...(code && { codeFingerprint: code }) })
+    results.add(
+      withFailures({ ...run, id: '2', outcome: 'illegal', signature: fails, ...(code && { codeFingerprint: code }) }),
+    )
   const summary = results.write({ isCutShort: false })
   record(root, { type: 'failed', campaign: results.soFar() })
   results.recordPass(summary)

@@ -7,6 +7,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
 import { findingsOf } from '../../results/findings/findings.ts'
 import { apply } from '../../results/findings/life-cycle.ts'
+import { withFailures } from '../../results/findings/older-releases.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
@@ -28,10 +29,10 @@ function resultsOf(options: Partial<ResultsOptions> = {}): CampaignResults {
   return new CampaignResults({ dir, root: 'runs', system: 'raft-kv', known: () => [], modes: ['real'], ...options })
 }
 
-function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'sim' = 'real'): CampaignRun {
-  const signature = outcome === 'valid' || outcome === 'vacuous' ? {} : { signature: `raft-kv/${outcome}` }
+function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'sim' = 'real', cause = ''): CampaignRun {
+  const signature = outcome === 'valid' || outcome === 'vacuous' ? {} : { signature: `raft-kv/${outcome}${cause}` }
   const group = mode === 'sim' ? 'register' : id.split(' ').slice(0, -1).join(' ')
-  return {
+  return withFailures({
     id,
     mode,
     group,
@@ -42,7 +43,7 @@ function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'si
     seconds: 3,
     repeat: `repeat ${id}`,
     seedNumber: numberOf(id),
-  }
+  })
 }
 
 test('a failed retest is a run of the campaign, but takes the place of no seed', () => {
@@ -131,7 +132,7 @@ describe('a campaign on real processes', () => {
   test('lists runs under the name of their finding, and knows their own signatures when it continues', () => {
     const results = begun()
     for (const [at, outcome] of (['invariant', 'illegal'] as const).entries())
-      results.add({ ...finished(ids[at]!, outcome), signature: `raft-kv/${outcome}/log-matching` })
+      results.add(finished(ids[at]!, outcome, 'real', '/log-matching'))
     const { findings = [], runs } = results.write({ isCutShort: true })
     expect([...findings, ...runs].map(({ signature }) => signature)).toEqual(
       Array(3).fill('raft-kv/illegal/log-matching'),

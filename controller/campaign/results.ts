@@ -7,8 +7,9 @@ import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'
-import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
+import { findingOf } from '../../results/findings/grouping.ts'
 import { type ListedIssues, unexplainedIn } from '../../results/findings/known-issues.ts'
+import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
@@ -346,19 +347,19 @@ export class CampaignResults implements Results {
 
 /** The outcome of a run without the failures that known issues explain. */
 function outcomeBeside(run: CampaignRun, findings: readonly Finding[]): OutcomeName {
-  if (failuresIn(run).length === 0) return run.outcome
+  if (run.failures.length === 0) return run.outcome
   return unexplainedIn(run, findings)[0]?.outcome ?? 'valid'
 }
 
 /** A summary lists each run under the names of its findings, which may have a worse outcome than the run. */
 function withNamesOfFindings(run: CampaignRun, findings: readonly Finding[]): CampaignRun {
-  const names = failuresIn(run).map((failure) => (findingOf(failure, findings) ?? failure).signature)
+  const names = run.failures.map((failure) => (findingOf(failure, findings) ?? failure).signature)
   return names[0] === undefined ? run : { ...run, signature: names[0], findings: [...new Set(names)] }
 }
 
 /** A run as the summary of an earlier process lists it. Older versions listed neither its finding nor what it tested. */
 function earlier({ findings: _names, ...listed }: CampaignRun, campaign: string, system: string): CampaignRun {
-  const { outcome, failures, signature, tally } = listed
+  const { outcome, tally } = listed
   const dir = listed.dir === undefined ? undefined : resolve(campaign, listed.dir)
   const run: CampaignRun = {
     ...listed,
@@ -366,8 +367,10 @@ function earlier({ findings: _names, ...listed }: CampaignRun, campaign: string,
     ...(dir === undefined ? {} : { dir, ...(tally === undefined && storedCounts(dir)) }),
   }
   if (!isFailure(outcome)) return run
-  if (failures?.[0]) return { ...run, signature: failures[0].signature }
-  if (signature !== undefined) return { ...run, signature: withOutcome(signature, outcome) }
+  // A summary lists a run under the name of its finding, which may have a worse outcome.
+  const failures = listed.failures.map((each) => ({ ...each, signature: withOutcome(each.signature, each.outcome) }))
+  if (failures[0]) return { ...run, failures, signature: failures[0].signature }
   const stored = dir !== undefined && existsSync(dir) ? readWithoutHistory(dir).outcome : undefined
-  return { ...run, signature: formerSignatureOf(system, stored ?? run) }
+  const { failures: _none, ...unnamed } = run
+  return withFailures({ ...unnamed, signature: formerSignatureOf(system, stored ?? run) })
 }

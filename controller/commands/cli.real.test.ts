@@ -22,7 +22,7 @@ import { tasks } from './index.ts'
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-cli-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
-const fixtures = join(import.meta.dirname, '../..', 'checker', 'fixtures')
+const fixtures = join(import.meta.dirname, '../../checker/tests/fixtures')
 
 const shared = sharedProcess(cwd)
 afterAll(shared.end)

@@ -13,7 +13,7 @@ const { plan } = validRun()
 const finding: Finding = {
   signature: 'x/stuck',
   outcome: 'stuck',
-  sightings: [{ campaign: 'a', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} }],
+  sightings: [{ campaign: 'a', status: 'new', hits: 1, runs: 1, groups: {}, workloads: [], bugs: {} }],
   example: { mode: 'sim', cause: '', plan },
 }
 const fixed = { answer: 'fixed', changes: {} } as const

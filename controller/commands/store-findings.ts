@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { findingNamed, isAmong } from '../../results/findings/causes.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
-import { failuresIn, findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
+import { findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
 import { failsOften, runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
@@ -104,7 +104,7 @@ export function storeMoved(given: Reproducer, verification: Verification, afterw
   const hasPassed = isRefuted || (mode === 'sim' && hasMoved(verification))
   if (Object.keys(changes).length > 0 || !hasPassed || !stored || !dir) return
   const own = reproducerOfFinding(root, stored)
-  const found = failuresIn(failure.run).find((each) => isOwn(each, stored))
+  const found = failure.run.failures.find((each) => isOwn(each, stored))
   // A search of this call may have given the finding a better reproducer.
   const passing = isRefuted ? [idOf(given), ...now.map(({ reproducer }) => reproducer)] : [idOf(used)]
   if (own === undefined || !passing.includes(idOf(own)) || found === undefined) return
@@ -133,7 +133,7 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
   if (others.length === 0) return []
   const signatures = others.map(({ failure }) => failure.signature)
   const runs = now.flatMap(({ finished: { plan, run }, seed }) => {
-    const failures = failuresIn(run).filter(({ signature }) => isAmong(signature, signatures))
+    const failures = run.failures.filter(({ signature }) => isAmong(signature, signatures))
     return failures.length === 0 ? [] : { ...run, id: seed, group: asWord(plan.workload.name), failures }
   })
   const [name, definition] = [verifyName(), systemNamed(used.plan.system.name).fieldHashes]

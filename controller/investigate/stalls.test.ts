@@ -3,7 +3,6 @@ import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
-import { failuresIn } from '../../results/findings/grouping.ts'
 import { wantedNamed } from '../../results/findings/wanted.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { planOf } from '../planning/planner/planner.ts'
@@ -161,7 +160,7 @@ test('a hurried try reports no other stall', async () => {
   await tryPlans([plan], trials, {
     hurry: hurryFor(wantedNamed(signature), { plan }),
     isHit: () => false,
-    onTry: ({ outcome, run }) => seen.push(outcome.outcome, ...failuresIn(run).map((each) => each.signature)),
+    onTry: ({ outcome, run }) => seen.push(outcome.outcome, ...run.failures.map((each) => each.signature)),
   })
   expect(seen).toEqual(['stuck'])
 })

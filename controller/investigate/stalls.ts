@@ -12,11 +12,9 @@ import { type Examined, hasFailed, measuredFailoverUs } from '../../nemesis/plan
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import type { FindingName } from '../../results/findings/finding.ts'
-import { failuresIn } from '../../results/findings/grouping.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { relationTo, type Wanted } from '../../results/findings/wanted.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import { problemsOf } from '../../results/store/problems.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
 
 /** The shorter wait for the tries of one stall. */
@@ -63,19 +61,17 @@ export function mayHaveStalled(failure: Wanted, { outcome }: FinishedRun): boole
 /** A hurried try without the other failures that a longer wait might have prevented. */
 export function withoutHasteFailures(finished: FinishedRun, { stall }: Hurry): FinishedRun {
   // The final reads of a set may miss elements that were still on their way. A confirmed anomaly needs no such assumption.
-  const areProven = problemsOf(finished.outcome).every(
-    ({ anomaly, stall: kind }) => kind || anomaly?.confirmed !== false,
-  )
+  const areProven = finished.outcome.problems.every(({ anomaly, stall: kind }) => kind || anomaly?.confirmed !== false)
   const isCertain = (failure: RunFailure): boolean =>
     !isStall(failure) && (areProven || [undefined, 'crash', 'rule'].includes(failure.layer))
-  const all = failuresIn(finished.run)
+  const all = finished.run.failures
   const failures = all.filter((failure) => relationTo(stall, failure) === 'same' || isCertain(failure))
   if (failures.length === all.length) return finished
-  const { failures: _failures, signature: _signature, ...run } = finished.run
+  const { signature: _signature, ...run } = finished.run
   const [first] = failures
   const kept = first
     ? { failures, signature: first.signature, outcome: first.outcome }
-    : { outcome: 'vacuous' as const }
+    : { failures, outcome: 'vacuous' as const }
   return { ...finished, run: { ...run, ...kept } }
 }
 
@@ -102,7 +98,7 @@ function majorityWaitsMs(outcome: Outcome): number[] {
 function recoveryWaitsMs(outcome: Outcome): number[] {
   const { examinations = [], recovery } = outcome
   if (recovery === undefined) return []
-  if (problemsOf(outcome).some(({ type }) => type === 'recovery')) return [recovery.boundMs]
+  if (outcome.problems.some(({ type }) => type === 'recovery')) return [recovery.boundMs]
   const examinedMs = examinations.map((each) =>
     [...each.absences, each.idle ?? []].flat().reduce((left, part) => left - lengthMs(part), lengthMs(each)),
   )

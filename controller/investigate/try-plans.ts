@@ -4,7 +4,6 @@ import { basename } from 'node:path'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
 import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
-import { failuresIn } from '../../results/findings/grouping.ts'
 import type { Layer } from '../../results/findings/relation.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import type { FailedTry } from '../../results/store/experiments.ts'
@@ -172,7 +171,7 @@ export function isCutShort({ mainMs, outcome }: FinishedRun): boolean {
 export function failedTryOf(finished: FinishedRun, isHit: boolean): FailedTry {
   return {
     seed: finished.plan.seed,
-    failures: kindsOf(failuresIn(finished.run)).map(({ layer: _layer, ...kind }) => kind),
+    failures: kindsOf(finished.run.failures).map(({ layer: _layer, ...kind }) => kind),
     ...(isHit && { isHit }),
     ...(isCutShort(finished) && { isCutShort: true }),
   }
@@ -180,12 +179,12 @@ export function failedTryOf(finished: FinishedRun, isHit: boolean): FailedTry {
 
 /** A try is a hit if it shows this finding, under any symptom. */
 export function showing(wanted: Wanted): TryOptions['isHit'] {
-  return ({ run }) => failuresIn(run).some((failure) => shows(failure, wanted))
+  return ({ run }) => run.failures.some((failure) => shows(failure, wanted))
 }
 
 /** A try is a hit if it can be the reproducer of this failure. */
 export function reproducing(sought: Sought): TryOptions['isHit'] {
-  return ({ run }) => failuresIn(run).some((failure, _at, all) => reproduces(failure, sought, all))
+  return ({ run }) => run.failures.some((failure, _at, all) => reproduces(failure, sought, all))
 }
 
 /** A hit may have another name than its finding, and must not be kept as a second one. */
@@ -208,7 +207,7 @@ export function keepingOthers(
     const { plan, run } = finished
     // A node may need a restart after a disk error, and the search may have removed that restart from the plan.
     if (run.outcome === 'stuck' && hasDiskErrors(plan)) return false
-    const others = failuresIn(run).filter(
+    const others = run.failures.filter(
       (failure) => outcomes[failure.outcome].exitCode === 1 && !seen.some((wanted) => shows(failure, wanted)),
     )
     if (others.length === 0) return false

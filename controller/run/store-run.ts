@@ -1,6 +1,8 @@
 /** The last step of a real run: writes its outcome and its report. If the disk is full, the caller still gets both. */
+
 import { shortened } from '../../results/report/wording/figures.ts'
 import { reasonOf } from '../../results/store/disk.ts'
+import type { StoredOutcome } from '../../results/store/older-releases.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
 import type { PreparedRun } from './prepare.ts'
@@ -60,7 +62,10 @@ function withoutRecord(judged: Outcome, why: string): Outcome {
 }
 
 /** The part of an outcome that always fits into the space that `reserveOutcome` has taken. */
-function briefOutcome({ outcome, cause, verdict, counts, checker, faults, notes }: Outcome, why: string): Outcome {
+function briefOutcome(
+  { outcome, cause, verdict, counts, checker, faults, notes }: Outcome,
+  why: string,
+): StoredOutcome {
   const brief = [why, ...notes.filter((note) => note !== why).slice(0, 10)].map((note) => shortened(note, 200))
   return { outcome, cause: shortened(cause, 1000), verdict, counts, checker, faults, nodes: [], notes: brief }
 }

@@ -6,6 +6,7 @@ import type { OutcomeName } from '../store/outcome.ts'
 import { causeOf, findingNamed } from './causes.ts'
 import { type EndedCampaign, findingsOf } from './findings.ts'
 import { isExplained } from './known-issues.ts'
+import { withFailures } from './older-releases.ts'
 import { rowOf, seenText, statusText } from './rows.ts'
 import { readFindings, record } from './store.ts'
 
@@ -18,10 +19,12 @@ afterEach(() => rmSync(root, { recursive: true }))
 const [weak, strong] = ['x/invariant/log-matching', 'x/illegal/log-matching']
 
 function campaign(name: string, ...signatures: string[]): EndedCampaign {
-  const runs = signatures.map((signature, at) => ({
-    ...{ id: `seed ${at}`, mode: 'sim' as const, group: 'register', seconds: 1, signature, cause: signature },
-    outcome: signature.split('/')[1] as OutcomeName,
-  }))
+  const runs = signatures.map((signature, at) =>
+    withFailures({
+      ...{ id: `seed ${at}`, mode: 'sim' as const, group: 'register', seconds: 1, signature, cause: signature },
+      outcome: signature.split('/')[1] as OutcomeName,
+    }),
+  )
   return { name, modes: ['sim'], system: 'x', runs, finished: 9 }
 }
 

@@ -6,7 +6,7 @@
 import { explanationOf, headlineOf } from '../report/headline/headline.ts'
 import { explain } from '../report/headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
-import { isMembershipRule, type Problem, problemsOf } from '../store/problems.ts'
+import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
 import { deepestFirst, type Failure, type Layer, relate } from './relation.ts'
@@ -71,10 +71,10 @@ export function focusedOn(system: string, judged: Outcome, isWanted: (failure: R
 
 /** The outcome with the problem of this signature as its headline, even if that is a symptom. Unchanged if there is none. */
 export function withProblemNamed(system: string, judged: Outcome, signature: string): Outcome {
-  const problem = problemsOf(judged).find(
+  const problem = judged.problems.find(
     (each) => relate(caused(system, each).failure, failureNamed({ signature })) === 'same',
   )
-  return problem === undefined || problem === problemsOf(judged)[0] ? judged : withHeadline(judged, problem, problem)
+  return problem === undefined || problem === judged.problems[0] ? judged : withHeadline(judged, problem, problem)
 }
 
 interface Caused {
@@ -85,7 +85,7 @@ interface Caused {
 
 function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focused: Outcome }[] {
   if (!isFailure(judged.outcome)) return []
-  const all = problemsOf(judged).map((problem) => caused(system, problem))
+  const all = judged.problems.map((problem) => caused(system, problem))
   const { outcome } = judged
   // The setup or the checker failed, perhaps beside problems of the system.
   const hasOwnFailure = outcomes[outcome].exitCode !== 1 || all.length === 0

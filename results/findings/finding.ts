@@ -90,8 +90,8 @@ export interface Sighting {
   /** Number of these runs for each workload and fault set, and for each known bug of the nodes. */
   readonly groups: Readonly<Record<string, number>>
   readonly bugs: Readonly<Record<string, number>>
-  /** The workloads of these runs. Read them with `workloadsOf`, as older versions stored only `groups`. */
-  readonly workloads?: readonly string[]
+  /** The workloads of these runs. */
+  readonly workloads: readonly string[]
   /** Number of these runs for each outcome. Absent if an older version has stored the sighting. */
   readonly outcomes?: Readonly<Record<string, number>>
   /** Number of these runs for each anomaly. Absent if they have none, or an older version has stored the sighting. */
@@ -196,8 +196,8 @@ export interface CampaignRun {
   readonly traits?: readonly Trait[]
   /** Names the finding that its headline belongs to; absent if the run is valid or vacuous. */
   readonly signature?: string
-  /** Read them with `failuresIn`. Absent if the run is valid or vacuous. */
-  readonly failures?: readonly RunFailure[]
+  /** Empty if the run is valid or vacuous. */
+  readonly failures: readonly RunFailure[]
   /** Only in summaries: the names of all findings that the run belongs to. */
   readonly findings?: readonly string[]
   /** The run was not planned. A search for a smaller plan has found it. */

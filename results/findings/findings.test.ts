@@ -9,6 +9,7 @@ import { commonIn } from './figures.ts'
 import type { Finding, FindingStatus } from './finding.ts'
 import { findingsOf, withSighting } from './findings.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
+import { withFailures } from './older-releases.ts'
 import { isOpen, rowOf } from './rows.ts'
 import { formerSignatureOf } from './signatures.ts'
 import { readFindings, record } from './store.ts'
@@ -44,17 +45,19 @@ const night = (name: string, ...failures: readonly (readonly [signature: string,
   modes: ['sim'] as const,
   system: 'raft-kv',
   finished: 100,
-  runs: failures.map(([signature, bug], at) => ({
-    id: `seed ${at}`,
-    mode: 'sim' as const,
-    group: 'register',
-    outcome: signature.split('/')[1] as OutcomeName,
-    title: signature,
-    cause: signature,
-    seconds: 1,
-    signature,
-    ...(bug === undefined ? {} : { bug }),
-  })),
+  runs: failures.map(([signature, bug], at) =>
+    withFailures({
+      id: `seed ${at}`,
+      mode: 'sim' as const,
+      group: 'register',
+      outcome: signature.split('/')[1] as OutcomeName,
+      title: signature,
+      cause: signature,
+      seconds: 1,
+      signature,
+      ...(bug === undefined ? {} : { bug }),
+    }),
+  ),
 })
 const stale = 'raft-kv/illegal/stale-read'
 

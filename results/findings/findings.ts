@@ -170,7 +170,7 @@ export function withSighting(finding: Finding, sighting: Sighting): Finding {
 }
 
 export function withoutHits(by: Pick<Sighting, 'campaign' | 'runs'>, status: FindingStatus): Sighting {
-  return { ...by, status, hits: 0, groups: {}, bugs: {} }
+  return { ...by, status, hits: 0, groups: {}, bugs: {}, workloads: [] }
 }
 
 function withoutCampaign(finding: Finding, name: string): Finding {

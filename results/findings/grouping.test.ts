@@ -280,7 +280,7 @@ test('a join lasts until many runs contradict it, or the finding is gone', () =>
   expect(hitsOf(campaign('b', [[stale]], known))).toEqual({ 'illegal/missing-write': 1 })
   expect(hitsOf(campaign('b', times(10, stale), known))).toEqual({ 'illegal/missing-write': 0, [apart]: 10 })
   const gone = known.map((each) =>
-    withSighting(each, { campaign: 'b', status: 'gone', hits: 0, runs: 1, groups: {}, bugs: {} }),
+    withSighting(each, { campaign: 'b', status: 'gone', hits: 0, runs: 1, groups: {}, workloads: [], bugs: {} }),
   )
   expect(hitsOf(campaign('c', [[stale]], gone))).toEqual({ [apart]: 1 })
 })

@@ -49,7 +49,7 @@ const enoughRuns = 10
 /** `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. */
 export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]): Group[] {
   const all = runs.flatMap((run) =>
-    failuresIn(run).map((failure) => {
+    run.failures.map((failure) => {
       const { signature } = known.find((finding) => takesOver(failure, finding)) ?? failure
       return { run, failure, cause: causeOf(signature) }
     }),
@@ -150,11 +150,6 @@ function shareWith(finding: Occurred, { runs, explained }: Occurred): number {
 function lagsByItself({ transient }: Occurred, finding: Occurred): boolean {
   const isFrequent = transient.length > Math.ceil(finding.runs.size / rareRatio)
   return isFrequent || transient.some((run) => !finding.runs.has(run))
-}
-
-/** The failures of a run. Summaries of releases up to 0.2.0 have only the signature of its headline. */
-export function failuresIn({ failures, outcome, signature }: CampaignRun): readonly RunFailure[] {
-  return failures ?? (signature === undefined ? [] : [{ signature, outcome, symptoms: [], explains: [] }])
 }
 
 /** The finding to which a failure belongs. */

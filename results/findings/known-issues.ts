@@ -3,8 +3,7 @@ import { causesOf, isAmong } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { type Figures, figuresOf } from './figures.ts'
 import type { CampaignRun, Finding, KnownIssue, Sighting } from './finding.ts'
-import { failuresIn, findingOf, isOwn, joinedCauses } from './grouping.ts'
-import { workloadInGroup } from './older-releases.ts'
+import { findingOf, isOwn, joinedCauses } from './grouping.ts'
 
 /** The issues in the user's file, by the `causeOf` their findings. */
 export type ListedIssues = ReadonlyMap<string, string>
@@ -19,7 +18,7 @@ export function listingOf(
   if (name === undefined) return {}
   if (isOutdated(name, finding, seen)) return { outdatedIssue: name }
   const joined = Object.keys(seen.joined ?? {}).filter((cause) => isAmong(cause, [...issues.keys()]))
-  return { listedIssue: { name, workloads: workloadsOf([seen]), joined } }
+  return { listedIssue: { name, workloads: seen.workloads, joined } }
 }
 
 /**
@@ -57,7 +56,7 @@ export function knownIssue(name: string, sightings: readonly Sighting[]): KnownI
 export function unexplainedBy(issue: KnownIssue, sighting: Figures): string[] {
   const { workloads, traits = sighting.traits, joined = [] } = issue
   return [
-    ...workloadsOf([sighting]).filter((workload) => !workloads.includes(workload)),
+    ...sighting.workloads.filter((workload) => !workloads.includes(workload)),
     ...(sighting.traits ?? []).filter((trait) => traits?.includes(trait) === false),
     ...Object.entries(sighting.joined ?? {}).flatMap(([cause, times]) =>
       times === 0 || isAmong(cause, joined) ? [] : `runs with ${cause}`,
@@ -67,12 +66,12 @@ export function unexplainedBy(issue: KnownIssue, sighting: Figures): string[] {
 
 /** Whether known issues explain all failures of this run. Such a run does not fail the campaign. */
 export function isExplained(run: CampaignRun, findings: readonly Finding[]): boolean {
-  return failuresIn(run).length > 0 && unexplainedIn(run, findings).length === 0
+  return run.failures.length > 0 && unexplainedIn(run, findings).length === 0
 }
 
 /** The failures of a run that no known issue explains. */
 export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): RunFailure[] {
-  return [...Map.groupBy(failuresIn(run), (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
+  return [...Map.groupBy(run.failures, (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
     const issue = finding && issueOf(finding)
     if (finding === undefined || issue === undefined) return failures
     const [first, ...others] = failures.toSorted((a, b) => Number(isOwn(b, finding)) - Number(isOwn(a, finding)))
@@ -82,6 +81,5 @@ export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): R
 }
 
 export function workloadsOf(sightings: readonly Figures[]): string[] {
-  const all = sightings.flatMap(({ workloads, groups }) => workloads ?? Object.keys(groups).map(workloadInGroup))
-  return [...new Set(all)].sort()
+  return [...new Set(sightings.flatMap(({ workloads }) => workloads))].sort()
 }

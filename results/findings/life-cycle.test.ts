@@ -4,9 +4,18 @@ import { findingNamed } from './causes.ts'
 import type { CampaignRun } from './finding.ts'
 import { statusOf } from './findings.ts'
 import { apply, type FindingEvent } from './life-cycle.ts'
+import { withFailures } from './older-releases.ts'
 
 const signature = 'x/stuck'
-const run: CampaignRun = { id: '1', mode: 'sim', group: 'register', outcome: 'stuck', cause: '', seconds: 1, signature }
+const run: CampaignRun = withFailures({
+  id: '1',
+  mode: 'sim',
+  group: 'register',
+  outcome: 'stuck',
+  cause: '',
+  seconds: 1,
+  signature,
+})
 const { plan } = validRun()
 
 const failed = (name: string, hits = 1): FindingEvent => ({

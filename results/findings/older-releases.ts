@@ -7,6 +7,9 @@ import { traits } from '../store/traits.ts'
 import type { CampaignRun, Finding, Sighting } from './finding.ts'
 import { failureNamed } from './signatures.ts'
 
+/** The stored form of a type, in which older releases left out a field. */
+type Stored<Loaded, Field extends keyof Loaded> = Omit<Loaded, Field> & Partial<Pick<Loaded, Field>>
+
 /** Only the id of a run said that a search for a smaller plan had found it. */
 const whileShrinking = 'while shrinking '
 
@@ -16,12 +19,19 @@ export function workloadInGroup(group: string): string {
 }
 
 /** A run in the summary of a campaign. */
-export function translatedCampaignRun(stored: CampaignRun): CampaignRun {
-  const run = withSeedNumber(stored)
+export function translatedCampaignRun(stored: Stored<CampaignRun, 'failures'>): CampaignRun {
+  const run = withSeedNumber(withFailures(stored))
   if (run.outcome === 'valid') return run
   const found = { ...run, ...(run.id.startsWith(whileShrinking) && { isFromShrinking: true }) }
   if (run.traits !== undefined) return found
   return { ...found, ...headlineIn(run), traits: run.outcome === 'illegal' ? traitsIn(run.cause) : [] }
+}
+
+/** Older releases stored only the signature of a run's headline. */
+export function withFailures(run: Stored<CampaignRun, 'failures'>): CampaignRun {
+  const { outcome, signature } = run
+  const failures = signature === undefined ? [] : [{ signature, outcome, symptoms: [], explains: [] }]
+  return { ...run, failures: run.failures ?? failures }
 }
 
 /** In older summaries, exactly the planned runs have a command, and their ids end with their seeds. */
@@ -55,7 +65,12 @@ export function translatedFindingRow<Row extends Sighting & Headed>(row: Row): R
 }
 
 function translatedSighting<Seen extends Sighting>(stored: Seen): Seen {
-  const sighting = stored.first?.startsWith(whileShrinking) ? { ...stored, isFirstFromShrinking: true } : stored
+  const sighting = {
+    ...stored,
+    // The type promises the field, but the file may lack it.
+    workloads: stored.workloads ?? [...new Set(Object.keys(stored.groups).map(workloadInGroup))].sort(),
+    ...(stored.first?.startsWith(whileShrinking) && { isFirstFromShrinking: true }),
+  }
   const { common } = sighting
   const trait = Object.values(traits).find(({ stored }) => common?.endsWith(stored))
   return trait && common ? { ...sighting, common: common.replace(trait.stored, trait.shown) } : sighting

@@ -9,7 +9,9 @@ import { isRunOrFinding, resolveRunOrFinding } from './resolve.ts'
 import { rowOf } from './rows.ts'
 
 function findingOf(signature: string, run: string): Finding {
-  const sightings = [{ campaign: 'monday', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} } as const]
+  const sightings = [
+    { campaign: 'monday', status: 'new', hits: 1, runs: 1, groups: {}, workloads: [], bugs: {} } as const,
+  ]
   return { signature, outcome: 'illegal', sightings, example: { mode: 'real', cause: '', run, operations: 2 } }
 }
 

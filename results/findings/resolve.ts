@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { commandOn } from '../report/wording/shell.ts'
 import { isRunName, resolveRun } from '../store/load.ts'
-import { type Problem, problemsOf } from '../store/problems.ts'
+import type { Problem } from '../store/problems.ts'
 import { files, type LoadedRun } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
 import { failuresOf, focusedOn } from './failures.ts'
@@ -52,7 +52,7 @@ export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   if (focused === undefined || focused === outcome) return run
   // A report expects the problem of its headline first.
   const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)
-  return { ...run, outcome: { ...focused, problems: problemsOf(focused).toSorted((a, b) => rankOf(a) - rankOf(b)) } }
+  return { ...run, outcome: { ...focused, problems: focused.problems.toSorted((a, b) => rankOf(a) - rankOf(b)) } }
 }
 
 /** The run once for each failure that is not its headline. A link with the anchor opens the report with that failure. */

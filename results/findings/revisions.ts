@@ -53,7 +53,7 @@ export function lastPassOf(finding: Finding, seen: Sighting, passes: readonly Pa
     ({ campaign, system, workloads }) =>
       system === failureNamed(finding).system &&
       !failed.includes(campaign) &&
-      workloads.some((workload) => seen.workloads?.includes(workload)),
+      workloads.some((workload) => seen.workloads.includes(workload)),
   )
   return last && { campaign: last.campaign, revision: last.revision, runs: last.runs }
 }

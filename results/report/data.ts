@@ -9,7 +9,7 @@ import { nodeOf } from '../store/describe-event.ts'
 import { brokeAt, type Failure } from '../store/messages.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import { outcomeOf, shownOperation } from '../store/operations.ts'
-import { type Problem, problemsOf } from '../store/problems.ts'
+import type { Problem } from '../store/problems.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { isolationsOf } from '../timeline/isolations.ts'
 import { endedAt, type Timeline, timelineOf } from '../timeline/timeline.ts'
@@ -107,7 +107,7 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
     bands: bandsOf(run, endUs),
     throughput: throughputOf(operations, endUs),
-    marks: (outcome === undefined ? [] : problemsOf(outcome))
+    marks: (outcome === undefined ? [] : outcome.problems)
       .filter(({ timesUs }) => timesUs.length > 0)
       .map((problem) => ({ title: problemTitle(problem), count: problem.count, timesUs: problem.timesUs })),
     states: statesOf(timeline, endUs),

@@ -1,9 +1,11 @@
 /** The web interface in Chromium. */
 // @module-tag slow
+
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { withFailures } from '../findings/older-releases.ts'
 import { browserPath, launchBrowser, reportReady, type WatchedPage, watchedPage } from '../page/browser.fixture.ts'
 import { reportHtml } from '../report/page.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
@@ -44,7 +46,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
       mode: 'real',
       exitCode: 1,
       findings: [],
-      runs,
+      runs: runs.map(withFailures),
       planned: 1,
     })
     site = await serving(root, campaigns)

@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { storeFindings } from '../findings/findings.fixture.ts'
 import { findingsOf } from '../findings/findings.ts'
+import { withFailures } from '../findings/older-releases.ts'
 import { freshRoot, makeDirectory } from '../store/list/runs.fixture.ts'
 import { campaignSummary } from '../summaries/of-campaign.ts'
 import { campaignsPage, servedCampaignPage } from './campaigns.ts'
@@ -21,7 +22,7 @@ test.each([
   onTestFinished(() => rmSync(campaigns, { recursive: true }))
   makeDirectory(campaigns, 'whole', { 'summary.json': JSON.stringify(whole) })
   makeDirectory(campaigns, 'damaged', { 'summary.json': JSON.stringify(summary) })
-  const runs = [{ id: '1', group: 'a', outcome: 'stuck', cause: '', seconds: 1, signature: 'x/stuck' } as const]
+  const runs = [withFailures({ id: '1', group: 'a', outcome: 'stuck', cause: '', seconds: 1, signature: 'x/stuck' })]
   storeFindings(campaigns, findingsOf({ name: 'damaged', modes: ['real'], system: 'x', runs, finished: 1 }, []))
   const served = { root: campaigns, campaigns }
   expect(findingsPanel(served)).toBeDefined()

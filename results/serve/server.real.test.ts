@@ -1,4 +1,5 @@
 /** The web interface over real sockets: what it shows, and what it must never show. */
+
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -7,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { storeFindings } from '../findings/findings.fixture.ts'
+import { withFailures } from '../findings/older-releases.ts'
 import { lockDirectory } from '../store/disk.ts'
 import { freshRoot, makeDirectory, makeRun } from '../store/list/runs.fixture.ts'
 import { writeCampaignSummaries } from '../summaries/campaign-files.ts'
@@ -84,7 +86,7 @@ function makeCampaigns(): void {
       exitCode: 1,
       findings: [],
       situations: [{ name: 'leader-change', hits: 0, runs: 2, advice: `Add \`leads\`. ${cause}` }],
-      runs,
+      runs: runs.map(withFailures),
       planned: 9,
     })
   }
@@ -129,7 +131,7 @@ describe('the list', () => {
 })
 
 test('the first page begins with the open findings of all campaigns, and folds the others', async () => {
-  const sighting = { hits: 3, runs: 40, groups: { register: 3 }, bugs: {} }
+  const sighting = { hits: 3, runs: 40, groups: { register: 3 }, workloads: ['register'], bugs: {} }
   const sightings = [
     { ...sighting, campaign: 'monday', status: 'new' },
     { ...sighting, campaign: 'tuesday', status: 'not seen', hits: 0, groups: {} },

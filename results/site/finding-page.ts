@@ -83,7 +83,7 @@ function facts(finding: ShownFinding, links: Links): Html {
     symptoms: symptomsText(last),
     'other failures': otherTexts({ ...row, ...last }).join('\n'),
     'in common': common,
-    workloads: (last.workloads ?? Object.keys(last.groups)).join(', '),
+    workloads: last.workloads.join(', '),
     'planted bugs': Object.keys(last.bugs).join(', '),
     reproducer: reproducerText(row, links),
   })

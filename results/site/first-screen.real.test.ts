@@ -7,7 +7,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { browserPath, launchBrowser, watchedPage } from '../page/browser.fixture.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import { freshRoot, makeRun } from '../store/list/runs.fixture.ts'
-import { problemsOf } from '../store/problems.ts'
 import { type CampaignFacts, campaignSummary } from '../summaries/of-campaign.ts'
 import { writeReport } from '../summaries/of-run.ts'
 import { SiteWriter } from './write.ts'
@@ -83,9 +82,18 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
       cause: 'n1 exited',
     } as const
     const stored = makeRun(root, { name: 'both', outcome: 'illegal' })
-    stored.writeOutcome({ ...illegal, problems: [...problemsOf(illegal), { ...crash, count: 1, timesUs: [9e6] }] })
+    stored.writeOutcome({ ...illegal, problems: [...illegal.problems, { ...crash, count: 1, timesUs: [9e6] }] })
     writeReport(stored.dir)
-    const seen = { campaign: 'b', since: 'b', status: 'new', hits: 1, runs: 40, groups: {}, bugs: {} } as const
+    const seen = {
+      campaign: 'b',
+      since: 'b',
+      status: 'new',
+      hits: 1,
+      runs: 40,
+      groups: {},
+      workloads: [],
+      bugs: {},
+    } as const
     const row = { ...seen, ...crash, signature: 'raft-kv/node-crash/boom', dir: stored.dir }
     const { page } = await watchedPage(browser, { offline: true })
     await page.goto(pageOf('failed', { exitCode: 1, findings: [row] }))

@@ -56,7 +56,7 @@ export function runsOf(signature: string, { runs, findings = [] }: CampaignSumma
   return runs.flatMap((run) => {
     if (names.includes(run.signature ?? '')) return run
     if (!run.findings?.some((name) => names.includes(name))) return []
-    const own = run.failures?.find((failure) => isAmong(failure.signature, [signature]))
+    const own = run.failures.find((failure) => isAmong(failure.signature, [signature]))
     return own === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
   })
 }

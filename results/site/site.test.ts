@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { storeFindings } from '../findings/findings.fixture.ts'
+import { withFailures } from '../findings/older-releases.ts'
 import type { FindingRow } from '../findings/rows.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import { listed, readRows } from '../store/list/run-list.ts'
@@ -43,13 +44,14 @@ function row(signature: string, fields: Partial<FindingRow> = {}): FindingRow {
     hits: 3,
     runs: 40,
     groups: {},
+    workloads: [],
     bugs: {},
   } as const
   return { ...seen, signature, outcome: 'illegal', title: 'Stale read on key k2', cause: script, ...fields }
 }
 
 const failed = (signature: string, runDir: string) =>
-  ({ id: script, group: 'register', outcome: 'illegal', cause: script, seconds: 1, signature, dir: runDir }) as const
+  withFailures({ id: script, group: 'register', outcome: 'illegal', cause: script, seconds: 1, signature, dir: runDir })
 
 const summaryOf = (facts: Partial<CampaignFacts>) =>
   campaignSummary({ name: 'tuesday', exitCode: 1, planned: 1, onlyCounted: 1, runs: [], ...facts })

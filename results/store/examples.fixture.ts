@@ -1,4 +1,5 @@
 /** Generated runs for tests: a correct store under faults, and variants that are illegal or stuck. */
+
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { type Random, seededRandom } from '../../cluster/base/random.ts'
 import type { NodeStatus } from '../../cluster/interfaces/system.ts'
@@ -6,8 +7,10 @@ import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
 import type { StoredMessage } from './messages.ts'
+import { withProblems } from './older-releases.ts'
 import { matchedOperations, shownOperation } from './operations.ts'
 import type { Anomaly, Outcome } from './outcome.ts'
+import { anomalyProblem } from './problems.ts'
 import type { Environment, LoadedRun } from './run.ts'
 import { countsOf } from './statistics.ts'
 
@@ -56,6 +59,7 @@ export function validRun(options: ExampleOptions = {}): LoadedRun {
   const outcome: Outcome = {
     ...outcomeFacts(history, evidence, endUs),
     outcome: 'valid',
+    problems: [],
     traits: [],
     verdict: 'valid',
     cause: 'Every answer fits into one order of all ops that respects real time.',
@@ -107,6 +111,7 @@ export function illegalRun(options: ExampleOptions = {}): LoadedRun {
     verdict: 'illegal',
     cause: 'c3 read a value of k2 that had been overwritten, and acknowledged, before the read began.',
     anomaly,
+    problems: [anomalyProblem(anomaly)],
   }
   const run = loadedRun(history, evidence, events, outcome)
   return { ...run, plan: { ...run.plan, system: { ...run.plan.system, bug: 'read-without-quorum' } } }
@@ -143,18 +148,18 @@ export function stuckRun(): LoadedRun {
   const run = validRun()
   const lastHealUs = Math.max(...run.evidence.map(({ endedUs }) => endedUs ?? 0))
   const history = run.history.filter(({ timeUs }) => timeUs < lastHealUs)
-  const outcome = run.outcome
-  if (outcome === undefined) throw new Error('the example has an outcome')
+  if (run.outcome === undefined) throw new Error('the example has an outcome')
+  const { problems: _none, ...outcome } = run.outcome
   return {
     ...run,
     history,
     operations: matchedOperations(history),
-    outcome: {
+    outcome: withProblems({
       ...outcome,
       outcome: 'stuck',
       cause: 'No client was served within 10 s after everything was healed.',
       recovery: { behind: ['n2 (applied 4,100 of 4,212)', 'n3 (no answer)'], boundMs: 10_000 },
-    },
+    }),
   }
 }
 

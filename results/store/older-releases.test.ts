@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
-import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun } from '../findings/older-releases.ts'
 import { headlineOf } from '../report/headline/headline.ts'
 import { validRun } from './examples.fixture.ts'
@@ -40,13 +39,13 @@ test('quoted logs, values and evidence stay as they are', () => {
   const outcome = translatedOutcome(stored({ outcome: 'harness', ...texts }))
   expect(outcome).toMatchObject(texts)
   expect(headlineOf(outcome).output).toEqual([log])
-  const run: CampaignRun = { id: '1', group: 'register', seconds: 1, outcome: 'harness', cause }
+  const run = { id: '1', group: 'register', seconds: 1, outcome: 'harness', cause } as const
   expect(translatedCampaignRun(run)).toMatchObject({ title: 'The system did not start', cause })
 })
 
 test('an outcome with facts is not searched for more', () => {
   const outcome = stored({ outcome: 'harness', cause: 'the system did not start', why: 'It did not lead', traits: [] })
-  expect(translatedOutcome(outcome)).toBe(outcome)
+  expect(translatedOutcome(outcome)).toStrictEqual(outcome)
 })
 
 test.each([

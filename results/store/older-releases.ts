@@ -5,12 +5,14 @@
  * Quoted evidence stays as it is. Each pattern applies to one field, and either matches only at its start or skips the
  * parts that may be quoted. The steps in `run.ts` come first; they handle the changes that raised the version of a file.
  */
+
 import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { unservedNote } from '../../nemesis/recovery/baseline.ts'
 import type { ShownOperation } from './operations.ts'
 import { type Anomaly, hasNotBegun, noticeableLagMs, type Outcome, type SetupError } from './outcome.ts'
+import { anomalyProblem, ruleProblem } from './problems.ts'
 import type { Environment } from './run.ts'
 import type { Trait } from './traits.ts'
 
@@ -78,14 +80,35 @@ export function translatedEvidence(evidence: FaultEvidence): FaultEvidence {
   return { ...evidence, loss: { bytes, hasSparedFiles: effect.includes('kept, whether synced or not,') } }
 }
 
-/** Later releases store `traits` in every outcome. */
-export function translatedOutcome(outcome: Outcome): Outcome {
-  if (outcome.traits !== undefined) return outcome
+/** Releases up to 0.5.0 left out an empty list of problems, and those up to 0.2.0 stored none at all. */
+export type StoredOutcome = Omit<Outcome, 'problems'> & Partial<Pick<Outcome, 'problems'>>
+
+export function translatedOutcome(stored: StoredOutcome): Outcome {
+  // Later releases store `traits` in every outcome.
+  return withProblems(stored.traits === undefined ? rewordedOutcome(withProblems(stored), stored) : stored)
+}
+
+/** Derives the problems from the headline, unless the outcome lists them. */
+export function withProblems(stored: StoredOutcome): Outcome {
+  const { anomaly, cause, invariant, outcome, problems, title } = stored
+  const headline = { outcome, cause, ...(title !== undefined && { title }), name: outcome, count: 1, timesUs: [] }
+  return {
+    ...stored,
+    problems: problems ?? [
+      ...(anomaly ? [anomalyProblem(anomaly)] : []),
+      ...(outcome === 'node-crash' ? [{ ...headline, type: 'crash' } as const] : []),
+      ...(outcome === 'stuck' ? [{ ...headline, type: 'recovery' } as const] : []),
+      ...(invariant ? [ruleProblem(invariant)] : []),
+    ],
+  }
+}
+
+function rewordedOutcome(outcome: Outcome, stored: StoredOutcome): StoredOutcome {
   const { anomaly, cause, notes, why } = outcome
   const setupError = outcome.outcome === 'harness' ? setupErrorIn(cause) : undefined
   const isInterrupted = [cause, ...notes].some((text) => /^the run was interrupted/.test(text))
   return {
-    ...outcome,
+    ...stored,
     cause: rewordedCause(cause),
     ...(why !== undefined && { why: rewordedWhy(why) }),
     traits: traitsIn(why ?? ''),

@@ -220,8 +220,8 @@ export interface Outcome extends AuditResult {
   readonly clientsBeganAt?: string
   readonly verdict: 'valid' | 'illegal' | 'unknown' | 'unchecked'
   readonly anomaly?: Anomaly
-  /** Each kind of failure of the system, the most important first. Read it with `problemsOf`: old runs lack it. */
-  readonly problems?: readonly Problem[]
+  /** Each kind of failure of the system, the most important first. */
+  readonly problems: readonly Problem[]
   /** The first few keys that were not decided, with advice. */
   readonly undecided?: readonly UnknownAdvice[]
   readonly counts: Counts

@@ -1,7 +1,7 @@
 /** The kinds of failure of the system that a run showed: anomalies, crashes, broken rules, and a failed recovery. */
 import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
-import type { Anomaly, Outcome, Problem, Reason } from './outcome.ts'
+import type { Anomaly, Problem, Reason } from './outcome.ts'
 
 export type { Problem, Reason }
 
@@ -10,20 +10,6 @@ const maxTimes = 200
 
 export function isProblem(reason: Reason): reason is Problem {
   return 'type' in reason
-}
-
-/** The ranked problems of a run. Releases up to 0.2.0 kept facts about at most the headline and one broken rule. */
-export function problemsOf(judged: Outcome): readonly Problem[] {
-  const { anomaly, cause, invariant, outcome, problems, title } = judged
-  if (problems !== undefined) return problems
-  const headline = { outcome, cause, ...(title !== undefined && { title }), name: outcome, count: 1, timesUs: [] }
-  const rules = invariant === undefined ? [] : [ruleProblem(invariant)]
-  return [
-    ...(anomaly ? [anomalyProblem(anomaly)] : []),
-    ...(outcome === 'node-crash' ? [{ ...headline, type: 'crash' } as const] : []),
-    ...(outcome === 'stuck' ? [{ ...headline, type: 'recovery' } as const] : []),
-    ...rules,
-  ]
 }
 
 /** Without `timesUs`, the example is the only known occurrence. */

@@ -2,6 +2,7 @@
  * Writes the directory of a run while it is running. Plan and environment are written before the system starts, so that
  * a run can be repeated even if it crashes at once.
  */
+
 import { existsSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, parse, resolve } from 'node:path'
 import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/formats'
@@ -12,6 +13,7 @@ import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { LineFile, StoreError, wrapStoreError } from './disk.ts'
 import { isLatestCopied, originalOfLatest } from './load.ts'
 import type { StoredMessage } from './messages.ts'
+import type { StoredOutcome } from './older-releases.ts'
 import type { Outcome } from './outcome.ts'
 import { type Environment, files, latest, withVersion } from './run.ts'
 
@@ -80,12 +82,12 @@ export function createRun(root: string, name: string, { plan, environment, repea
       wrapStoreError(join(dir, files.outcome), () =>
         writeFileSync(freshPath(dir, files.outcome), ' '.repeat(reservedBytes)),
       ),
-    writeOutcome: (outcome: Outcome) => writeOutcome(dir, outcome),
+    writeOutcome: (outcome: StoredOutcome) => writeOutcome(dir, outcome),
   }
 }
 
 /** Also for a run that another process has recorded. */
-export function writeOutcome(dir: string, outcome: Outcome): void {
+export function writeOutcome(dir: string, outcome: StoredOutcome): void {
   writeJson(dir, files.outcome, withVersion(files.outcome, outcome))
 }
 

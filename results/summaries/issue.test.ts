@@ -20,7 +20,7 @@ test('the text says what was expected and seen, how the nodes were started, and 
   const example = illegalRun({ ops: 400 })
   const outcome = { ...example.outcome!, clientsBeganAt: '2026-01-31T14:25:03.500Z' }
   const run = { ...example, dir, files: ['logs/n1.log'], outcome }
-  const sighting = { status: 'new', hits: 3, runs: 40, groups: {}, bugs: {} } as const
+  const sighting = { status: 'new', hits: 3, runs: 40, groups: {}, workloads: [], bugs: {} } as const
   const text = issueText(
     {
       signature: 'raft-kv/illegal/stale-read',

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { CampaignRun } from '../findings/finding.ts'
+import { withFailures } from '../findings/older-releases.ts'
 import type { FindingRow } from '../findings/rows.ts'
 import { reportText } from '../report/text.ts'
 import { illegalRun, stuckRun, validRun } from '../store/examples.fixture.ts'
@@ -105,20 +106,22 @@ describe('the summaries of a run', () => {
 })
 
 describe('the summaries of a campaign', () => {
-  const runs: readonly CampaignRun[] = [
-    { id: 'register kill 1', group: 'register kill', outcome: 'valid', cause: 'fine', seconds: 10, dir: 'r/1' },
-    { id: 'register kill 2', group: 'register kill', outcome: 'vacuous', cause: 'f1 <had> no effect', seconds: 12 },
-    {
-      id: 'append none 1',
-      group: 'append none',
-      outcome: 'illegal',
-      title: 'Stale read',
-      cause: 'stale',
-      signature: 'etcd/illegal/stale-read',
-      seconds: 8,
-      dir: 'r/2',
-    },
-  ]
+  const runs: readonly CampaignRun[] = (
+    [
+      { id: 'register kill 1', group: 'register kill', outcome: 'valid', cause: 'fine', seconds: 10, dir: 'r/1' },
+      { id: 'register kill 2', group: 'register kill', outcome: 'vacuous', cause: 'f1 <had> no effect', seconds: 12 },
+      {
+        id: 'append none 1',
+        group: 'append none',
+        outcome: 'illegal',
+        title: 'Stale read',
+        cause: 'stale',
+        signature: 'etcd/illegal/stale-read',
+        seconds: 8,
+        dir: 'r/2',
+      },
+    ] as const
+  ).map(withFailures)
   const finding: FindingRow = {
     signature: 'etcd/illegal/stale-read',
     outcome: 'illegal',
@@ -129,6 +132,7 @@ describe('the summaries of a campaign', () => {
     runs: 3,
     first: 'append none 1',
     groups: { 'append none': 1 },
+    workloads: ['append'],
     bugs: {},
     title: 'Stale read',
     cause: 'stale',

@@ -9,7 +9,6 @@ import { shrink } from '../../controller/investigate/shrink/shrink.ts'
 import { asIfReal } from '../../controller/investigate/trials.fixture.ts'
 import { showing, tryPlans, withSeed } from '../../controller/investigate/try-plans.ts'
 import { type FinishedRun, simulate } from '../../controller/run/parallel/finished-run.ts'
-import { failuresIn } from '../../results/findings/grouping.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
 import { experimentSentences } from '../../results/report/wording/experiments.ts'
 import { wholeNumber } from './contenders.ts'
@@ -74,7 +73,7 @@ async function* failuresOfBug(bug: string): AsyncIterable<FinishedRun> {
 }
 
 async function measure(bug: string, failed: FinishedRun): Promise<Row> {
-  const [failure] = failuresIn(failed.run)
+  const [failure] = failed.run.failures
   if (failure === undefined) throw new Error('an illegal run has a failure')
   const sought = soughtOf(failure)
   const startMs = trials.nowMs()
@@ -105,7 +104,7 @@ async function measure(bug: string, failed: FinishedRun): Promise<Row> {
 
 function tryText({ outcome, plan, run }: FinishedRun): string {
   const scenarios = plan.scenarios?.list.map(({ name, steps }) => `${name} (${steps.length})`).slice(0, 3) ?? []
-  const failures = failuresIn(run).map(({ signature }) => signature.split('/').slice(1).join('/'))
+  const failures = run.failures.map(({ signature }) => signature.split('/').slice(1).join('/'))
   const ran = `${outcome.faults.begun} faults in ${run.seconds.toFixed(1)} of ${plan.durationMs / 1000} s`
   return `  ${[...scenarios, `${plan.faults.length} timed`].join(', ')}: ${ran}, ${failures.join(' and ') || run.outcome}`
 }

@@ -11,7 +11,6 @@ import { reproducerOfRun } from '../../controller/investigate/verify/reproducer.
 import { verificationText } from '../../controller/investigate/verify/text.ts'
 import { type FinishedRun, simulate } from '../../controller/run/parallel/finished-run.ts'
 import { causeOf, isAmong } from '../../results/findings/causes.ts'
-import { failuresIn } from '../../results/findings/grouping.ts'
 import { wantedNamed } from '../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
@@ -126,7 +125,7 @@ function withBugs(bugs: readonly Pick<Bug, 'name'>[]): Edit {
 }
 
 function signaturesOf({ run }: FinishedRun): string[] {
-  return failuresIn(run).flatMap(({ outcome, signature }) => (outcomes[outcome].exitCode === 1 ? signature : []))
+  return run.failures.flatMap(({ outcome, signature }) => (outcomes[outcome].exitCode === 1 ? signature : []))
 }
 
 async function answerFor(label: string, dir: string, { signature }: Bug): Promise<string> {

@@ -6,7 +6,7 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { CampaignRun, Confirmation, Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
-import { failuresIn, findingOf } from '../../../results/findings/grouping.ts'
+import { findingOf } from '../../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import type { Wanted } from '../../../results/findings/wanted.ts'
@@ -55,7 +55,7 @@ function realRunOf({ signature }: Finding, { results }: Part): CampaignRun | und
   const runs = results
     .runs()
     .filter(({ mode }) => mode === 'real')
-    .filter((run) => failuresIn(run).some((failure) => findingOf(failure, findings)?.signature === signature))
+    .filter((run) => run.failures.some((failure) => findingOf(failure, findings)?.signature === signature))
   // The limit of the disk may have removed the first ones.
   return runs.find(({ dir }) => dir !== undefined && existsSync(dir)) ?? runs[0]
 }

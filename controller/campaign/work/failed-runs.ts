@@ -6,7 +6,7 @@ import { causeOf } from '../../../results/findings/causes.ts'
 import { kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
-import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
+import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
@@ -29,7 +29,7 @@ export class FailedRuns {
   /** Returns whether the run is the first with one of its signatures. */
   add(finished: FinishedRun): boolean {
     const { mode, seconds } = finished.run
-    const failures = failuresIn(finished.run)
+    const failures = finished.run.failures
     const seen = [...this.#first.values()].map(({ failure }) => failure.signature)
     const added = kindsOf(failures).filter(({ signature }) => !this.#firstWithKind.has(causeOf(signature)))
     for (const { signature } of added) this.#firstWithKind.set(causeOf(signature), finished)

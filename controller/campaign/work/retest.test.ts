@@ -30,7 +30,17 @@ const isTry = ({ seed }: Plan): boolean => seed === plan.seed || seed.startsWith
 const rarely = (each: Plan): FakeOutcome => (isTry(each) && each.system.options.bug ? { outcome: 'stuck' } : {})
 
 function storeFinding(more: Partial<Example> = { rate: { hits: 4, tries: 5 } }): void {
-  const sightings = [{ campaign: 'first', status: 'new', hits: 1, runs: 3, groups: { register: 1 }, bugs: {} } as const]
+  const sightings = [
+    {
+      campaign: 'first',
+      status: 'new',
+      hits: 1,
+      runs: 3,
+      groups: { register: 1 },
+      workloads: ['register'],
+      bugs: {},
+    } as const,
+  ]
   const example = { mode: 'real', cause: 'it got stuck', plan, ...more } as const
   storeFindings(root, [{ signature: `${system}/stuck`, outcome: 'stuck', sightings, example }])
 }

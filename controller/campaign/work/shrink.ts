@@ -5,7 +5,7 @@ import { findingNamed } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
-import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
+import { isNamedAfter } from '../../../results/findings/grouping.ts'
 import { failsOften, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
@@ -92,7 +92,7 @@ async function fromSimulated(
 /** Starts from the stored run with the fewest faults. */
 async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefined> {
   const kept = turn.results.runs().flatMap((run) => {
-    const failure = failuresIn(run).find((each) => isNamedAfter(each, finding))
+    const failure = run.failures.find((each) => isNamedAfter(each, finding))
     return failure && run.dir !== undefined && existsSync(run.dir)
       ? { failure, stored: readWithoutHistory(run.dir) }
       : []

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
-import { failuresIn, isOwn } from '../../../results/findings/grouping.ts'
+import { isOwn } from '../../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
 import { isFailure } from '../../../results/store/outcome.ts'
@@ -232,10 +232,10 @@ export class Attempts {
     const { plan, run, mainMs = plan.durationMs } = finished
     const isReproduction = reproducing(this.sought)(finished)
     const { failure } = this.sought
-    const isDeep = failuresIn(run).some((each) =>
+    const isDeep = run.failures.some((each) =>
       reproduces(each, { ...this.sought, failure: { ...failure, outcome: each.outcome } }),
     )
-    for (const each of failuresIn(run)) {
+    for (const each of run.failures) {
       if (!shows(each, this.sought.finding)) this.others.add(each.signature)
       else if (this.#isSettled) this.counted.add(each.signature)
     }
@@ -263,13 +263,13 @@ export class Attempts {
     if (other === undefined) return true
     const { failure, finding } = this.sought
     const isExact = ({ run }: FinishedRun): number =>
-      Number(failuresIn(run).some((each) => isOwn(each, finding) && each.outcome === failure.outcome))
+      Number(run.failures.some((each) => isOwn(each, finding) && each.outcome === failure.outcome))
     return (isExact(other) - isExact(finished) || finished.outcome.faults.begun - other.outcome.faults.begun) < 0
   }
 
   #isKept(finished: FinishedRun, isBest: boolean): boolean {
     const { run } = finished
-    const isOnlySought = failuresIn(run).every((failure) => shows(failure, this.sought.finding))
+    const isOnlySought = run.failures.every((failure) => shows(failure, this.sought.finding))
     if (!isOnlySought && this.#trials.isKept?.(finished)) return true
     if (isBest && run.dir !== undefined) this.#dirs.add(run.dir)
     return isBest

@@ -11,7 +11,7 @@ import { isAmbiguousLoss } from '../../../results/findings/origins.ts'
 import { type Sought, shows } from '../../../results/findings/wanted.ts'
 import type { Loss } from '../../../results/store/origin.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
-import { type Problem, problemsOf } from '../../../results/store/problems.ts'
+import type { Problem } from '../../../results/store/problems.ts'
 import { endingAtViolation } from '../try-plans.ts'
 import {
   beginMs,
@@ -190,7 +190,7 @@ function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): read
     // One bug often breaks several rules, and the first of them is closest to the damage.
     return type === layer && !(type === 'rule' && finding.isNarrowed && !signature.endsWith(`/${name}`))
   }
-  return problemsOf(outcome).filter((problem) => failures.some((failure) => isPart(problem, failure)))
+  return outcome.problems.filter((problem) => failures.some((failure) => isPart(problem, failure)))
 }
 
 /** A sweep can take longer than the main phase, so it stays only if the failure first showed after one of its kills. */

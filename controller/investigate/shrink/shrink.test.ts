@@ -4,11 +4,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
-import { failuresIn } from '../../../results/findings/grouping.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
-import { problemsOf } from '../../../results/store/problems.ts'
 import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type FinishedRun, simulate } from '../../run/parallel/finished-run.ts'
@@ -255,7 +253,7 @@ test.each([
     const runs = simulatedRuns({ system: 'raft-kv-blind', systemOptions: { bug }, seed }, 1)
     const failed = await simulate(runs.at(0))
     const trials = asIfReal()
-    const { hit, rate } = await shrink(failed, soughtOf(failuresIn(failed.run)[0]!), { forMs: seconds * 1000, trials })
+    const { hit, rate } = await shrink(failed, soughtOf(failed.run.failures[0]!), { forMs: seconds * 1000, trials })
     expect(trials.nowMs()).toBeLessThanOrEqual(seconds * 1000)
     expect(failed.outcome.faults.begun).toBeGreaterThan(20)
     expect(hit?.plan.scenarios?.list).toHaveLength(1)
@@ -293,7 +291,7 @@ test('tries end at a broken rule only if its symptom came much later', { tags: [
   const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
   const whole = planOf({ ...system, isVaried: true, hasScenarios: true, seed: 'v2-1001', isSimulated: true })
   const failed = await simulate({ id: '1', mode: 'sim', group: '', plan: whole })
-  const sought = soughtOf(failuresIn(failed.run)[0]!)
+  const sought = soughtOf(failed.run.failures[0]!)
   expect(sought.failure).toMatchObject({ outcome: 'illegal', layer: 'rule' })
   const endsAtRule = async (lateUs: number): Promise<unknown[]> => {
     const timesUs = [failed.outcome.invariant!.timeUs + lateUs]
@@ -338,7 +336,7 @@ test('a simulated try reports another failure, whose cause then never counts as 
 
 test('a failure that shows after the main phase is branched at the earliest moment from which it recurs', async () => {
   const outcome = illegalRun().outcome!
-  const problems = problemsOf(outcome).map((problem) => ({ ...problem, timesUs: [65e6] }))
+  const problems = outcome.problems.map((problem) => ({ ...problem, timesUs: [65e6] }))
   const failures = failuresOf('raft-kv', outcome)
   const trials = changing(
     stuckIf(() => false),

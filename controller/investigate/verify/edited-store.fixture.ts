@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { failuresIn } from '../../../results/findings/grouping.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -53,7 +52,7 @@ export class EditedStore {
         workloadOptions: { rate: 10 + (variant % 5), keys: 3 },
       })
       const { run } = await simulate({ id: '1', mode: 'sim', group: '', plan })
-      const failure = failuresIn(run).find(({ symptoms }) => !symptoms.includes('phantom'))
+      const failure = run.failures.find(({ symptoms }) => !symptoms.includes('phantom'))
       if (failure === undefined) continue
       const trials = this.#trials()
       const sought = soughtOf(failure)

@@ -4,7 +4,6 @@ import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
-import { failuresIn } from '../../../results/findings/grouping.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { codeFingerprintOf, isOfTwoVersions } from '../../run/code-fingerprint.ts'
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
@@ -277,7 +276,7 @@ export class Experiments {
    */
   #aimedAt(signature: string, turn: number, own: Plan): Plan {
     const [plan] = this.made.flatMap(({ code, finished }) => {
-      const failure = code === 'current' && failuresIn(finished.run).find((each) => each.signature === signature)
+      const failure = code === 'current' && finished.run.failures.find((each) => each.signature === signature)
       if (!failure) return []
       const plans = [...focusedPlans(finished, soughtOf(failure)).slice(0, 2), withoutExaminations(finished).plan]
       return plans[turn % plans.length] ?? []
@@ -289,8 +288,8 @@ export class Experiments {
   #isFirstOfKind(finished: FinishedRun): boolean {
     const current = this.made.filter(({ code }) => code === 'current')
     const firstWith = ({ signature }: RunFailure): Made | undefined =>
-      current.find((each) => failuresIn(each.finished.run).some((other) => other.signature === signature))
-    const firsts = [current.find(isFailed), ...failuresIn(finished.run).filter(isOfSystem).map(firstWith)]
+      current.find((each) => each.finished.run.failures.some((other) => other.signature === signature))
+    const firsts = [current.find(isFailed), ...finished.run.failures.filter(isOfSystem).map(firstWith)]
     return firsts.some((each) => each?.finished === finished)
   }
 

@@ -2,7 +2,6 @@
 import { planTimeUs } from '../../../nemesis/plan/examination.ts'
 import { causesOf, isAmong } from '../../../results/findings/causes.ts'
 import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
-import { failuresIn } from '../../../results/findings/grouping.ts'
 import { isVague } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
@@ -20,7 +19,7 @@ import type { Judgement, TriedKind } from './tries.ts'
 export function judged(reproducer: Reproducer, finished: FinishedRun, beside: readonly string[] = []): Judgement {
   const { finding, isFromFile } = reproducer
   const { outcome, plan, run } = finished
-  const found = failuresIn(run)
+  const found = run.failures
   const own = found.filter((each) => relationTo(finding, each) === 'same').map(({ signature }) => signature)
   const isNamed = (signature: string): boolean => own.includes(signature) || isAmong(signature, [finding.signature])
   // An edit may have turned the failure into a crash that the definition now tolerates.
@@ -79,7 +78,7 @@ export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, besi
       layerOf(reproducer) === 'rule' && failure.explains.some((each) => isAmong(each, [finding.signature]))
     return !isFromFile && !isOfOtherBug && (isAlike || leadsToRule || isAmong(failure.signature, beside.before))
   }
-  const forms = failuresIn(finished.run).filter((each) => isOfSystem(each) && isOtherForm(each))
+  const forms = finished.run.failures.filter((each) => isOfSystem(each) && isOtherForm(each))
   const failures = judgement.failures.map((kind): TriedKind => {
     if (kind.signature === finding.signature && !kind.isSymptom) return kind
     const isForm = !kind.isSymptom && forms.some(({ signature }) => signature === kind.signature)

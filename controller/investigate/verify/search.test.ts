@@ -110,7 +110,15 @@ test('a finding is older than the fix only if it was open while the bug still sh
     outcome: 'illegal',
     example: { mode: 'sim', cause: '', plan },
     sightings: Object.entries(nights).map(([campaign, status]) => {
-      return { campaign, status, hits: Number(status === 'new' || status === 'back'), runs: 1, groups: {}, bugs: {} }
+      return {
+        campaign,
+        status,
+        hits: Number(status === 'new' || status === 'back'),
+        runs: 1,
+        groups: {},
+        workloads: [],
+        bugs: {},
+      }
     }),
   })
   storeFindings(root, [

@@ -138,7 +138,7 @@ const plan = planOf({ seed: 'v2-plain-1' })
 
 function reproducerSeenIn(...campaigns: string[]): Reproducer {
   const sightings = campaigns.map(
-    (campaign) => ({ campaign, status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} }) as const,
+    (campaign) => ({ campaign, status: 'new', hits: 1, runs: 1, groups: {}, workloads: [], bugs: {} }) as const,
   )
   return { finding: { signature: named, sightings }, title: '', mode: 'real', plan, keepsSeed: false, faults: [] }
 }

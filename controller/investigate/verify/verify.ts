@@ -1,7 +1,6 @@
 /** `verify`: one loop that asks `next` for an experiment, announces it, and runs it, until there is an answer. */
 import type { Options } from '../../../cluster/base/settings.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
-import { failuresIn } from '../../../results/findings/grouping.ts'
 import { deepestFirst } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -100,11 +99,11 @@ async function resultOf(
   if (failure?.run.dir && refutingTry(now)) writeOriginal(failure.run.dir, given.otherPlans?.[0] ?? given.plan)
   // Only the first real try with a failure has kept its files. Storing a simulated one costs another run, so one try should
   // serve many failures.
-  const richest = now.toSorted((a, b) => failuresIn(b.finished.run).length - failuresIn(a.finished.run).length)
+  const richest = now.toSorted((a, b) => b.finished.run.failures.length - a.finished.run.failures.length)
   const preferred = state.mode === 'sim' ? [...richest.filter(isOfUsed), ...richest] : now
   const others = kindsIn(now, ({ isSymptom, signature }) => !isSymptom && signature !== state.named).flatMap((kind) =>
     preferred
-      .flatMap((each) => failuresIn(each.finished.run).map((found) => ({ failure: found, made: each })))
+      .flatMap((each) => each.finished.run.failures.map((found) => ({ failure: found, made: each })))
       .filter((other) => other.failure.signature === kind.signature)
       .slice(0, 1)
       .map((other) => ({

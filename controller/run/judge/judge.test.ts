@@ -44,6 +44,7 @@ test('a run without problems is valid, and its cause describes what was proved',
   const { checker, ...outcome } = judge(plan, workloads.register, left({ nodes: [status] }), calm)
   expect(outcome).toEqual({
     outcome: 'valid',
+    problems: [],
     traits: [],
     verdict: 'valid',
     cause:

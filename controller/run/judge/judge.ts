@@ -146,7 +146,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     outcome,
     ...(worst?.title && { title: worst.title }),
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
-    ...(problems.length > 0 && { problems }),
+    problems,
     ...(warnings.length > 0 && { warnings }),
     ...(tolerated.length > 0 && { expectedCrashes: tolerated }),
     traits: [],
@@ -251,6 +251,6 @@ function withAlarm(outcome: Outcome, { frozen }: SessionResult, kept: string): O
     outcome: 'harness',
     title: 'Bug in faultline',
     cause,
-    notes: judged.problems ? notes : [`also ${judged.outcome}: ${judged.cause}`, ...notes],
+    notes: judged.problems.length > 0 ? notes : [`also ${judged.outcome}: ${judged.cause}`, ...notes],
   }
 }

@@ -10,7 +10,8 @@ import { countsOf } from '../../../results/store/statistics.ts'
 import { runLimits } from '../../../workloads/checking/model.ts'
 
 /** The checker's part of an outcome. */
-export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'problems' | 'checker' | 'counts'> & {
+export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'checker' | 'counts'> & {
+  readonly problems?: readonly Problem[]
   /** The reason if the history could not be checked. */
   readonly problem?: string
   /** Why the check of a workload has not decided. */

@@ -26,7 +26,7 @@ export function withRawResponses(outcome: Outcome, responses: Responses | undefi
     })
     return core === undefined ? holder : { ...holder, anomaly: { ...holder.anomaly, core } }
   }
-  return { ...add(outcome), ...(outcome.problems && { problems: outcome.problems.map(add) }) }
+  return { ...add(outcome), problems: outcome.problems.map(add) }
 }
 
 /** A field with a string as its value. The end of the string may have been cut off. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { illegalRun, stuckRun, validRun } from '../../store/examples.fixture.ts'
-import { anomalyProblem, occurrences, problemsOf, ruleProblem, withFaults } from '../../store/problems.ts'
+import { anomalyProblem, occurrences, ruleProblem, withFaults } from '../../store/problems.ts'
 import { runJunit, runMarkdown, summaryOf } from '../../summaries/of-run.ts'
 import { pageData } from '../data.ts'
 import { reportHtml } from '../page.ts'
@@ -48,7 +48,7 @@ test('a report has no list if its headline is the only failure', () => {
 })
 
 test('an outcome without a list has the problem of its headline', () => {
-  const types = [single, stuckRun(), validRun()].map(({ outcome }) => problemsOf(outcome!).map(({ type }) => type))
+  const types = [single, stuckRun(), validRun()].map(({ outcome }) => outcome!.problems.map(({ type }) => type))
   expect(types).toEqual([['anomaly'], ['recovery'], []])
 })
 

@@ -1,6 +1,6 @@
 /** The list of all kinds of failure of a run. The terminal, the page and the summaries show the same entries. */
 import type { Outcome } from '../../store/outcome.ts'
-import { type Problem, problemsOf } from '../../store/problems.ts'
+import type { Problem } from '../../store/problems.ts'
 import { count, moment } from '../wording/figures.ts'
 import { exampleWithOutput, headlineOf, nameOf, outcomeTitles, ruleTitle } from './headline.ts'
 
@@ -17,7 +17,7 @@ export interface ListedProblem extends Pick<Problem, 'outcome' | 'type' | 'name'
 
 /** The ranked problems of a run with their titles and examples. */
 export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
-  const problems = judged === undefined ? [] : problemsOf(judged)
+  const problems = judged === undefined ? [] : judged.problems
   return problems.map((problem) => {
     const isShared =
       problem.rule !== undefined && problems.some((other) => other !== problem && other.name === problem.name)

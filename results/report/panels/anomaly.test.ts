@@ -31,7 +31,8 @@ function lostWrite(events: readonly SystemEvent[], evidence = [partition(5, 9), 
     { ...operation!, client: 2, node: 'n2', text: 'read', callUs: 25e6, returnUs: 25.002e6 },
   ]
   const anomaly = { key: 'k', sentence: '', confirmed: true, core }
-  const outcome = { ...base.outcome!, anomaly, explained: { timeUs: 8.002e6, what: '' } }
+  // As in a run of 0.2.0, whose terms may only count the leaders.
+  const outcome = { ...base.outcome!, asStored: base.outcome!, anomaly, explained: { timeUs: 8.002e6, what: '' } }
   return { ...base, events, evidence, outcome }
 }
 

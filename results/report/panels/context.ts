@@ -64,8 +64,8 @@ export function withContext(
     leaders.length === 1 &&
     fromUs < Math.max(0, from - nearUs) &&
     steps.every((step) => step.node === node)
-  // Releases up to 0.2.0 stored no problems, and did not mark the terms that only count the leaders.
-  const marksTerms = outcome?.problems !== undefined
+  // Releases up to 0.2.0 did not mark the terms that only count the leaders.
+  const marksTerms = outcome !== undefined && outcome.asStored === undefined
   const context = {
     steps,
     leaders,
