@@ -8,8 +8,8 @@ import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/interfaces/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { Coroutine, type Waiting } from './coroutine.ts'
-import type { Examination } from './plan/examination.ts'
 import { idInRound } from './plan/fault-id.ts'
+import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { PlannedFault } from './plan/plan.ts'
 import type {
   BeginStep,
@@ -42,10 +42,10 @@ export interface DirectorOptions {
   begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
   /** Whether the last list of members contradicts an earlier one. */
   hasOddList(): boolean
-  /** Called after each scenario. Begins its examination, if any, during which `clock` stands still. */
-  examine?(examination: Examination | undefined): void
-  /** The examination before the first scenario. */
-  readonly opening?: Examination | undefined
+  /** Called after each scenario. Begins its liveness check, if any, during which `clock` stands still. */
+  checkLiveness?(examination: LivenessCheck | undefined): void
+  /** The liveness check before the first scenario. */
+  readonly opening?: LivenessCheck | undefined
 }
 
 export interface DirectedFault {
@@ -107,7 +107,7 @@ export class Director {
   }
 
   /**
-   * Adds the time of a failover that an examination has measured. Its fault has hit the leader, so a very short one counts
+   * Adds the time of a failover that a liveness check has measured. Its fault has hit the leader, so a very short one counts
    * too. Simulations ignore such a failover, as they must repeat the runs of earlier releases.
    */
   measured(failoverMs: number): void {
@@ -121,13 +121,13 @@ export class Director {
   }
 
   *#playAll(): Waiting {
-    const { durationMs, examine, hasOddList, opening, scenarios, system } = this.#options
+    const { durationMs, checkLiveness, hasOddList, opening, scenarios, system } = this.#options
     const { healthyWrites = usualHealthyWrites } = scenarios
     const healthy = () =>
       this.#writes(system.nodes, healthyWrites, Math.min(patience * this.#failoverMs, durationMs / 3))
     if (opening) {
       yield* healthy()
-      examine?.(opening)
+      checkLiveness?.(opening)
     }
     for (let round = 1; scenarios.list.length > 0; round++) {
       for (const scenario of scenarios.list) {
@@ -136,7 +136,7 @@ export class Director {
         yield* healthy()
         if (this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
         yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
-        examine?.(scenario.examination)
+        checkLiveness?.(scenario.examination)
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }
       }
     }

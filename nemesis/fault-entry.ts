@@ -55,9 +55,9 @@ export function skip(entry: Entry, why: string): void {
 
 export function evidenceOf(entry: Entry, run: RunSoFar): FaultEvidence {
   const { resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
-  const { examination, ...unexamined } = entry.planned
+  const { examination, ...unchecked } = entry.planned
   return {
-    planned: examination ? unexamined : entry.planned,
+    planned: examination ? unchecked : entry.planned,
     ...(entry.occurrence && { isOwn: true as const }),
     ...(brokenUs === undefined ? {} : { beganUs: brokenUs - run.startUs }),
     ...(repairedUs === undefined ? {} : { endedUs: repairedUs - run.startUs }),

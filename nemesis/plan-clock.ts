@@ -1,6 +1,6 @@
 /**
  * The time of a plan. It stands still while commands begin or end a fault, so a slow command shortens neither a fault
- * nor the calm time after it, and faults overlap as planned. It also stands still during examinations, and may run slower
+ * nor the calm time after it, and faults overlap as planned. It also stands still during liveness checks, and may run slower
  * for a slow system. Otherwise it is the tester's clock.
  */
 import type { Cancel, Clock } from '../cluster/base/clock.ts'

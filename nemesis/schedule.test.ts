@@ -469,7 +469,7 @@ describe('evidence', () => {
   })
 })
 
-test('a fault that an examination releases after the end of the run has no end', () => {
+test('a fault that a liveness check releases after the end of the run has no end', () => {
   const { schedule, at } = run([])
   schedule.hold()
   const fault = schedule.beginNow({ id: 'x1.1', fault: 'kill', target: all })

@@ -8,11 +8,11 @@ import { membersOf, type NodeId } from '../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../cluster/interfaces/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
-import { type Aftermath, DueExaminations } from './due-examinations.ts'
+import { type Aftermath, DueLivenessChecks } from './due-liveness-checks.ts'
 import { type Entry, evidenceOf, skip } from './fault-entry.ts'
 import { wipe } from './faults/change-faults.ts'
 import { Injector, type InjectorOptions } from './injector.ts'
-import type { Examination } from './plan/examination.ts'
+import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { FaultEvidence, PlannedFault, Trigger, TriggerEvent } from './plan/plan.ts'
 import type { Scenarios } from './plan/scenario.ts'
 import { PlanClock } from './plan-clock.ts'
@@ -22,14 +22,14 @@ export interface ScheduleOptions extends InjectorOptions {
   readonly faults: readonly PlannedFault[]
   /** With the length of the main phase. */
   readonly scenarios?: (Scenarios & { readonly durationMs: number }) | undefined
-  /** The examination of the calm cluster. Without scenarios, it begins at `atMs`. */
-  readonly opening?: { readonly examination: Examination; readonly atMs: number } | undefined
+  /** The liveness check of the calm cluster. Without scenarios, it begins at `atMs`. */
+  readonly opening?: { readonly examination: LivenessCheck; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
   /** Default: false. */
   readonly isSimulated?: boolean | undefined
-  /** Called when an examination is due. */
-  readonly examine?: (examination: Examination, aftermath: Aftermath) => void
+  /** Called when a liveness check is due. */
+  readonly checkLiveness?: (examination: LivenessCheck, aftermath: Aftermath) => void
   /** The clients, for the steps of scenarios. */
   readonly cues?: Cues
   /** Time 0 of the main phase and of the history, on `clock`. */
@@ -45,7 +45,7 @@ export class Schedule {
   readonly #planClock: PlanClock
   readonly #injector: Injector
   readonly #entries: Entry[]
-  readonly #examinations: DueExaminations
+  readonly #examinations: DueLivenessChecks
   readonly #director: Director | undefined
   readonly #events: SystemEvent[] = []
   readonly #unsubscribe: () => void
@@ -56,22 +56,22 @@ export class Schedule {
 
   /** Throws a `UsageError` for an unknown fault. Skips faults for which the system has no control. */
   constructor(options: ScheduleOptions) {
-    const { clock, examine, faults, opening, scenarios, system } = options
+    const { clock, checkLiveness, faults, opening, scenarios, system } = options
     this.#options = options
     this.#planClock = new PlanClock(clock)
     this.#injector = new Injector(options, this.#planClock)
     this.#entries = faults.map((planned) => this.#injector.entryOf(planned))
-    this.#examinations = new DueExaminations({
+    this.#examinations = new DueLivenessChecks({
       system,
       clock,
-      examine,
+      checkLiveness,
       entries: this.#entries,
-      mayExamine: () => !this.#isHeld && !this.#isHealed && !this.#isStopped && this.active().length === 0,
+      mayCheckLiveness: () => !this.#isHeld && !this.#isHealed && !this.#isStopped && this.active().length === 0,
       begin: (entry) => this.#beginWipe(entry),
     })
     this.#unsubscribe = system.subscribe((event) => this.#see(event))
     if (opening && !scenarios)
-      this.#cancelOpening = this.after(opening.atMs * 1000, () => this.#examinations.examine(opening.examination))
+      this.#cancelOpening = this.after(opening.atMs * 1000, () => this.#examinations.checkLiveness(opening.examination))
     for (const entry of this.#entries) {
       const { begin } = entry.planned
       if (entry.state === 'planned' && 'atMs' in begin) this.#beginAt(entry, options.startUs + begin.atMs * 1000)
@@ -90,8 +90,8 @@ export class Schedule {
         isSimulated: options.isSimulated,
         begin: (fault) => this.beginNow(fault),
         opening: opening?.examination,
-        examine: (examination) =>
-          (examination || this.#examinations.hasWipe) && this.#examinations.examine(examination ?? []),
+        checkLiveness: (examination) =>
+          (examination || this.#examinations.hasWipe) && this.#examinations.checkLiveness(examination ?? []),
         hasOddList: () => this.#injector.membership?.hasContradiction === true,
       })
   }
@@ -111,7 +111,7 @@ export class Schedule {
     }
   }
 
-  /** Fits the plan to a failover that an examination has measured. Returns how many seconds each of its own now lasts. */
+  /** Fits the plan to a failover that a liveness check has measured. Returns how many seconds each of its own now lasts. */
   measured(failoverMs: number): number {
     const mayStretch = this.#options.hasOpenPace && !this.#isHealed
     const pace = mayStretch ? Math.min(slowestPace, Math.max(1, Math.floor(failoverMs / plannedFailoverMs))) : 1
@@ -138,7 +138,7 @@ export class Schedule {
     this.#trigger('write-acknowledged')
   }
 
-  /** Begins a fault of a scenario or an examination. Its evidence shows it as if its times had been planned. */
+  /** Begins a fault of a scenario or a liveness check. Its evidence shows it as if its times had been planned. */
   beginNow(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault {
     const nowMs = (): number => Math.round((this.#planClock.nowUs() - this.#options.startUs) / 1000)
     const atMs = nowMs()
@@ -237,7 +237,7 @@ export class Schedule {
     if (entry.fault !== wipe) return this.#begin(entry)
     if (this.#examinations.hasWipe) return skip(entry, 'an earlier wipe had not begun')
     this.#examinations.postpone(entry)
-    if (this.#director === undefined) this.#examinations.examineIfDue(entry)
+    if (this.#director === undefined) this.#examinations.checkIfDue(entry)
   }
 
   #beginWipe(entry: Entry): () => void {
@@ -259,20 +259,20 @@ export class Schedule {
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })
     entry.cancel = this.after(planned.forMs * 1000, () => {
       this.#end(entry)
-      if (!entry.occurrence) this.#examinations.examineIfDue(entry)
+      if (!entry.occurrence) this.#examinations.checkIfDue(entry)
     })
     this.#injector.begin(entry, resolved, () => {
       entry.cancel()
       entry.state = 'ended'
       entry.endedUs = clock.monotonicUs()
-      this.#examinations.examineIfDue(entry)
+      this.#examinations.checkIfDue(entry)
     })
   }
 
   #end(entry: Entry): void {
     if (entry.occurrence) return entry.occurrence.end()
     entry.state = 'ended'
-    // An examination releases its faults after the run has stopped. They were active until the end of the run.
+    // A liveness check releases its faults after the run has stopped. They were active until the end of the run.
     if (!this.#isStopped) entry.endedUs = this.#options.clock.monotonicUs()
     this.#injector.end(entry)
   }

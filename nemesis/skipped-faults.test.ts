@@ -50,7 +50,7 @@ async function run(fault: string, pick: string, given: Case) {
     system,
     clock,
     startUs: 0,
-    examine: (_tasks, { wipe }) => void wipe?.begin(),
+    checkLiveness: (_tasks, { wipe }) => void wipe?.begin(),
   })
   for (let ms = 100; ms <= 5000; ms += 100) {
     clock.runUntil(ms * 1000)

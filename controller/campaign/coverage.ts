@@ -9,7 +9,7 @@ import {
   paceOf,
 } from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
-import { emptyTally, examinationCount, type Tally, withTally } from '../../results/situations/tally.ts'
+import { emptyTally, livenessCheckCount, type Tally, withTally } from '../../results/situations/tally.ts'
 import { totalTime } from '../../results/situations/time-spent.ts'
 import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import type { PlannedRuns } from '../run/parallel/planned-run.ts'
@@ -77,7 +77,7 @@ export class CampaignCoverage {
     const spent = totalTime([...this.#real.values()].flatMap((run) => (tallyIn(run) && run.spent) || []))
     const coverage = {
       operations: tally.operations,
-      ...examinationCount(tally.examinations),
+      ...livenessCheckCount(tally.examinations),
       ...(real.runs > 0 && {
         real: { ...paceOf(real, Math.round(this.#realSeconds * 1000) / 1000), ...(spent && { spent }) },
       }),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Absence } from '../../nemesis/plan/examination.ts'
+import type { Absence } from '../../nemesis/plan/liveness-check.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { Outcome, OutcomeName } from '../../results/store/outcome.ts'
 import { campaignMarkdown } from '../../results/summaries/campaign-markdown.ts'

@@ -3,8 +3,8 @@
  * whole bound. Later runs wait for a multiple of the failovers that were measured, and cannot fail for that.
  */
 import { promisedProgress } from '../../cluster/interfaces/system-kind.ts'
-import { failoverBoundMs, stallMs } from '../../nemesis/examinations/bound.ts'
-import { measuredFailoverUs } from '../../nemesis/plan/examination.ts'
+import { failoverBoundMs, stallMs } from '../../nemesis/liveness/bound.ts'
+import { measuredFailoverUs } from '../../nemesis/plan/liveness-check.ts'
 import { isFailure } from '../../results/store/outcome.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'

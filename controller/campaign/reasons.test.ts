@@ -73,9 +73,12 @@ test('a campaign that does not search never says that it is shrinking', async ()
   expect(out).not.toMatch(/^shrinking|is not shrunk/m)
 })
 
-test('a named fault that took effect only in examinations is not said to have had none', async () => {
+test('a named fault that took effect only in liveness checks is not said to have had none', async () => {
   const given = { system: 'raft-kv-blind', seed: 'v4-3', faults: ['partition', 'kill'], durationMs: 2_000 }
   const { exitCode, out, read } = await simulated(given, 1)
-  expect([exitCode, out]).toEqual([2, expect.stringContaining('the fault kill had no effect outside of examinations')])
+  expect([exitCode, out]).toEqual([
+    2,
+    expect.stringContaining('the fault kill had no effect outside of liveness checks'),
+  ])
   expect(out + read('summary.md')).not.toContain('never took effect')
 })

@@ -66,7 +66,7 @@ test('a composite fault that is no scenario of the plan is not counted as one', 
   expect(scenarios).toEqual({ sleeper: { tries: 1, effects: 1 } })
 })
 
-test('examinations are counted apart from the faults that they begin', () => {
+test('liveness checks are counted apart from the faults that they begin', () => {
   const run = played('single', [])
   const examination = { fromUs: 0, toUs: 1, absences: [] }
   const planned = { ...run.evidence[0]!.planned, id: 'x1.1', composite: 'examination', fault: 'kill' }

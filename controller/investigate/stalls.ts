@@ -7,8 +7,8 @@
  * 3. Its stall counts in a rate only while no try has been served after a longer wait. For example, the old code failed
  *    five times after 8 s, and the new code serves after 20 s. The old code may have done so too.
  */
-import { stallMs } from '../../nemesis/examinations/bound.ts'
-import { type Examined, hasFailed, measuredFailoverUs } from '../../nemesis/plan/examination.ts'
+import { stallMs } from '../../nemesis/liveness/bound.ts'
+import { hasFailed, type LivenessResult, measuredFailoverUs } from '../../nemesis/plan/liveness-check.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import type { FindingName } from '../../results/findings/finding.ts'
@@ -85,7 +85,7 @@ function hasLongBound(failure: Wanted, { hasOpenRecovery = false }: Plan): boole
   return waitOf(failure) === 'majority' || (waitOf(failure) === 'recovery' && hasOpenRecovery)
 }
 
-function absencesOf(outcome: Outcome | undefined): Examined['absences'] {
+function absencesOf(outcome: Outcome | undefined): LivenessResult['absences'] {
   return outcome?.examinations?.flatMap(({ absences }) => absences) ?? []
 }
 
@@ -94,17 +94,17 @@ function majorityWaitsMs(outcome: Outcome): number[] {
   return (all.some(hasFailed) ? all.filter(hasFailed) : all.filter(({ servedBy }) => servedBy)).map(lengthMs)
 }
 
-/** An examination does not record its waits for the whole cluster. They lie within the time that it does not account for. */
+/** A liveness check does not record its waits for the whole cluster. They lie within the time that it does not account for. */
 function recoveryWaitsMs(outcome: Outcome): number[] {
   const { examinations = [], recovery } = outcome
   if (recovery === undefined) return []
   if (outcome.problems.some(({ type }) => type === 'recovery')) return [recovery.boundMs]
-  const examinedMs = examinations.map((each) =>
+  const livenessCheckMs = examinations.map((each) =>
     [...each.absences, each.idle ?? []].flat().reduce((left, part) => left - lengthMs(part), lengthMs(each)),
   )
-  return [recovery.caughtUpMs ?? recovery.servedMs ?? 0, recovery.slowReadsMs ?? 0, ...examinedMs]
+  return [recovery.caughtUpMs ?? recovery.servedMs ?? 0, recovery.slowReadsMs ?? 0, ...livenessCheckMs]
 }
 
-function lengthMs({ fromUs, toUs }: Pick<Examined, 'fromUs' | 'toUs'>): number {
+function lengthMs({ fromUs, toUs }: Pick<LivenessResult, 'fromUs' | 'toUs'>): number {
   return (toUs - fromUs) / 1000
 }

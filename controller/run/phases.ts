@@ -6,7 +6,7 @@ import { count } from '../../results/report/wording/figures.ts'
 import { type ProgressLine, showProgress } from '../terminal/display.ts'
 import type { Session } from './session/session.ts'
 
-type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'examine' | 'stop' | 'check' | 'report'
+type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'liveness' | 'stop' | 'check' | 'report'
 
 export interface Display {
   enter(phase: Exclude<RunPhase, 'main'>): void
@@ -51,7 +51,8 @@ function titlesOf(plan: Plan): Record<RunPhase, string> {
     recover: 'heal all faults, and wait until the system has recovered',
     final: 'final reads of all keys',
     sweep: 'kill each leader in turn, and read all keys again',
-    examine: 'a fault stopped all writes, so take its nodes away again. If the others do not serve, this takes minutes',
+    liveness:
+      'a fault stopped all writes, so take its nodes away again. If the others do not serve, this takes minutes',
     stop: 'stop the nodes',
     check: 'check the history',
     report: 'write the report',
@@ -78,7 +79,7 @@ function describeWork(session: Session, startMs: number, reportsLeaders: boolean
       `fail ${count(fail)}`,
       `${pc.yellow('info')} ${count(info)}`,
       ...(reportsLeaders ? [leader] : []),
-      ...(session.isExamining ? ['examination'] : []),
+      ...(session.isCheckingLiveness ? ['liveness check'] : []),
       faults.length > 0 ? pc.red(faults.join(', ')) : pc.dim('no fault'),
     ].join(' · ')
   }

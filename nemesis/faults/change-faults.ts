@@ -53,7 +53,7 @@ export const moveLeader = defineFault({
   effect: () => undefined,
 })
 
-/** It takes place in the next examination: see `examinations/wipe.ts`. `idle` hits a follower while no client sends. */
+/** It takes place in the next liveness check: see `liveness/wipe.ts`. `idle` hits a follower while no client sends. */
 export const wipe = defineFault({
   name: 'wipe',
   summary: 'delete all data of a member, and restart it under its old name',

@@ -8,7 +8,7 @@ import type { ResolvedTarget, Target } from '../../cluster/interfaces/fault-targ
 import type { Refusal } from '../../cluster/interfaces/operation.ts'
 import type { World } from '../../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
-import type { Examination } from './examination.ts'
+import type { LivenessCheck } from './liveness-check.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }
@@ -42,7 +42,7 @@ export interface PlannedFault {
   /** Duration of the fault. Faults may overlap. */
   readonly forMs: number
   /** Follows as soon as it and all overlapping faults have ended. Default: none. */
-  readonly examination?: Examination
+  readonly examination?: LivenessCheck
 }
 
 export interface Plan {
@@ -90,7 +90,7 @@ export interface Plan {
   /** The times of the plan stretch if the calm cluster fails over slowly, and a broken rule ends it early. Default: false. */
   readonly hasOpenPace?: boolean
   /** Takes place on the calm cluster, before the first fault. Default: none. */
-  readonly examination?: Examination
+  readonly examination?: LivenessCheck
   /** The faults that begin at fixed times or events. */
   readonly faults: readonly PlannedFault[]
   /** Faults that react to the system. */
@@ -121,7 +121,7 @@ export interface Plan {
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
    */
   readonly rotation?: number
-  /** Examinations wait this much longer than usual after they begin or end a fault. Default: 0. */
+  /** Liveness checks wait this much longer than usual after they begin or end a fault. Default: 0. */
   readonly examinationDelayMs?: number
   /** Whether the messages between the nodes are audited. Default: as the system says. */
   readonly isAudited?: boolean
@@ -131,7 +131,7 @@ export interface Plan {
   readonly world?: World
 }
 
-/** All faults that a plan may begin, also those of its scenarios and examinations. */
+/** All faults that a plan may begin, also those of its scenarios and liveness checks. */
 export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
   const { faults, scenarios: { list = [] } = {} } = plan
   const steps = list.flatMap((scenario) => scenario.steps)
@@ -145,12 +145,12 @@ export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'tar
   ]
 }
 
-/** The examination of the calm cluster, and its latest time. The clients first work for a second, if the plan has room. */
+/** The liveness check of the calm cluster, and its latest time. The clients first work for a second, if the plan has room. */
 export function openingOf({
   durationMs,
   examination,
   faults,
-}: Plan): { examination: Examination; atMs: number } | undefined {
+}: Plan): { examination: LivenessCheck; atMs: number } | undefined {
   const timesMs = faults.flatMap(({ begin }) => ('atMs' in begin ? begin.atMs : begin.notBeforeMs))
   return examination && { examination, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
 }
@@ -211,7 +211,7 @@ export interface Recovery {
   readonly caughtUpMs?: number
   /** The nodes that had not caught up within `boundMs`, each with its last status. */
   readonly behind: readonly string[]
-  /** The time that the system was given. After a failure, it includes the wait of an examination that gave up. */
+  /** The time that the system was given. After a failure, it includes the wait of a liveness check that gave up. */
   readonly boundMs: number
   /** The time until the final reads and all nodes had responded. Absent unless it exceeded the plan's `recoveryMs`. */
   readonly slowReadsMs?: number

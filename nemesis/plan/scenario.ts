@@ -3,7 +3,7 @@
  * Times are multiples of the measured failover time, so one scenario fits fast and slow systems.
  */
 import type { Target } from '../../cluster/interfaces/fault-target.ts'
-import type { Examination } from './examination.ts'
+import type { LivenessCheck } from './liveness-check.ts'
 
 export interface PlannedScenario {
   /** `s1`, `s2` …; unique in the plan. */
@@ -15,7 +15,7 @@ export interface PlannedScenario {
   /** It has only the first steps of what it was drawn from. Only reports use it. */
   readonly isCutShort?: true
   /** Follows each play. Default: none. */
-  readonly examination?: Examination
+  readonly examination?: LivenessCheck
 }
 
 /** The name that a step `choose` has given to some nodes, such as `old`. */

@@ -1,7 +1,7 @@
 /** Explains a cluster that has stopped serving: when it did, how its members had changed, and what its nodes last reported. */
 import type { NodeStatus } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import { hasFailed } from '../../nemesis/plan/examination.ts'
+import { hasFailed } from '../../nemesis/plan/liveness-check.ts'
 import { upgradeOf } from '../report/panels/versions.ts'
 import { shownOperation } from '../store/operations.ts'
 import type { Fact, LastReport } from '../store/origin.ts'

@@ -14,10 +14,10 @@ import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from
 import { listedProblems, problemLines } from './headline/problems.ts'
 import { hintLines, violationLines } from './panels/audit.ts'
 import { upgradeOf, upgradeText } from './panels/versions.ts'
-import { examinedText } from './wording/examinations.ts'
 import { experimentsHeading, reproducerLines } from './wording/experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './wording/figures.ts'
 import { escapeWorkflowCommands, visible } from './wording/html.ts'
+import { livenessText } from './wording/liveness-checks.ts'
 import { noteLines, notesOf } from './wording/notes.ts'
 import { responseLines } from './wording/responses.ts'
 import { quoted } from './wording/shell.ts'
@@ -177,7 +177,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   return [
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
-    ...(outcome.examinations ? [['examined', examinedText(outcome.examinations)] satisfies [string, string]] : []),
+    ...(outcome.examinations ? [['liveness', livenessText(outcome.examinations)] satisfies [string, string]] : []),
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
     ...(outcome.audited?.messages
       ? [

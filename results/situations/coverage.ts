@@ -29,7 +29,7 @@ export interface CoverageRow extends Pick<CoverageItem, 'kind' | 'name' | 'field
   readonly times: number
   /** The campaign does not draw it, so more time would not help. */
   readonly isLeftOut?: true
-  /** A fault of its kind took effect in an examination, but none that counts. Reports count both. */
+  /** A fault of its kind took effect in a liveness check, but none that counts. Reports count both. */
   readonly isInExaminations?: true
   /** No run has tried it, and failures may have ended the runs too early for it. */
   readonly isCutOff?: true
@@ -79,7 +79,7 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
     const count = countOf(item, tally)
     const row = rowOf(item, count)
     const isCutOff = tally.hasFailure && item.kind !== 'workload' && count.tries === 0 && !row.isLeftOut
-    return isCutOff ? { ...row, isCutOff, advice: cutOff } : withExaminations(row, tally)
+    return isCutOff ? { ...row, isCutOff, advice: cutOff } : withLivenessChecks(row, tally)
   })
   if (isUnreadable(tally))
     return rows.map((row) =>
@@ -137,10 +137,10 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
   }
 }
 
-function withExaminations(row: CoverageRow, { examinationFaults = [] }: Tally): CoverageRow {
+function withLivenessChecks(row: CoverageRow, { examinationFaults = [] }: Tally): CoverageRow {
   const { advice, isLeftOut, kind, name, times } = row
   if (kind !== 'fault' || times > 0 || isLeftOut || !examinationFaults.includes(nameIn(name))) return row
-  return { ...row, isInExaminations: true, advice: `${advice} The faults of examinations do not count.` }
+  return { ...row, isInExaminations: true, advice: `${advice} The faults of liveness checks do not count.` }
 }
 
 function adviceFor({ isRequired, kind, leftOut, name }: CoverageItem, { isNeedless, tries, why }: Count): string {

@@ -92,7 +92,7 @@ export function missingText({ coverage, exitCode, tooFewResults }: Tested): stri
     ),
     ...clause(
       missing.filter(({ isInExaminations }) => isInExaminations),
-      'had no effect outside of examinations, whose faults do not count',
+      'had no effect outside of liveness checks, whose faults do not count',
     ),
   ]
   return clauses.join('; ') || undefined

@@ -2,8 +2,8 @@
 
 import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
 import { isHold } from '../../nemesis/faults/hold-fault.ts'
-import { isOfExamination } from '../../nemesis/plan/examination.ts'
 import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
+import { isOfLivenessCheck } from '../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { nameIn } from '../../nemesis/registry.ts'
@@ -56,8 +56,8 @@ export interface CountedRun {
 export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
   const { outcome, cause, verdict, counts, audited } = run.outcome
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
-  // The faults of examinations are no substitute for those that the campaign was meant to test.
-  const planned = run.evidence.filter((each) => !isOfExamination(each))
+  // The faults of liveness checks are no substitute for those that the campaign was meant to test.
+  const planned = run.evidence.filter((each) => !isOfLivenessCheck(each))
   const hasFailure = outcomes[outcome].exitCode === outcomes.illegal.exitCode
   // A failure may end a run early. A fault or play that was cut off by it is no attempt.
   const tried = planned.filter(({ effect, endedUs }) => !hasFailure || effect !== undefined || endedUs !== undefined)
@@ -69,8 +69,8 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
     faults: sumByName(tried.map((each) => faultCount(each, run))),
     scenarios: sumByName(plays),
-    ...examinationCount(run.outcome.examinations?.length),
-    ...examinationFaults(effectiveKinds(run.evidence.filter(isOfExamination))),
+    ...livenessCheckCount(run.outcome.examinations?.length),
+    ...examinationFaults(effectiveKinds(run.evidence.filter(isOfLivenessCheck))),
     ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
     ...allDiskSteps(run.evidence),
   }
@@ -87,7 +87,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     workloads: both('workloads'),
     faults: both('faults'),
     scenarios: both('scenarios'),
-    ...examinationCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
+    ...livenessCheckCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
     ...examinationFaults([sum, run].flatMap((each) => each.examinationFaults ?? [])),
     ...((sum.understood ?? run.understood) !== undefined && {
       understood: (sum.understood ?? 0) + (run.understood ?? 0),
@@ -113,7 +113,7 @@ export function sumOf(counts: readonly Count[]): Count {
   }
 }
 
-export function examinationCount(examinations = 0): Pick<Tally, 'examinations'> {
+export function livenessCheckCount(examinations = 0): Pick<Tally, 'examinations'> {
   return examinations === 0 ? {} : { examinations }
 }
 

@@ -4,7 +4,7 @@ import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
 import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { ReachedCounts } from '../../cluster/messages/audit/reached.ts'
-import type { Examined } from '../../nemesis/plan/examination.ts'
+import type { LivenessResult } from '../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
 import type { Clues } from './clues.ts'
 import type { ReproducerFacts } from './experiments.ts'
@@ -168,9 +168,9 @@ export type Warning =
       readonly longestFaultUs: number
       /** A node that became leader during such a fault, although no write succeeded. */
       readonly elected?: string
-      /** An examination has seen a failover, which took longer than the faults. */
+      /** A liveness check has seen a failover, which took longer than the faults. */
       readonly measuredUs?: number
-      /** An examination has waited in vain while these nodes were away. */
+      /** A liveness check has waited in vain while these nodes were away. */
       readonly waited?: { readonly absent: readonly string[]; readonly forUs: number }
     }
 
@@ -228,7 +228,7 @@ export interface Outcome extends AuditResult {
   readonly checker: { readonly configurations: number; readonly ms: number; readonly partitions: number }
   readonly recovery?: Recovery
   /** Absent if the run had none. */
-  readonly examinations?: readonly Examined[]
+  readonly examinations?: readonly LivenessResult[]
   /** Whether other nodes took over when a black box lost its leader. Absent if the run does not show that. */
   readonly hasFailedOver?: boolean
   /** Only runs of programs for Maelstrom have it. */

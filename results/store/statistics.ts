@@ -1,6 +1,6 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import { type Examined, historyTimeUs, isOfExamination } from '../../nemesis/plan/examination.ts'
+import { historyTimeUs, isOfLivenessCheck, type LivenessResult } from '../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
@@ -99,11 +99,14 @@ export function latencies(operations: readonly Matched[]): Latency[] {
     })
 }
 
-/** The longest time in which the clients or an examination waited, and no request succeeded. */
+/** The longest time in which the clients or a liveness check waited, and no request succeeded. */
 export function longestOutage(
   operations: readonly Matched[],
   plan: Pick<Plan, 'durationMs'>,
-  { examinations = [], recovery }: { readonly examinations?: readonly Examined[]; readonly recovery?: Recovery } = {},
+  {
+    examinations = [],
+    recovery,
+  }: { readonly examinations?: readonly LivenessResult[]; readonly recovery?: Recovery } = {},
 ): Gap | undefined {
   const durationMs = historyTimeUs(plan.durationMs * 1000, examinations) / 1000
   const passedUs = examinations.flatMap(({ isLast, toUs }) => (isLast ? [] : toUs))
@@ -176,7 +179,7 @@ function longer(a: Gap, b: Gap): Gap {
 
 /**
  * The first successful op after each fault that ended, in the order in which the faults ended. A fault is left out if an
- * examination silenced the clients before that op.
+ * liveness check silenced the clients before that op.
  */
 export function recoveries(
   operations: readonly Matched[],
@@ -186,7 +189,7 @@ export function recoveries(
   const times = okTimes(operations)
   return evidence
     .flatMap(({ planned, endedUs }) => {
-      if (endedUs === undefined || isOfExamination({ planned })) return []
+      if (endedUs === undefined || isOfLivenessCheck({ planned })) return []
       const nextOkUs = firstFrom(times, endedUs)
       if (examinations.some(({ fromUs, toUs }) => endedUs <= toUs && fromUs < (nextOkUs ?? Infinity))) return []
       const recovery = { id: planned.id, fault: planned.fault, endedUs }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { failoverBoundMs } from '../../../nemesis/examinations/bound.ts'
+import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import { fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 import { recordingChecklist, testbedWith } from './testbed.fixture.ts'
 import type { TestbedOptions } from './testbed.ts'

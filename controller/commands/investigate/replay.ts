@@ -196,8 +196,8 @@ function isWritable(dir: string): boolean {
 }
 
 /**
- * Versions up to 0.3.0 examined no stall, so their runs repeat exactly only without that. If they called a stall a failure,
- * a second simulation examines it and gives the outcome.
+ * Versions up to 0.3.0 had no liveness check in a stall, so their runs repeat exactly only without one. If they called a stall a failure,
+ * a second simulation adds the check and gives the outcome.
  */
 async function simulatedAgain(
   { environment, outcome, plan }: LoadedRun,

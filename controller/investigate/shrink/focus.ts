@@ -2,8 +2,9 @@
  * Lists the loops that may repeat the failure of a run: the scenario that was playing at the moment of the damage, its
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
-import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/examination.ts'
+
 import { parseFaultId, scenarioOf } from '../../../nemesis/plan/fault-id.ts'
+import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
@@ -20,8 +21,8 @@ import {
   roundedMs,
   shifted,
   unrolled,
-  withoutExaminations,
   withoutFaults,
+  withoutLivenessChecks,
   withScenarios,
 } from './loop.ts'
 
@@ -68,7 +69,7 @@ export function shownMs(run: FailedRun, sought: Sought): number {
   const firstMs = firstMsOf(soughtProblems(run, sought))
   const { examinations } = run.outcome ?? {}
   const lastUs = examinations?.find(({ isLast }) => isLast)?.fromUs
-  // An examination waits for long after the damage.
+  // A liveness check waits for long after the damage.
   if (lastUs !== undefined) return Math.min(firstMs, lastUs / 1000)
   return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, examinations) / 1000
 }
@@ -103,10 +104,10 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const moments = momentsOf(run, problems, firstMs)
   const { sweep: _sweep, ...unswept } = plan
   const whole: Loop = { plan: mayNeedSweep(run, problems, firstMs) ? plan : unswept }
-  const isExamined = isShownByExamination(run, problems)
+  const hasLivenessCheck = isShownByLivenessCheck(run, problems)
   const { examination: opening, ...unopened } = whole.plan
-  const short = isExamined ? { plan: unopened } : withoutExaminations(whole)
-  // The loops of a slow system need the examination that stretches their times.
+  const short = hasLivenessCheck ? { plan: unopened } : withoutLivenessChecks(whole)
+  // The loops of a slow system need the liveness check that stretches their times.
   const base = opening && run.outcome?.examinations?.[0]?.pace ? changed(short, { examination: opening }) : short
   const plays = playsOf(run, base.plan)
   const weights = weightsOf(plays, moments)
@@ -134,9 +135,9 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const isBySweep = whole.plan.sweep === true && sought.failure.layer === 'rule'
   const onlySweep = changed(withoutFaults(until(2_000)), opening ? { examination: opening } : {})
   const all: Candidate[] = [
-    ...(isBeforeFaults ? [{ key: 'no faults', loop: faultless, weight: isExamined ? 0.4 : 2 }] : []),
+    ...(isBeforeFaults ? [{ key: 'no faults', loop: faultless, weight: hasLivenessCheck ? 0.4 : 2 }] : []),
     ...(isBeforeFaults && opening
-      ? [{ key: 'opening', loop: changed(faultless, { examination: opening }), weight: isExamined ? 2 : 1 }]
+      ? [{ key: 'opening', loop: changed(faultless, { examination: opening }), weight: hasLivenessCheck ? 2 : 1 }]
       : []),
     ...(isBySweep ? [{ key: 'sweep', loop: onlySweep, weight: 1.5 }] : []),
     ...windows,
@@ -151,13 +152,13 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   return all.filter((candidate) => all.find(({ key }) => key === candidate.key) === candidate)
 }
 
-/** Plans and their loops count no time while an examination lasts. */
+/** Plans and their loops count no time while a liveness check lasts. */
 function planMsOf({ outcome }: FailedRun, timeUs: number): number {
   return planTimeUs(timeUs, outcome?.examinations) / 1000
 }
 
-/** Other failures get loops without examinations, which are shorter and have fewer faults. */
-function isShownByExamination({ outcome }: FailedRun, problems: readonly Problem[]): boolean {
+/** Other failures get loops without liveness checks, which are shorter and have fewer faults. */
+function isShownByLivenessCheck({ outcome }: FailedRun, problems: readonly Problem[]): boolean {
   const firstUs = firstMsOf(problems) * 1000
   return (outcome?.examinations ?? []).some(
     ({ fromUs, isLast, toUs }) => isLast || (fromUs <= firstUs && firstUs <= toUs + 1),

@@ -52,10 +52,10 @@ export function withScenarios(loop: Loop, all: readonly PlannedScenario[]): Loop
 }
 
 export function withoutFaults({ plan }: Loop): Loop {
-  return withScenarios(withoutExaminations({ plan: { ...plan, faults: [] } }), [])
+  return withScenarios(withoutLivenessChecks({ plan: { ...plan, faults: [] } }), [])
 }
 
-export function withoutExaminations(loop: Loop): Loop {
+export function withoutLivenessChecks(loop: Loop): Loop {
   return { ...loop, plan: withTasks(loop.plan, () => []) }
 }
 

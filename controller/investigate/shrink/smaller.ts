@@ -1,5 +1,5 @@
 /** The ways to make a loop smaller. */
-import type { Examination } from '../../../nemesis/plan/examination.ts'
+import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { PlannedScenario, Step } from '../../../nemesis/plan/scenario.ts'
 import { withoutSteps, withTasks } from '../../planning/inputs/fewer-faults.ts'
@@ -11,8 +11,8 @@ import {
   type Loop,
   roundedMs,
   shifted,
-  withoutExaminations,
   withoutFaults,
+  withoutLivenessChecks,
   withScenarios,
 } from './loop.ts'
 
@@ -87,19 +87,19 @@ function fewerFaults(scenario: PlannedScenario): PlannedScenario[] {
   return [...starts, ...removed.map((each) => withoutSteps(scenario, each))]
 }
 
-/** Leaves out all examinations, then each one, and then each of their tasks. */
+/** Leaves out all liveness checks, then each one, and then each of their tasks. */
 function fewerTasks(loop: Loop): Loop[] {
   const { plan } = loop
   const all = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination }) =>
     examination ? [examination] : [],
   )
   if (all.length === 0) return []
-  const replacing = (examination: Examination, others: Examination): Loop => ({
+  const replacing = (examination: LivenessCheck, others: LivenessCheck): Loop => ({
     ...loop,
     plan: withTasks(plan, (each) => (each === examination ? others : each)),
   })
   return [
-    withoutExaminations(loop),
+    withoutLivenessChecks(loop),
     ...all.map((examination) => replacing(examination, [])),
     ...all.flatMap((examination) => fewer(examination).map((tasks) => replacing(examination, tasks))),
   ]

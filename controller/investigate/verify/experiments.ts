@@ -10,7 +10,7 @@ import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
 import { focusedPlans } from '../shrink/focus.ts'
-import { withoutExaminations } from '../shrink/loop.ts'
+import { withoutLivenessChecks } from '../shrink/loop.ts'
 import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
 import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { hidingFields, type Observed, observedIn } from './changes.ts'
@@ -271,14 +271,14 @@ export class Experiments {
   }
 
   /**
-   * Two plans that repeat the faults around another failure take turns with its whole plan. That one has no examinations,
+   * Two plans that repeat the faults around another failure take turns with its whole plan. That one has no liveness checks,
    * because the named failure may end a run in the first of them.
    */
   #aimedAt(signature: string, turn: number, own: Plan): Plan {
     const [plan] = this.made.flatMap(({ code, finished }) => {
       const failure = code === 'current' && finished.run.failures.find((each) => each.signature === signature)
       if (!failure) return []
-      const plans = [...focusedPlans(finished, soughtOf(failure)).slice(0, 2), withoutExaminations(finished).plan]
+      const plans = [...focusedPlans(finished, soughtOf(failure)).slice(0, 2), withoutLivenessChecks(finished).plan]
       return plans[turn % plans.length] ?? []
     })
     return plan ? { ...withSeed(plan, own.seed), system: own.system } : own

@@ -1,5 +1,5 @@
 /** Says of one run whether the named failure occurred, and otherwise whether the run could have shown it. */
-import { planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { causesOf, isAmong } from '../../../results/findings/causes.ts'
 import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isVague } from '../../../results/findings/relation.ts'

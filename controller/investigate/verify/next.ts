@@ -61,7 +61,7 @@ export interface Candidate {
   readonly isBranch?: boolean
   /** It is the plan of another run with the failure. Without a rate, it only repeats that run. */
   readonly isSpare?: boolean
-  /** Its examinations can be delayed. */
+  /** Its liveness checks can be delayed. */
   readonly mayDelay?: boolean
 }
 
@@ -353,7 +353,7 @@ function looksSince({ candidates: [given], tries }: State, first: Try | undefine
 
 /**
  * The seeds that failed with the old code come first. A rare failure may need a timer of the store to fire just before the
- * next step of an examination, so a small change of that timer can hide it. Every third try therefore delays those steps.
+ * next step of a liveness check, so a small change of that timer can hide it. Every third try therefore delays those steps.
  */
 function passes(state: State): Runs | undefined {
   const { isFromFile, now, plan, rate } = state

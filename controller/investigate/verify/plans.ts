@@ -11,7 +11,7 @@ import type { Candidate } from './next.ts'
 import { runnablePlan } from './options.ts'
 import { idOf, layerOf, type Reproducer } from './reproducer.ts'
 
-/** Begins the seed of a try whose examinations wait longer, by at most a few heartbeats of a usual store. */
+/** Begins the seed of a try whose liveness checks wait longer, by at most a few heartbeats of a usual store. */
 export const delayed = { prefix: 'delayed ', mostMs: 300 }
 /** The simulated seconds in one second, for a run that has not measured them. */
 const usualSpeed = { programs: 5, builtIn: 100 }

@@ -1,5 +1,5 @@
 /** Says why the time limit or a long wait has left a verification undecided. */
-import { failoverBoundMs } from '../../../nemesis/examinations/bound.ts'
+import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import { count } from '../../../results/report/wording/figures.ts'
 import { isStall } from '../stalls.ts'
 import { isTooShort, isUnfinished, longestServedMs, ratedTries } from './comparison.ts'

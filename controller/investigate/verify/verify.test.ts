@@ -106,7 +106,7 @@ test.each([
   expect(await verified(outcomeOf, { reproducer: branched })).toMatchObject({ answer: 'undecided', ...expected })
 })
 
-test('a rare simulated failure is also tried with delayed examinations, which count only if they fail', async () => {
+test('a rare simulated failure is also tried with delayed liveness checks, which count only if they fail', async () => {
   const examined: Plan = { ...plan, examination: [{ task: 'catch-up' }] }
   const reproducer: Reproducer = { ...unmeasured, mode: 'sim', plan: examined, rate: { hits: 6, tries: 40 } }
   const fixed = await verified(() => ({}), { reproducer, tries: 200 })

@@ -1,9 +1,9 @@
 /** Removes faults from a plan. */
-import type { Examination } from '../../../nemesis/plan/examination.ts'
+import type { LivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 
-/** Removes all faults of one kind, also from the scenarios and examinations. `hold:TARGET` removes only those holds. */
+/** Removes all faults of one kind, also from the scenarios and liveness checks. `hold:TARGET` removes only those holds. */
 export function withoutKind(whole: Plan, kind: string): Plan {
   const isKind = ({ fault, target }: Pick<PlannedFault, 'fault' | 'target'>): boolean =>
     fault === kind || `${fault}:${target.pick}` === kind
@@ -17,8 +17,8 @@ export function withoutKind(whole: Plan, kind: string): Plan {
   return withOnlyScenarios({ ...plan, faults: plan.faults.filter((fault) => !isKind(fault)) }, list)
 }
 
-/** Changes the tasks of each examination. One without tasks is removed. */
-export function withTasks(plan: Plan, change: (examination: Examination) => Examination): Plan {
+/** Changes the tasks of each liveness check. One without tasks is removed. */
+export function withTasks(plan: Plan, change: (examination: LivenessCheck) => LivenessCheck): Plan {
   const { faults, scenarios } = plan
   const changed = <Owner extends Pick<Plan, 'examination'>>(owner: Owner): Owner => {
     const copy = { ...owner, examination: change(owner.examination ?? []) }

@@ -9,8 +9,8 @@ import type { PlanOptions } from '../inputs/options.ts'
 import { repeatCommand } from '../inputs/repeat.ts'
 import { parseSeed, seedText, withVariation } from '../inputs/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../inputs/subject.ts'
-import { withExaminations } from './draw/examinations.ts'
 import { drawNemesis } from './draw/faults.ts'
+import { withLivenessChecks } from './draw/liveness-checks.ts'
 import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
 import { emphasisOf, emphasized } from './emphasize.ts'
@@ -64,9 +64,9 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   }
 
   // 3. Later versions add to the plan. The emphasis does not limit these additions.
-  const { hasEndings, hasExaminations, hasSlowSyncs } = versions[seed.version]
+  const { hasEndings, hasLivenessChecks, hasSlowSyncs } = versions[seed.version]
   if (hasSlowSyncs) plan = withSlowSyncs(plan, open, seed)
-  if (hasExaminations) plan = withExaminations(plan, open, seed)
+  if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)
   return hasEndings ? withEndings(plan, open) : plan
 }
 

@@ -20,7 +20,7 @@ interface Version {
   /** The deck of `--scenario all`. Default: that flag only turns scenarios on. */
   readonly scenarios?: Readonly<Record<string, Scenario>>
   readonly hasSlowSyncs?: true
-  readonly hasExaminations?: true
+  readonly hasLivenessChecks?: true
   readonly hasEndings?: true
   /** Why it draws a fault only on request, although the runtime has it by now. */
   whyUndrawn?(fault: string, subject: Subject): string | undefined
@@ -30,12 +30,12 @@ interface Version {
 export const versions: Readonly<Record<SeedVersion, Version>> = {
   2: { whyUndrawn: lackedUntilV3 },
   3: { emphases: Object.values(emphasesOfV3), whyUndrawn: lackedUntilV3 },
-  4: { emphases: Object.values(emphasesOfV4), scenarios: scenariosOfV4, hasExaminations: true },
+  4: { emphases: Object.values(emphasesOfV4), scenarios: scenariosOfV4, hasLivenessChecks: true },
   5: {
     emphases: Object.values(emphasesOfV5),
     scenarios: scenariosOfV5,
     hasSlowSyncs: true,
-    hasExaminations: true,
+    hasLivenessChecks: true,
     hasEndings: true,
   },
 }

@@ -1,4 +1,4 @@
-/** Checks the history of a run for the guarantee of its workload. The checker's `examine` decides its models. */
+/** Checks the history of a run for the guarantee of its workload. The checker's `checkLiveness` decides its models. */
 import { appendDamage, type CheckOptions, lostAppends } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { isModelName, traitsOf } from 'porcupine-ts/models'

@@ -3,7 +3,7 @@ import { crashText, failedExitsIn, joinNotes } from '../../../cluster/interfaces
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { sparedNotes } from '../../../nemesis/faults/node-faults.ts'
 import { stopNotes } from '../../../nemesis/faults/restart-faults.ts'
-import { hasFailed, planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { hasFailed, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import { baselineNotes, isFollowersRefusal, isResponse, unservedNote } from '../../../nemesis/recovery/baseline.ts'
 import { moment, plural } from '../../../results/report/wording/figures.ts'
@@ -26,7 +26,7 @@ export function segmentNotes({ world }: Plan): string[] {
 
 export function notesOf(plan: Plan, result: SessionResult): string[] {
   const { baseline, events, evidence, onlyLeader } = result
-  // An examination that waited in vain has tested the failover.
+  // A liveness check that waited in vain has tested the failover.
   const isUnserved = result.examinations?.some(({ absences }) => absences.some(({ servedBy }) => !servedBy))
   const hadFaults = !isUnserved && plan.system.nodes > 1 && evidence.some(({ effect }) => effect !== undefined)
   return [

@@ -3,7 +3,7 @@ import type { Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import type { NodeId } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { isOfExamination, planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { isOfLivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, HungNodes, Plan } from '../../../nemesis/plan/plan.ts'
 import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
 import { stillServedText } from '../../../results/report/headline/facts.ts'
@@ -215,8 +215,8 @@ export function vacuousReasons(
   plan: Plan,
   result: SessionResult,
 ): Reason[] {
-  // The faults of examinations are no substitute for those that the run was meant to test.
-  const evidence = result.evidence.filter((each) => !isOfExamination(each))
+  // The faults of liveness checks are no substitute for those that the run was meant to test.
+  const evidence = result.evidence.filter((each) => !isOfLivenessCheck(each))
   if (result.isInterrupted) {
     const missing = result.recovery ? 'before its final reads' : 'before the recovery'
     const hasRunaway = result.crashes.some(({ cause }) => cause === 'runaway')

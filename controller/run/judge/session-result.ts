@@ -4,7 +4,7 @@ import type { HistoryAlarm, LogAlarm } from 'porcupine-ts/monitor'
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { NodeId, NodeStatus } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { type Examined, historyTimeUs } from '../../../nemesis/plan/examination.ts'
+import { historyTimeUs, type LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
 import type { Traffic } from '../../../results/store/outcome.ts'
@@ -22,7 +22,7 @@ export interface SessionResult {
   readonly baseline?: Baseline
   readonly recovery: Recovery | undefined
   /** Absent if the run had none. */
-  readonly examinations?: readonly Examined[] | undefined
+  readonly examinations?: readonly LivenessResult[] | undefined
   readonly nodes: readonly NodeStatus[]
   /** Keys for which no final read was answered, although the system had recovered. */
   readonly unread: readonly string[]
@@ -60,7 +60,7 @@ interface RuleAlarm {
 
 export type Alarm = HistoryAlarm | LogAlarm | RuleAlarm
 
-/** When the main phase ended, on the history's clock. Its length does not include the examinations. */
+/** When the main phase ended, on the history's clock. Its length does not include the liveness checks. */
 export function mainEndUs(
   { durationMs }: Pick<Plan, 'durationMs'>,
   { examinations, shortened }: Pick<SessionResult, 'examinations' | 'shortened'>,

@@ -1,6 +1,6 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
-import { planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'

@@ -112,12 +112,12 @@ export class FinalChecks {
     })
   }
 
-  /** Examines the calm cluster, if the main phase has left a doubt whether a majority serves. */
-  examine(next: () => void): void {
+  /** Checks the liveness of the calm cluster, if the main phase has left a doubt whether a majority serves. */
+  checkLiveness(next: () => void): void {
     const { enter, examinations, state } = this.#options
     const examination = state.isInterrupted ? undefined : examinations.closing()
     if (examination === undefined) return next()
-    enter('examine')
+    enter('liveness')
     examinations.close(examination, next)
   }
 

@@ -4,7 +4,7 @@ import type { Random } from '../../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { probeValue } from '../../../cluster/interfaces/workload-spec.ts'
-import { Patience } from '../../../nemesis/examinations/patience.ts'
+import { Patience } from '../../../nemesis/liveness/patience.ts'
 import { openingOf } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { remainingBackoffMs } from '../../../nemesis/recovery/recovery.ts'
@@ -12,8 +12,8 @@ import { Schedule } from '../../../nemesis/schedule.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { History } from '../../../workloads/clients/history.ts'
 import { Clients } from './clients.ts'
-import { Examinations } from './examinations.ts'
 import { FinalReads } from './final-reads.ts'
+import { LivenessChecks } from './liveness-checks.ts'
 import { RecoveryCheck } from './recovery-check.ts'
 
 import type { SessionOptions, SessionState } from './state.ts'
@@ -22,7 +22,7 @@ export interface SessionParts {
   readonly clients: Clients
   readonly schedule: Schedule
   readonly patience: Patience
-  readonly examinations: Examinations
+  readonly examinations: LivenessChecks
   readonly recoveryCheck: RecoveryCheck
   readonly finalReads: FinalReads
   readonly baseline: Baseline | undefined
@@ -70,7 +70,7 @@ export function createParts(options: PartsOptions): SessionParts {
     hasOpenPace: plan.hasOpenPace,
     isSimulated,
     rotation: plan.rotation,
-    examine: (examination, aftermath) => examinations.examine(examination, aftermath),
+    checkLiveness: (examination, aftermath) => examinations.checkLiveness(examination, aftermath),
     system,
     clock,
     startUs,
@@ -89,7 +89,7 @@ export function createParts(options: PartsOptions): SessionParts {
   })
   const run = { ...options, clients, schedule, patience, startUs, baseline }
   const recoveryCheck = new RecoveryCheck({ ...run, ...probes })
-  const examinations = new Examinations(run)
+  const examinations = new LivenessChecks(run)
   return { clients, schedule, patience, examinations, recoveryCheck, finalReads, baseline }
 }
 

@@ -25,9 +25,9 @@ describe('the rotation of a plan', () => {
   test.each<[string, Partial<Plan>, number]>([
     ['a fault', { faults: [{ ...pause, target: { pick: 'one', draw: 0 } }] }, 3],
     ['a scenario', { scenarios: { failoverMs: 1000, list: [{ id: 's1', name: 'test', steps }] } }, 2],
-    ['the examination of the calm cluster', { examination: task('followers-away') }, 2],
+    ['the liveness check of the calm cluster', { examination: task('followers-away') }, 2],
     ['a restart in it', { examination: task('restart') }, 3],
-    ['the examination after a fault', { faults: [{ ...onN1, examination: task('followers-away') }] }, 2],
+    ['the liveness check after a fault', { faults: [{ ...onN1, examination: task('followers-away') }] }, 2],
     ['the restart of bare majorities', { faults: [{ ...onN1, examination: task('bare-restart') }] }, 2],
     ['a fault on a named node', { faults: [onN1] }, 1],
   ])('gives each possible node its turn in %s', (_what, plan, choices) => {

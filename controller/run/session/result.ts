@@ -29,7 +29,7 @@ export function resultOf(
 ): SessionResult {
   const { events, frozen, leaders, shortened, startError, traffic, workloadErrors } = noted
   const { history, repeats } = parts?.clients ?? {}
-  const { examined = [] } = parts?.examinations ?? {}
+  const { results: examined = [] } = parts?.examinations ?? {}
   const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
   return {
     // Open ops may still end.

@@ -88,7 +88,7 @@ export class Session {
           (next) => checks.readAllKeys(next),
           (next) => checks.findHungNodes(next),
           (next) => checks.sweep(next),
-          (next) => checks.examine(next),
+          (next) => checks.checkLiveness(next),
           () => this.#collectStatuses(),
         ]),
       ),
@@ -118,7 +118,7 @@ export class Session {
     return this.#parts?.schedule.active() ?? []
   }
 
-  get isExamining(): boolean {
+  get isCheckingLiveness(): boolean {
     return this.#parts?.examinations.isBusy === true
   }
 
@@ -140,10 +140,10 @@ export class Session {
     state.cancelWait = clock.after(0, () => this.#endMain())
   }
 
-  /** Ends the main phase and the sweep. An examination ends first, because healing its faults could hide a stall. */
+  /** Ends the main phase and the sweep. A liveness check ends first, because healing its faults could hide a stall. */
   windDown(): void {
     this.#state.isOutOfTime = true
-    if (this.phase === 'start' || (this.phase === 'main' && this.isExamining))
+    if (this.phase === 'start' || (this.phase === 'main' && this.isCheckingLiveness))
       this.#options.clock.after(pollMs * 1000, () => this.windDown())
     else this.shorten(outOfTime, { isPlanned: true })
   }
@@ -159,7 +159,7 @@ export class Session {
     else this.#stopClients()
   }
 
-  /** For how long the run has been waiting for the system, in an examination or after its faults. */
+  /** For how long the run has been waiting for the system, in a liveness check or after its faults. */
   #waitedUs(): number {
     const isAfterFaults = this.phase === 'recover' || this.phase === 'final'
     return (
@@ -190,7 +190,7 @@ export class Session {
   /** The other phases go on when their clients have stopped, and then skip their work. */
   #stopClients(): void {
     const clients = this.#parts?.clients
-    if (this.phase === 'recover' || this.phase === 'examine') clients?.finish(() => this.#collectStatuses())
+    if (this.phase === 'recover' || this.phase === 'liveness') clients?.finish(() => this.#collectStatuses())
     else clients?.stop()
   }
 

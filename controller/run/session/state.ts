@@ -8,7 +8,7 @@ import type { SessionResult } from '../judge/session-result.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
 import type { Watcher } from './watcher.ts'
 
-export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'examine' | 'over'
+export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'liveness' | 'over'
 
 export interface SessionOptions extends FinalReadsOptions {
   /** Receives every event at once, so that the history is on disk even if the tester crashes. */
@@ -23,7 +23,7 @@ export interface SessionOptions extends FinalReadsOptions {
   /** See `PatienceOptions`. */
   readonly majorityWaitMs?: number | undefined
   readonly hurriedMs?: number | undefined
-  /** See `ExaminationsOptions`. */
+  /** See `LivenessChecksOptions`. */
   readonly ignoresStalls?: boolean | undefined
   /** Draws the operations. Default: the stream of the plan's seed. */
   readonly random?: Random | undefined

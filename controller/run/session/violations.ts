@@ -4,7 +4,7 @@
  */
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import type { Patience } from '../../../nemesis/examinations/patience.ts'
+import type { Patience } from '../../../nemesis/liveness/patience.ts'
 import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import type { Alarm } from '../judge/session-result.ts'
 import { FailFast } from './fail-fast.ts'

@@ -45,7 +45,7 @@ function appliedAt({ logs }: SimulatedRun, node: string, timeUs: number): number
 test('a node is wiped only when all have caught up, and no fault begins until it has caught up again', {
   tags: ['slow'],
 }, async () => {
-  // The faults follow each other closely. The plan has no examinations, which would also wait for the nodes.
+  // The faults follow each other closely. The plan has no liveness checks, which would also wait for the nodes.
   const choices = ['kill:follower', 'wipe:follower', 'wipe:leader', 'kill:follower', 'wipe:idle', 'kill:leader']
   const faults = choices.map((choice, at) => {
     const [fault = '', pick = ''] = choice.split(':')

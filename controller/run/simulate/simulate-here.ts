@@ -70,7 +70,7 @@ export interface SimulateOptions extends Observers {
   readonly keepsMessages?: boolean | undefined
   /** Freeze the nodes and end the run as soon as the history is illegal. */
   readonly failFast?: boolean
-  /** Examine no stall, as versions up to 0.3.0 did. Their stored runs then repeat exactly. Default: false. */
+  /** Add no liveness check in a stall, as versions up to 0.3.0 did. Their stored runs then repeat exactly. Default: false. */
   readonly ignoresStalls?: boolean | undefined
   /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
   readonly isDiscarded?: boolean | undefined

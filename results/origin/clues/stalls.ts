@@ -1,5 +1,5 @@
 /** Finds the period in which a failure lacked progress, and the nodes that should have made it. */
-import { hasFailed } from '../../../nemesis/plan/examination.ts'
+import { hasFailed } from '../../../nemesis/plan/liveness-check.ts'
 import { lastChanges } from '../../timeline/isolations.ts'
 import type { Period } from '../../timeline/timeline.ts'
 import type { Records } from '../records/records.ts'

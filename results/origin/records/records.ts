@@ -5,7 +5,7 @@ import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/i
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Sighting } from '../../../cluster/messages/audit/sightings.ts'
 import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
-import type { Examined } from '../../../nemesis/plan/examination.ts'
+import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { ShownOperation } from '../../store/operations.ts'
 import type { Incident, NodeIncidents, Response } from '../../store/origin.ts'
@@ -38,7 +38,7 @@ export interface Observed extends Inside {
   /** The status of the nodes at the end of the run. */
   readonly statuses?: readonly NodeStatus[]
   readonly recovery?: Recovery | undefined
-  readonly examinations?: readonly Examined[] | undefined
+  readonly examinations?: readonly LivenessResult[] | undefined
   /** The names of the operations that change nothing. Default: `read`. */
   readonly reads?: readonly string[]
   /** The isolation level that was set, for transactions. */

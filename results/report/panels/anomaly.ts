@@ -1,6 +1,6 @@
 /** The picture of a failure, in order of time: the faults, the leaders, and the operations or events that show it. */
 import { corePicture } from 'porcupine-ts/visualize'
-import { hasFailed } from '../../../nemesis/plan/examination.ts'
+import { hasFailed } from '../../../nemesis/plan/liveness-check.ts'
 import { failureOf } from '../../store/messages.ts'
 import { actorOf, type ShownOperation } from '../../store/operations.ts'
 import type { Fact } from '../../store/origin.ts'

@@ -1,5 +1,5 @@
 /** The faults of a run as the coloured bands of its charts. */
-import { isOfExamination } from '../../../nemesis/plan/examination.ts'
+import { isOfLivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { hasLink, spansAt, type Timeline, timelineOf } from '../../timeline/timeline.ts'
@@ -34,7 +34,7 @@ export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
         fromUs: cutUs(each, timeline) ?? beganUs,
         toUs,
         target: resolved?.text ?? target.pick,
-        ...(isOfExamination(each) && { isOfCheck: true as const }),
+        ...(isOfLivenessCheck(each) && { isOfCheck: true as const }),
       }
       return [effect === undefined ? band : { ...band, effect }]
     })

@@ -4,8 +4,8 @@ import { holdOf, isHold } from '../../../nemesis/faults/hold-fault.ts'
 import { scenarioOf } from '../../../nemesis/plan/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import type { ChooseStep, PlannedScenario, Scenarios, Step } from '../../../nemesis/plan/scenario.ts'
-import { examinationStep } from './examinations.ts'
 import { plural } from './figures.ts'
+import { livenessCheckStep } from './liveness-checks.ts'
 
 export interface Steps {
   /** What the clients do, and how the steps repeat. */
@@ -24,13 +24,13 @@ export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const faults = lastOf(plan.faults, ids, most.faults)
   const played = ids?.map((id) => scenarioOf(scenarios?.list ?? [], id)?.id ?? id)
   const list = lastOf(scenarios?.list ?? [], played, most.scenarios)
-  const examined = ({ examination }: Pick<Plan, 'examination'>): string[] =>
-    examination ? [examinationStep(examination)] : []
+  const checkSteps = ({ examination }: Pick<Plan, 'examination'>): string[] =>
+    examination ? [livenessCheckStep(examination)] : []
   const steps = [
-    ...examined(plan).map((step) => (list.length > 0 ? `Only the first time: ${step}` : step)),
-    ...faults.flatMap((fault) => [timedStep(fault), ...examined(fault)]),
+    ...checkSteps(plan).map((step) => (list.length > 0 ? `Only the first time: ${step}` : step)),
+    ...faults.flatMap((fault) => [timedStep(fault), ...checkSteps(fault)]),
     ...list.flatMap((scenario) =>
-      scenarios ? [...scenarioSteps(scenario, scenarios, system.nodes), ...examined(scenario)] : [],
+      scenarios ? [...scenarioSteps(scenario, scenarios, system.nodes), ...checkSteps(scenario)] : [],
     ),
   ]
   const isPart = faults.length < plan.faults.length || list.length < (scenarios?.list.length ?? 0)

@@ -3,7 +3,7 @@
  * of that reproducer. `variations.ts` stays close to that path, and `drawn.ts` looks for other paths to the same failure.
  */
 import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
-import type { Examination } from '../../../../nemesis/plan/examination.ts'
+import type { LivenessCheck } from '../../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { withTasks } from '../../../planning/inputs/fewer-faults.ts'
 import { canRun } from '../../shrink/loop.ts'
@@ -51,7 +51,7 @@ const sources = {
   /** Another run of the failure, with other lengths and targets. */
   otherRun: ({ otherPlans = [], plan }, random) =>
     otherPlans.length === 0 ? undefined : varied(asShortAs(plan, random.pick(otherPlans)), random),
-  /** Any scenario, with its examinations. */
+  /** Any scenario, with its liveness checks. */
   open: (reproducer, random) => drawnPlan(reproducer, random, 'open'),
 } satisfies Record<string, Source>
 
@@ -77,9 +77,9 @@ function newPlan(reproducer: Reproduced, turn: number, random: Random): Plan {
 /** Leaves out the liveness checks and the sweep if the reproducer fails without them. They take most of a run's time. */
 function asShortAs(reproducer: Plan, { sweep, ...other }: Plan): Plan {
   const plan = { ...other, ...(sweep && reproducer.sweep && { sweep }) }
-  if (isExaminedAfterFaults(reproducer)) return plan
+  if (isCheckedAfterFaults(reproducer)) return plan
   // Only a restart shows what the nodes have lost.
-  const isKept = (tasks: Examination): boolean => tasks[0]?.task === 'bare-restart' && hasDeaths(reproducer)
+  const isKept = (tasks: LivenessCheck): boolean => tasks[0]?.task === 'bare-restart' && hasDeaths(reproducer)
   // A slow system needs the first check, which stretches the times of the plan.
   return {
     ...withTasks(plan, (tasks) => (isKept(tasks) ? tasks : [])),
@@ -87,6 +87,6 @@ function asShortAs(reproducer: Plan, { sweep, ...other }: Plan): Plan {
   }
 }
 
-function isExaminedAfterFaults({ faults, scenarios }: Plan): boolean {
+function isCheckedAfterFaults({ faults, scenarios }: Plan): boolean {
   return [...faults, ...(scenarios?.list ?? [])].some(({ examination }) => examination)
 }

@@ -20,7 +20,7 @@ const slowShare = 0.6
 
 /**
  * Slows the syncs of all nodes in some runs. A simulated sync takes a millisecond, so a crash or an election would hardly
- * ever come during one. Examinations still get fast disks, as they require progress.
+ * ever come during one. Liveness checks still get fast disks, as they require progress.
  */
 export function withSlowSyncs(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
   const { inline, kind, known, mode } = ranges.subject

@@ -6,7 +6,7 @@ import type { Label } from '../../../../nemesis/plan/scenario.ts'
 import { makeLeader } from './change-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
 
-/** A wait for writes that must succeed. It is long enough for a stall to be examined. */
+/** A wait for writes that must succeed. It is long enough for a stall to get a liveness check. */
 const patientFailovers = 40
 
 export const lifeScenarios: Readonly<Record<string, Scenario>> = {

@@ -1,6 +1,6 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import type { Absence } from '../../../../nemesis/plan/examination.ts'
+import type { Absence } from '../../../../nemesis/plan/liveness-check.ts'
 import { excuseFor, type Known } from './excuses.ts'
 
 const nodes = ['n1', 'n2', 'n3']

@@ -1,12 +1,12 @@
 /**
- * The ways in which a correct system can serve no write although a majority is connected. An examination waits with silent
+ * The ways in which a correct system can serve no write although a majority is connected. A liveness check waits with silent
  * clients and for a generous time, so split votes, backlogs, slow leaders and slow elections need no excuse.
  */
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import { promisedProgress, type SystemKind } from '../../../../cluster/interfaces/system-kind.ts'
 import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
-import type { Absence, Excuse, Majority } from '../../../../nemesis/plan/examination.ts'
+import type { Absence, Excuse, Majority } from '../../../../nemesis/plan/liveness-check.ts'
 
 export type Promising = Pick<SystemKind, 'protocol' | 'promises' | 'audit'>
 
@@ -21,7 +21,7 @@ export interface Known {
   readonly mayHideLearners?: boolean
   /** The members have changed, and the majority may not know that yet. */
   readonly mayMissChange: boolean
-  /** The writes of the ordinary clients. Present only if the examination cannot send its own. */
+  /** The writes of the ordinary clients. Present only if the liveness check cannot send its own. */
   readonly clientWrites?: readonly Matched[]
 }
 

@@ -1,14 +1,14 @@
-/** Finds out whether a run shows a failover: in an examination, or in the writes that the clients sent during a fault. */
+/** Finds out whether a run shows a failover: in a liveness check, or in the writes that the clients sent during a fault. */
 
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import {
   type Absence,
-  isOfExamination,
+  isOfLivenessCheck,
   type Majority,
   measuredFailoverUs,
-} from '../../../../nemesis/plan/examination.ts'
+} from '../../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../../nemesis/registry.ts'
 import { isAcknowledgedWrite } from '../../../../nemesis/triggers.ts'
@@ -24,9 +24,9 @@ export interface FailoverRun {
 
 export interface Failover {
   readonly isSeen: boolean
-  /** The longest one that an examination has measured. */
+  /** The longest one that a liveness check has measured. */
   readonly measuredUs?: number
-  /** The longest wait of an examination in which no node took over. */
+  /** The longest wait of a liveness check in which no node took over. */
   readonly missed?: Absence
   /** The losses of a minority that stopped all writes until they ended. Empty if the clients saw a failover. */
   readonly outages: readonly Outage[]
@@ -74,7 +74,7 @@ function lengthOf({ fromUs, toUs }: Absence): number {
   return toUs - fromUs
 }
 
-/** Returns `undefined` if a fault shows a failover. The clients are silent during the faults of examinations. */
+/** Returns `undefined` if a fault shows a failover. The clients are silent during the faults of liveness checks. */
 function outagesIn({ changes, events, evidence, nodes }: FailoverRun): Outage[] | undefined {
   const writes = changes.flatMap(({ invocation, completion }): Write[] =>
     completion && isAcknowledgedWrite(completion)
@@ -93,7 +93,7 @@ function outagesIn({ changes, events, evidence, nodes }: FailoverRun): Outage[] 
           planned,
         },
   )
-  const faults = all.filter((each) => !isOfExamination(each))
+  const faults = all.filter((each) => !isOfLivenessCheck(each))
   const healthy = writes.slice(0, firstFrom(Math.min(...all.map(({ fromUs }) => fromUs)), writes))
   const hasOneWriter = new Set(healthy.map(({ node }) => node)).size === 1
   const outages: Outage[] = []

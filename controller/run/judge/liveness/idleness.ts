@@ -1,5 +1,5 @@
 /** Judges what a cluster did while it had neither faults nor requests. Without a promise, that gives only hints. */
-import type { Idleness } from '../../../../nemesis/plan/examination.ts'
+import type { Idleness } from '../../../../nemesis/plan/liveness-check.ts'
 import { duration, moment } from '../../../../results/report/wording/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'

@@ -2,7 +2,7 @@ import type { Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { MemberState } from '../../../../cluster/interfaces/members.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
-import type { Absence } from '../../../../nemesis/plan/examination.ts'
+import type { Absence } from '../../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
 import type { Promising } from './excuses.ts'
 import { livenessOf } from './liveness.ts'
@@ -76,7 +76,7 @@ describe('a majority acknowledges no write for 12 s', () => {
     fromUs: 30e6,
     toUs: 42e6,
   }
-  const examined = (more: Partial<Absence>): Case => ({
+  const checked = (more: Partial<Absence>): Case => ({
     examinations: [{ fromUs: 38e6, toUs: 42e6, absences: [{ ...absence, ...more }] }],
   })
   const changed = (...states: MemberState[]): Case => ({
@@ -89,16 +89,16 @@ describe('a majority acknowledges no write for 12 s', () => {
     ['in-partial-partition', { isPartial: true }, [leads('n1', 2, 3), ...cut('n1', 30, 42, ['n2'])]],
     ['without-leader', {}, [leads('n1', 2, 3), ...cut('n1', 30, 42)]],
     ['of-writes', {}, cut('n1', 30, 42)],
-  ])('and the stall in an examination has the kind %s', (stall, more, all) => {
+  ])('and the stall in a liveness check has the kind %s', (stall, more, all) => {
     const run = { plan, endUs: 60e6, changes, evidence: [], events: all.toSorted((a, b) => a.timeUs - b.timeUs) }
-    expect(livenessOf({ ...run, ...examined(more) }, { protocol: 'raft' }).problems).toMatchObject([{ stall }])
+    expect(livenessOf({ ...run, ...checked(more) }, { protocol: 'raft' }).problems).toMatchObject([{ stall }])
   })
 
   test.each<[string, Case, string]>([
     ['in a Raft store', {}, stalls],
-    ['and none in an examination', examined({}), 'fails: no progress'],
-    ['and none in an examination that has an excuse', examined({ excuse: { text: 'learners' } }), 'learners'],
-    ['but one in an examination', examined({ servedBy: 'n2' }), 'nothing'],
+    ['and none in a liveness check', checked({}), 'fails: no progress'],
+    ['and none in a liveness check that has an excuse', checked({ excuse: { text: 'learners' } }), 'learners'],
+    ['but one in a liveness check', checked({ servedBy: 'n2' }), 'nothing'],
     ['in another system', { kind: {} }, 'progress: clean-partitions'],
     ['with the check turned off', { kind: { protocol: 'raft', promises: { progress: false } } }, 'nothing'],
     ['under a partial partition', { events: partial }, 'progress: partial-partitions'],

@@ -3,7 +3,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
-import type { Absence, Examined, Idleness } from '../../../../nemesis/plan/examination.ts'
+import type { Absence, Idleness, LivenessResult } from '../../../../nemesis/plan/liveness-check.ts'
 import { type FaultEvidence, nodeNames, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../../nemesis/registry.ts'
 import { type Phase, peersOf, phasesOf } from '../../../../results/timeline/phases.ts'
@@ -15,7 +15,7 @@ export interface LivenessRun {
   readonly plan: Pick<Plan, 'system' | 'recoveryMs' | 'scenarios'>
   readonly events: readonly SystemEvent[]
   readonly evidence: readonly FaultEvidence[]
-  readonly examinations?: readonly Examined[] | undefined
+  readonly examinations?: readonly LivenessResult[] | undefined
   /** The end of the main phase, or the present moment. */
   readonly endUs: number
   /** The operations that can change data, in the order of their invocations. */
@@ -35,7 +35,7 @@ export interface RunPeriods extends LivenessRun {
   readonly reigns: readonly Reign[]
   readonly absences: readonly Absence[]
   readonly idle: readonly Idleness[]
-  /** The changes that succeeded, from request to response. Those of examinations count too. */
+  /** The changes that succeeded, from request to response. Those of liveness checks count too. */
   readonly writes: readonly Period[]
   readonly majority: number
   /** The longest failover of the run, and at least the time that its plan expects. */

@@ -1,5 +1,5 @@
-/** Judges whether a connected majority served. Only an examination can fail the run, and a stall alone is a warning. */
-import { type Absence, hasFailed } from '../../../../nemesis/plan/examination.ts'
+/** Judges whether a connected majority served. Only a liveness check can fail the run, and a stall alone is a warning. */
+import { type Absence, hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
 import { refusalsText } from '../../../../nemesis/recovery/refusals.ts'
 import { duration, moment } from '../../../../results/report/wording/figures.ts'
 import { shownOperation } from '../../../../results/store/operations.ts'
@@ -33,7 +33,7 @@ function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {
     (each) => each.servedBy !== undefined && absent.every((node) => each.absent.includes(node)),
   )
   if (later === undefined) return 'a correct system may need longer'
-  return `in an examination, a majority served without ${later.absent.join(', ')} after ${duration(later.toUs - later.fromUs)}`
+  return `in a liveness check, a majority served without ${later.absent.join(', ')} after ${duration(later.toUs - later.fromUs)}`
 }
 
 function noProgress(absence: Absence, periods: RunPeriods): Problem {

@@ -1,12 +1,12 @@
 /**
  * Finds the faults during which a connected majority acknowledged no write for many failover times. A stall is only a
- * suspicion, because a correct system may need longer. An examination decides it.
+ * suspicion, because a correct system may need longer. A liveness check decides it.
  */
 
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
-import { stallMs } from '../../../../nemesis/examinations/bound.ts'
-import type { Majority } from '../../../../nemesis/plan/examination.ts'
+import { stallMs } from '../../../../nemesis/liveness/bound.ts'
+import type { Majority } from '../../../../nemesis/plan/liveness-check.ts'
 import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../../results/timeline/phases.ts'
 import { overlap, type Period } from '../../../../results/timeline/timeline.ts'
 import type { RunPeriods } from './periods.ts'

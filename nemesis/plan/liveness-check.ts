@@ -1,11 +1,11 @@
 /**
- * Examinations as data: what a plan asks for, and what a run has seen. An examination silences the clients and arranges a
+ * Liveness checks as data: what a plan asks for, and what a run has seen. A liveness check silences the clients and arranges a
  * situation in which a correct system certainly serves. The time of the plan stands still meanwhile.
  */
 import type { NodeId, Refusal } from '../../cluster/interfaces/operation.ts'
 
-/** The tasks of one examination, in order. It begins when all faults have ended. */
-export type Examination = readonly Task[]
+/** The tasks of one liveness check, in order. It begins when all faults have ended. */
+export type LivenessCheck = readonly Task[]
 
 export type Task = CalmTask | FaultTask
 
@@ -38,11 +38,11 @@ export interface FaultTask {
   readonly nodes?: readonly NodeId[]
 }
 
-/** The `composite` of the faults that an examination begins. */
-export const examinationName = 'examination'
+/** The `composite` of the faults that a liveness check begins. */
+export const livenessCheckName = 'examination'
 
-export function isOfExamination({ planned }: { readonly planned: { readonly composite?: string } }): boolean {
-  return planned.composite === examinationName
+export function isOfLivenessCheck({ planned }: { readonly planned: { readonly composite?: string } }): boolean {
+  return planned.composite === livenessCheckName
 }
 
 interface Period {
@@ -50,8 +50,8 @@ interface Period {
   readonly toUs: number
 }
 
-/** What one examination has seen. Times are those of the history. */
-export interface Examined extends Period {
+/** What one liveness check has seen. Times are those of the history. */
+export interface LivenessResult extends Period {
   readonly absences: readonly Absence[]
   readonly idle?: Idleness
   /** The system failed it, or did not recover. The main phase ended with it. */
@@ -117,7 +117,7 @@ export function measuredFailoverUs(absences: readonly Absence[]): number | undef
   return served.length === 0 ? undefined : Math.max(...served.map(({ fromUs, toUs }) => toUs - fromUs))
 }
 
-type Pause = Pick<Examined, 'fromUs' | 'toUs' | 'pace'>
+type Pause = Pick<LivenessResult, 'fromUs' | 'toUs' | 'pace'>
 
 /** Converts a time of the history to one of the plan. */
 export function planTimeUs(timeUs: number, examinations: readonly Pause[] = []): number {
@@ -132,7 +132,7 @@ export function historyTimeUs(timeUs: number, examinations: readonly Pause[] = [
   return historyUs + (timeUs - planUs) * pace
 }
 
-/** A time without examinations. It begins at `historyUs` and `planUs`, and lasts until `untilUs` of the history. */
+/** A time without liveness checks. It begins at `historyUs` and `planUs`, and lasts until `untilUs` of the history. */
 interface Stretch {
   readonly historyUs: number
   readonly planUs: number

@@ -20,7 +20,7 @@ function tasksOf(plan: Plan) {
 
 beforeAll(() => assumeMachine({}))
 
-test('each run takes a minority from the calm cluster, and examines it after each scenario', () => {
+test('each run takes a minority from the calm cluster, and checks its liveness after each scenario', () => {
   for (const plan of plansOf({})) {
     expect(planProblem(plan)).toBeUndefined()
     expect(plan.examination?.map(({ task }) => task).slice(-3)).toEqual(['leader-away', 'followers-away', 'catch-up'])
@@ -34,7 +34,7 @@ test('each run takes a minority from the calm cluster, and examines it after eac
   expect([...kinds].sort()).toEqual(['catch-up', 'followers-away', 'idle', 'lead', 'leader-away', 'restart'])
 })
 
-test('faults at fixed times are examined at the end of each burst', () => {
+test('faults at fixed times get a liveness check at the end of each burst', () => {
   const faults = plansOf({ hasScenarios: false }).flatMap((plan) => plan.faults)
   expect(new Set(faults.map(({ examination }) => examination !== undefined))).toEqual(new Set([true, false]))
 })
@@ -45,7 +45,7 @@ test.each([
   [['kill:follower'], 'followers-away kill 1'],
   [['kill:all', 'weather:slow'], ''],
   [['kill:one'], 'followers-away kill 1, leader-away kill 1, restart kill 1'],
-])('examinations keep to the faults %j', (faults, expected) => {
+])('liveness checks keep to the faults %j', (faults, expected) => {
   const tasks = plansOf({ faults }).flatMap(tasksOf)
   const used = tasks.flatMap((task) => ('fault' in task ? `${task.task} ${task.fault} ${task.most ?? ''}`.trim() : []))
   expect([...new Set(used)].sort().join(', ')).toBe(expected)
@@ -58,8 +58,8 @@ test.each<[string, Partial<PlanOptions>, string, boolean]>([
   ['a run without faults', { faults: [] }, 'v4-', false],
   ['a run that checks availability', { availability: 0.5 }, 'v4-', false],
   ['a run of a released seed', {}, 'v3-', false],
-])('%s is examined: %#', (_name, options, prefix, isExamined) => {
-  expect(new Set(plansOf(options, prefix).map((plan) => tasksOf(plan).length > 0))).toEqual(new Set([isExamined]))
+])('%s has liveness checks: %#', (_name, options, prefix, hasLivenessCheck) => {
+  expect(new Set(plansOf(options, prefix).map((plan) => tasksOf(plan).length > 0))).toEqual(new Set([hasLivenessCheck]))
 })
 
 test('times that the user has given hold', () => {
@@ -69,7 +69,7 @@ test('times that the user has given hold', () => {
   expect([given?.hasOpenRecovery, given?.hasOpenPace]).toEqual([undefined, undefined])
 })
 
-test('a plan without a kind of fault has it in no examination', () => {
+test('a plan without a kind of fault has it in no liveness check', () => {
   for (const plan of plansOf({})) {
     expect(faultsOf(withoutKind(plan, 'partition')).map(({ fault }) => fault)).not.toContain('partition')
     expect(JSON.stringify(withTasks(plan, () => []))).not.toContain('examination')

@@ -4,7 +4,7 @@ import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { Connection, NodeId, System } from '../../cluster/interfaces/system.ts'
 import { probeValue, scratchRequests } from '../../cluster/interfaces/workload-spec.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import type { Absence } from '../plan/examination.ts'
+import type { Absence } from '../plan/liveness-check.ts'
 
 export interface Service {
   /** It depends on the operations of the ordinary clients, which therefore cannot be silenced. */

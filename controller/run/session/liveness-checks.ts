@@ -1,5 +1,5 @@
 /**
- * Decides when a session examines its system. The plan asks for most examinations. Two more follow from what the run shows,
+ * Decides when a session checks the liveness of its system. The plan asks for most liveness checks. Two more follow from what the run shows,
  * if the system promises progress:
  *
  * - While a connected majority stalls, its faults last until it serves.
@@ -12,19 +12,19 @@ import type { MemberState } from '../../../cluster/interfaces/members.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { promisedProgress } from '../../../cluster/interfaces/system-kind.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
-import type { Aftermath } from '../../../nemesis/due-examinations.ts'
-import { stallMs } from '../../../nemesis/examinations/bound.ts'
-import { Examiner } from '../../../nemesis/examinations/examiner.ts'
-import type { Patience } from '../../../nemesis/examinations/patience.ts'
-import { type Service, serviceFor } from '../../../nemesis/examinations/service.ts'
+import type { Aftermath } from '../../../nemesis/due-liveness-checks.ts'
+import { stallMs } from '../../../nemesis/liveness/bound.ts'
+import { LivenessChecker } from '../../../nemesis/liveness/liveness-checker.ts'
+import type { Patience } from '../../../nemesis/liveness/patience.ts'
+import { type Service, serviceFor } from '../../../nemesis/liveness/service.ts'
 import {
   type Absence,
-  type Examination,
-  type Examined,
   type Excuse,
   hasFailed,
+  type LivenessCheck,
+  type LivenessResult,
   type Majority,
-} from '../../../nemesis/plan/examination.ts'
+} from '../../../nemesis/plan/liveness-check.ts'
 import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import { isTransaction, matchedOperations } from '../../../results/store/operations.ts'
@@ -37,7 +37,7 @@ import { stallsIn } from '../judge/liveness/stalls.ts'
 import type { Clients } from './clients.ts'
 import type { FinalReadsOptions } from './final-reads.ts'
 
-export interface ExaminationsOptions extends FinalReadsOptions {
+export interface LivenessChecksOptions extends FinalReadsOptions {
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number
   readonly schedule: Schedule
@@ -47,7 +47,7 @@ export interface ExaminationsOptions extends FinalReadsOptions {
   readonly events: readonly SystemEvent[]
   readonly baseline: Baseline | undefined
   readonly audit?: MessageAudit | undefined
-  /** Only the plan's examinations take place, as in versions up to 0.3.0. Default: false. */
+  /** Only the plan's liveness checks take place, as in versions up to 0.3.0. Default: false. */
   readonly ignoresStalls?: boolean | undefined
   endMain(reason: string): void
 }
@@ -55,11 +55,11 @@ export interface ExaminationsOptions extends FinalReadsOptions {
 /** The shortest interval of the checks for a stall. */
 const watchMs = 1000
 
-export class Examinations {
-  readonly #options: ExaminationsOptions
-  readonly #examiner: Examiner
+export class LivenessChecks {
+  readonly #options: LivenessChecksOptions
+  readonly #livenessChecker: LivenessChecker
   readonly #service: Service
-  readonly #examinesStalls: boolean
+  readonly #checksStalls: boolean
   #nextWatchUs: number
   #cancelWatch: Cancel = () => undefined
   /** When the clients last had reason to expect no further wait. */
@@ -67,7 +67,7 @@ export class Examinations {
   /** The first stall that only the calm cluster can decide. */
   #undecided: Majority | undefined
 
-  constructor(options: ExaminationsOptions) {
+  constructor(options: LivenessChecksOptions) {
     const { baseline, clients, ignoresStalls, kind, parts, patience } = options
     const { workload } = parts
     const hasMajorities = baseline?.hasOneLeader !== false && !isSharded(reignsOf(options.events))
@@ -75,7 +75,7 @@ export class Examinations {
     const mayLagByOne = kind.protocol === 'raft' && hasMajorities
     this.#options = options
     this.#service = serviceFor({ ...options, workload, operations: kind.operations, timeoutMs: patience.timeoutMs })
-    this.#examiner = new Examiner({
+    this.#livenessChecker = new LivenessChecker({
       ...options,
       rotation: options.plan.rotation,
       examinationDelayMs: options.plan.examinationDelayMs,
@@ -85,30 +85,30 @@ export class Examinations {
       catchesUp: baseline?.behind.length && mayLagByOne ? undefined : !baseline?.behind.length,
       excuseFor: (absence) => this.#excuseFor(absence),
     })
-    this.#examinesStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !patience.hasGivenUp
-    this.#nextWatchUs = this.#examinesStalls ? 0 : Infinity
+    this.#checksStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !patience.hasGivenUp
+    this.#nextWatchUs = this.#checksStalls ? 0 : Infinity
   }
 
-  get examined(): readonly Examined[] {
-    return this.#examiner.examined
+  get results(): readonly LivenessResult[] {
+    return this.#livenessChecker.results
   }
 
   get isBusy(): boolean {
-    return this.#examiner.isBusy
+    return this.#livenessChecker.isBusy
   }
 
-  /** See `Examiner`. */
+  /** See `LivenessChecker`. */
   get waitedUs(): number | undefined {
-    return this.#examiner.waitedUs
+    return this.#livenessChecker.waitedUs
   }
 
-  /** Performs an examination of the plan. */
-  examine(examination: Examination, aftermath: Aftermath): void {
+  /** Performs a liveness check of the plan. */
+  checkLiveness(examination: LivenessCheck, aftermath: Aftermath): void {
     const { baseline, plan } = this.#options
     // A probe that failed before any fault says nothing about the system.
-    if (this.#examiner.isBusy || baseline?.unserved !== undefined) return
+    if (this.#livenessChecker.isBusy || baseline?.unserved !== undefined) return
     const isCalm = examination === plan.examination
-    this.#examiner.examine(examination, { ...aftermath, isCalm }, () => {
+    this.#livenessChecker.checkLiveness(examination, { ...aftermath, isCalm }, () => {
       this.#servedUs = this.#nowUs
     })
   }
@@ -117,26 +117,26 @@ export class Examinations {
   observe(event: HistoryEvent): void {
     const isChange = !this.#options.parts.workload.operations[event.f]?.readOnly
     if (isChange && event.type === 'ok') this.#servedUs = event.timeUs
-    if (isChange && this.#examiner.isBusy && !onlyReads(event)) this.#service.observe?.(event)
+    if (isChange && this.#livenessChecker.isBusy && !onlyReads(event)) this.#service.observe?.(event)
     if (event.timeUs >= this.#nextWatchUs) this.#watch(event.timeUs)
   }
 
-  /** Ends the examination in progress, and watches no further stall. */
+  /** Ends the liveness check in progress, and watches no further stall. */
   endMain(): void {
     this.#nextWatchUs = Infinity
     this.#cancelWatch()
-    this.#examiner.abandon()
+    this.#livenessChecker.abandon()
   }
 
   stop(): void {
     this.endMain()
-    this.#examiner.stop()
+    this.#livenessChecker.stop()
   }
 
-  /** The examination that decides what the main phase has left open, if there is any. */
-  closing(): Examination | undefined {
+  /** The liveness check that decides what the main phase has left open, if there is any. */
+  closing(): LivenessCheck | undefined {
     const absences = this.#absences
-    if (!this.#examinesStalls || this.#service.needsClients || absences.some(hasFailed)) return undefined
+    if (!this.#checksStalls || this.#service.needsClients || absences.some(hasFailed)) return undefined
     const open = absences.find(({ excuse }) => excuse?.needsCalm) ?? this.#undecided ?? this.#withoutFailover()
     if (open === undefined) return undefined
     const { absent, faults, leader } = open
@@ -151,8 +151,8 @@ export class Examinations {
   }
 
   /** Performs the result of `closing`. */
-  close(examination: Examination, done: () => void): void {
-    this.#examiner.examine(examination, { faulted: [], isCalm: true }, done)
+  close(examination: LivenessCheck, done: () => void): void {
+    this.#livenessChecker.checkLiveness(examination, { faulted: [], isCalm: true }, done)
   }
 
   /** The faults of the built-in store fit its timeouts, so only a black box may need longer ones. */
@@ -176,13 +176,13 @@ export class Examinations {
     // Not synchronously, because a client has called this. A fault may begin or end meanwhile.
     this.#cancelWatch = this.#options.clock.after(0, () => {
       const stall = this.#openStall()
-      if (stall) this.#examiner.prolong(stall.majority, stall.fromUs)
+      if (stall) this.#livenessChecker.prolong(stall.majority, stall.fromUs)
     })
   }
 
   /** The present stall, if waiting can decide it. Remembers one that only the calm cluster can decide. */
   #openStall(): { readonly majority: Majority; readonly fromUs: number } | undefined {
-    if (this.#examiner.isBusy) return undefined
+    if (this.#livenessChecker.isBusy) return undefined
     const periods = this.#periods()
     const stall = stallsIn(periods).find(({ toUs }) => toUs === periods.endUs)
     if (stall === undefined || isSharded(periods.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
@@ -217,7 +217,7 @@ export class Examinations {
 
   #periods(): RunPeriods {
     const { events, plan, schedule } = this.#options
-    const run = { plan, events, evidence: schedule.evidence(), examinations: this.examined }
+    const run = { plan, events, evidence: schedule.evidence(), examinations: this.results }
     return periodsOfRun({ ...run, changes: this.#changes(), endUs: this.#nowUs })
   }
 
@@ -228,7 +228,7 @@ export class Examinations {
   }
 
   get #absences(): Absence[] {
-    return this.examined.flatMap(({ absences }) => absences)
+    return this.results.flatMap(({ absences }) => absences)
   }
 
   get #nowUs(): number {

@@ -1,6 +1,6 @@
-/** All time limits of the examinations and the recovery of one run. They grow with the failovers that the run has measured. */
+/** All time limits of the liveness checks and the recovery of one run. They grow with the failovers that the run has measured. */
 
-import { type Absence, type Excuse, isFailover, type Majority } from '../plan/examination.ts'
+import { type Absence, type Excuse, isFailover, type Majority } from '../plan/liveness-check.ts'
 import type { Plan } from '../plan/plan.ts'
 import { failoverBoundMs, stallMs } from './bound.ts'
 
@@ -30,9 +30,9 @@ export class Patience {
   readonly #options: PatienceOptions
   /** Only half of the start counts as an election, because it includes the start of the processes. */
   #slowestMs: number
-  /** The longest failover that an examination has seen. */
+  /** The longest failover that a liveness check has seen. */
   #measuredMs: number | undefined
-  /** Present if an examination has given up, and the recovery has yet to decide. See `waitedMs`. */
+  /** Present if a liveness check has given up, and the recovery has yet to decide. See `waitedMs`. */
   #waitedMs: number | undefined
   /** The recovery has failed, and this run or its campaign had already used the whole bound before. */
   #isStuck = false
@@ -77,7 +77,7 @@ export class Patience {
     return this.#options.catchesUpIdle !== false
   }
 
-  /** For how long a cluster without faults has already kept an examination waiting. The recovery continues that wait. */
+  /** For how long a cluster without faults has already kept a liveness check waiting. The recovery continues that wait. */
   get waitedMs(): number {
     return this.#waitedMs ?? 0
   }
@@ -141,7 +141,7 @@ export class Patience {
     this.#slowestMs = Math.max(this.#slowestMs, this.#measuredMs)
   }
 
-  /** An examination has given up. `calmMs` is the part of its wait in which no fault was active. */
+  /** A liveness check has given up. `calmMs` is the part of its wait in which no fault was active. */
   waitedInVain(calmMs: number): void {
     this.#waitedMs = 1000 * Math.floor(calmMs / 1000)
   }

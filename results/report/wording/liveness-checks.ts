@@ -1,15 +1,15 @@
-/** Words examinations: what a plan asks for, and what a run has seen. */
+/** Words liveness checks: what a plan asks for, and what a run has seen. */
 import {
   type Absence,
-  type Examination,
-  type Examined,
   isFailover,
+  type LivenessCheck,
+  type LivenessResult,
   type Task,
-} from '../../../nemesis/plan/examination.ts'
+} from '../../../nemesis/plan/liveness-check.ts'
 import { duration, plural } from './figures.ts'
 
 /** `9 times. A majority served without its leader 3 times, within 1.2 s, and without some followers 4 times.` */
-export function examinedText(examinations: readonly Examined[]): string {
+export function livenessText(examinations: readonly LivenessResult[]): string {
   const absences = examinations.flatMap((each) => each.absences)
   const served = absences.filter(({ servedBy }) => servedBy !== undefined)
   const failovers = served.filter(isFailover)
@@ -32,7 +32,7 @@ export function examinedText(examinations: readonly Examined[]): string {
 }
 
 /** The sentences of one step that a person can follow. */
-export function examinationStep(examination: Examination): string {
+export function livenessCheckStep(examination: LivenessCheck): string {
   return ['Stop the clients.', ...examination.map(taskText), 'Let the clients continue.'].join(' ')
 }
 

@@ -1,26 +1,26 @@
-/** The tasks in which a majority must serve while the other nodes stay away. Each returns whether the examination can go on. */
+/** The tasks in which a majority must serve while the other nodes stay away. Each returns whether the liveness check can go on. */
 import { seededRandom } from '../../cluster/base/random.ts'
 import { membersOf, type NodeId, servingNodesOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
-import { type Absence, type FaultTask, hasFailed, type Majority } from '../plan/examination.ts'
-import type { ActiveExamination } from './active.ts'
+import { type Absence, type FaultTask, hasFailed, type Majority } from '../plan/liveness-check.ts'
+import type { ActiveLivenessCheck } from './active.ts'
 import { equalizeLogs } from './catch-up.ts'
 
 /** Takes a minority away from the calm cluster. If its leader is unknown, `leader-away` takes each node in turn, unless it names them. */
-export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting<boolean> {
-  const count = absentCount(exam, task)
-  const voters = seededRandom(task.draw).shuffle(votersOf(exam.context.system, exam.context.rotation))
+export function* takeFromCalm(liveness: ActiveLivenessCheck, task: FaultTask): Waiting<boolean> {
+  const count = absentCount(liveness, task)
+  const voters = seededRandom(task.draw).shuffle(votersOf(liveness.context.system, liveness.context.rotation))
   for (let untried = voters; count > 0 && untried.length > 0; ) {
-    if (!(yield* equalizeLogs(exam))) return false
-    const leader = yield* leaderOf(exam)
-    const likely = leader ?? exam.servedBy
+    if (!(yield* equalizeLogs(liveness))) return false
+    const leader = yield* leaderOf(liveness)
+    const likely = leader ?? liveness.servedBy
     const first = task.task === 'leader-away' ? untried.filter((node) => node === likely) : []
     const followers = [...new Set([...untried, ...voters])].filter((node) => node !== likely)
-    const absent = (namedVoters(exam, task) ?? [...first, ...followers]).slice(0, count)
+    const absent = (namedVoters(liveness, task) ?? [...first, ...followers]).slice(0, count)
     if (absent.length === 0) return true
-    const absence = yield* without(exam, task, { absent, leader, isCalm: true })
-    exam.context.health.lacksFailover ||= absence !== undefined && absence.servedBy === undefined
-    if (!(yield* ended(exam, absence))) return false
+    const absence = yield* without(liveness, task, { absent, leader, isCalm: true })
+    liveness.context.health.lacksFailover ||= absence !== undefined && absence.servedBy === undefined
+    if (!(yield* ended(liveness, absence))) return false
     const isSearch = task.task === 'leader-away' && task.nodes === undefined && leader === undefined
     untried = isSearch && absence?.servedBy !== undefined ? untried.filter((node) => !absent.includes(node)) : []
   }
@@ -28,126 +28,136 @@ export function* takeFromCalm(exam: ActiveExamination, task: FaultTask): Waiting
 }
 
 /** Takes a minority away after faults, so that the majority needs the node which they have hit. */
-export function* takeBeside(exam: ActiveExamination, task: FaultTask, faulted: NodeId): Waiting<boolean> {
-  const count = absentCount(exam, task)
+export function* takeBeside(liveness: ActiveLivenessCheck, task: FaultTask, faulted: NodeId): Waiting<boolean> {
+  const count = absentCount(liveness, task)
   if (count === 0) return true
-  if ((exam.servedBy ?? (yield* exam.serve())) === undefined) return false
-  const leader = yield* leaderOf(exam)
-  const likely = leader ?? exam.servedBy
-  const voters = votersOf(exam.context.system, exam.context.rotation)
+  if ((liveness.servedBy ?? (yield* liveness.serve())) === undefined) return false
+  const leader = yield* leaderOf(liveness)
+  const likely = leader ?? liveness.servedBy
+  const voters = votersOf(liveness.context.system, liveness.context.rotation)
   const others = seededRandom(task.draw).shuffle(voters.filter((node) => node !== faulted))
   const [first, followers] = [others.filter((node) => node === likely), others.filter((node) => node !== likely)]
-  const absent = (namedVoters(exam, task) ?? [...(task.task === 'leader-away' ? first : []), ...followers]).slice(
+  const absent = (namedVoters(liveness, task) ?? [...(task.task === 'leader-away' ? first : []), ...followers]).slice(
     0,
     count,
   )
   if (absent.length === 0) return true
-  const absence = yield* without(exam, task, { absent, leader })
-  if (task.task !== 'lead' || absence?.servedBy === undefined || first.length === 0) return yield* ended(exam, absence)
+  const absence = yield* without(liveness, task, { absent, leader })
+  if (task.task !== 'lead' || absence?.servedBy === undefined || first.length === 0)
+    return yield* ended(liveness, absence)
   // The absent nodes have missed the last write. When they replace the leader, only `faulted` can win the election.
   const next = [...first, ...followers.slice(count)].slice(0, count)
-  return yield* ended(exam, yield* without(exam, task, { absent: next, leader }))
+  return yield* ended(liveness, yield* without(liveness, task, { absent: next, leader }))
 }
 
 /**
  * Only the disks remember what the cluster has promised, and a bare majority cannot repair them from other nodes. The second
  * majority has the last write only at `faulted`, which must therefore lead and serve its own state.
  */
-export function* restartMajorities(exam: ActiveExamination, task: FaultTask, faulted: NodeId): Waiting<boolean> {
-  const { rotation, system } = exam.context
-  const count = absentCount(exam, task)
+export function* restartMajorities(liveness: ActiveLivenessCheck, task: FaultTask, faulted: NodeId): Waiting<boolean> {
+  const { rotation, system } = liveness.context
+  const count = absentCount(liveness, task)
   const others = seededRandom(task.draw).shuffle(votersOf(system, rotation).filter((node) => node !== faulted))
   let absence: Absence | undefined
   for (const absent of count === 0 ? [] : [others.slice(0, count), others.slice(-count)]) {
-    yield* exam.hit(task, membersOf(system))
-    yield* exam.hit(task, absent)
-    absence = yield* afterRestart(exam, task, absent)
+    yield* liveness.hit(task, membersOf(system))
+    yield* liveness.hit(task, absent)
+    absence = yield* afterRestart(liveness, task, absent)
     if (absence?.servedBy === undefined) break
   }
-  return yield* ended(exam, absence)
+  return yield* ended(liveness, absence)
 }
 
 /** A system whose nodes become ready only together has not promised to serve without some of them. */
-function* afterRestart(exam: ActiveExamination, { fault }: FaultTask, absent: readonly NodeId[]) {
-  const { patience, schedule, system } = exam.context
+function* afterRestart(liveness: ActiveLivenessCheck, { fault }: FaultTask, absent: readonly NodeId[]) {
+  const { patience, schedule, system } = liveness.context
   const nodes = membersOf(system).filter((node) => !absent.includes(node))
   const areReady = (): boolean => nodes.every((node) => schedule.isReady(node))
-  if (!(yield* polling(() => areReady() || !exam.canWork(), patience.stallMs)) || !exam.canWork()) return undefined
+  if (!(yield* polling(() => areReady() || !liveness.canWork(), patience.stallMs)) || !liveness.canWork())
+    return undefined
   const faults = [{ fault, text: `${absent.toSorted().join(', ')}, after all nodes had died` }]
-  const absence = yield* awaitMajority(exam, { nodes, absent: absent.toSorted(), faults }, exam.nowUs)
-  if (absence?.servedBy !== undefined) yield* exam.read(nodes, absence.servedBy)
+  const absence = yield* awaitMajority(liveness, { nodes, absent: absent.toSorted(), faults }, liveness.nowUs)
+  if (absence?.servedBy !== undefined) yield* liveness.read(nodes, absence.servedBy)
   return absence
 }
 
 /** Keeps the faults that are active until their majority serves. */
-export function* prolong(exam: ActiveExamination, majority: Majority, fromUs: number): Waiting {
-  const absence = yield* awaitMajority(exam, majority, fromUs)
-  if (absence && hasFailed(absence)) giveUp(exam)
+export function* prolong(liveness: ActiveLivenessCheck, majority: Majority, fromUs: number): Waiting {
+  const absence = yield* awaitMajority(liveness, majority, fromUs)
+  if (absence && hasFailed(absence)) giveUp(liveness)
 }
 
 /** Returns whether the others have served while a fault keeps this node dead. */
-export function* serveWithout(exam: ActiveExamination, dead: NodeId, leader: NodeId | undefined): Waiting<boolean> {
-  const fromUs = exam.nowUs
-  yield* exam.settle()
-  const nodes = membersOf(exam.context.system).filter((node) => node !== dead)
+export function* serveWithout(
+  liveness: ActiveLivenessCheck,
+  dead: NodeId,
+  leader: NodeId | undefined,
+): Waiting<boolean> {
+  const fromUs = liveness.nowUs
+  yield* liveness.settle()
+  const nodes = membersOf(liveness.context.system).filter((node) => node !== dead)
   const majority = { nodes, absent: [dead], faults: [{ fault: 'kill', text: dead }], ...(leader && { leader }) }
-  const absence = yield* awaitMajority(exam, majority, fromUs)
-  if (absence && hasFailed(absence)) return giveUp(exam)
+  const absence = yield* awaitMajority(liveness, majority, fromUs)
+  if (absence && hasFailed(absence)) return giveUp(liveness)
   return absence?.servedBy !== undefined
 }
 
 /** The faults were active during this wait, so the whole time for the recovery remains. */
-function giveUp(exam: ActiveExamination): false {
-  return exam.giveUp('a connected majority did not serve', exam.nowUs)
+function giveUp(liveness: ActiveLivenessCheck): false {
+  return liveness.giveUp('a connected majority did not serve', liveness.nowUs)
 }
 
-function* ended(exam: ActiveExamination, absence: Absence | undefined): Waiting<boolean> {
-  return absence && hasFailed(absence) ? giveUp(exam) : yield* exam.heal()
+function* ended(liveness: ActiveLivenessCheck, absence: Absence | undefined): Waiting<boolean> {
+  return absence && hasFailed(absence) ? giveUp(liveness) : yield* liveness.heal()
 }
 
 /** Returns 0 if the task could show nothing. */
-function absentCount({ context }: ActiveExamination, { most = Infinity, task }: FaultTask): number {
+function absentCount({ context }: ActiveLivenessCheck, { most = Infinity, task }: FaultTask): number {
   const { hasMajorities, health, patience, system } = context
   const isPointless = !hasMajorities || patience.hasGivenUp || (health.lacksFailover && task !== 'followers-away')
   return isPointless ? 0 : Math.min(most, (votersOf(system).length - 1) >> 1)
 }
 
 /** The members may have changed since the task has named its nodes. */
-function namedVoters({ context }: ActiveExamination, { nodes }: FaultTask): NodeId[] | undefined {
+function namedVoters({ context }: ActiveLivenessCheck, { nodes }: FaultTask): NodeId[] | undefined {
   return nodes?.filter((node) => votersOf(context.system).includes(node))
 }
 
 /** The nodes are polled for their roles, so the last leader may be outdated for a moment. */
-function* leaderOf({ context: { patience, system } }: ActiveExamination): Waiting<NodeId | undefined> {
+function* leaderOf({ context: { patience, system } }: ActiveLivenessCheck): Waiting<NodeId | undefined> {
   yield* polling(() => system.hasOneLeader?.() ?? true, patience.failoverMs)
   return votersOf(system).find((node) => node === system.leader?.())
 }
 
 /** Takes these nodes away in place of earlier ones, and waits for the others. */
 function* without(
-  exam: ActiveExamination,
+  liveness: ActiveLivenessCheck,
   task: FaultTask,
   { absent, isCalm, leader }: { absent: readonly NodeId[]; leader: NodeId | undefined; isCalm?: true },
 ): Waiting<Absence | undefined> {
-  const fromUs = exam.nowUs
-  yield* exam.hit(task, absent)
-  const nodes = membersOf(exam.context.system).filter((node) => !absent.includes(node))
+  const fromUs = liveness.nowUs
+  yield* liveness.hit(task, absent)
+  const nodes = membersOf(liveness.context.system).filter((node) => !absent.includes(node))
   const faults = [{ fault: task.fault, text: absent.toSorted().join(', ') }]
   const majority = { nodes, absent: absent.toSorted(), faults, ...(leader && { leader }), ...(isCalm && { isCalm }) }
-  const absence = yield* awaitMajority(exam, majority, fromUs)
-  if (absence?.servedBy !== undefined) yield* exam.read(nodes, absence.servedBy)
+  const absence = yield* awaitMajority(liveness, majority, fromUs)
+  if (absence?.servedBy !== undefined) yield* liveness.read(nodes, absence.servedBy)
   return absence
 }
 
 /** Returns `undefined` if the wait says nothing, because the majority did not last or has no node for clients. */
-function* awaitMajority(exam: ActiveExamination, majority: Majority, fromUs: number): Waiting<Absence | undefined> {
-  const { excuseFor, health, patience, system } = exam.context
+function* awaitMajority(
+  liveness: ActiveLivenessCheck,
+  majority: Majority,
+  fromUs: number,
+): Waiting<Absence | undefined> {
+  const { excuseFor, health, patience, system } = liveness.context
   const nodes = servingNodesOf(system).filter((node) => majority.nodes.includes(node))
   if (nodes.length === 0 || !majority.nodes.every((node) => health.isFit(node))) return undefined
   const changes = health.changesOf(majority.nodes)
   const hasChanged = (): boolean => health.changesOf(majority.nodes) !== changes
-  const attempt = exam.ask(nodes)
-  const soFar = (): Absence => ({ ...majority, fromUs, toUs: exam.nowUs, ...attempt.result() })
+  const attempt = liveness.ask(nodes)
+  const soFar = (): Absence => ({ ...majority, fromUs, toUs: liveness.nowUs, ...attempt.result() })
   const limitMs = (): number => patience.majorityMs(majority, { isExcused: excuseFor(soFar()) !== undefined })
   // The limit grows if an excuse no longer holds, for example because all nodes have stood for election by now.
   for (let waitedMs = 0, untilMs = limitMs(); waitedMs < untilMs; waitedMs = untilMs, untilMs = limitMs())
@@ -157,7 +167,7 @@ function* awaitMajority(exam: ActiveExamination, majority: Majority, fromUs: num
   if (!isServed && hasChanged()) return undefined
   const excuse = isServed ? undefined : (excuseFor(soFar()) ?? patience.excuse)
   const absence = { ...soFar(), ...(excuse && { excuse }) }
-  exam.absences.push(absence)
+  liveness.absences.push(absence)
   patience.learn(absence)
   return absence
 }

@@ -1,7 +1,7 @@
-/** Adds examinations to a plan: one on the calm cluster, and one after each scenario or burst of faults. */
+/** Adds liveness checks to a plan: one on the calm cluster, and one after each scenario or burst of faults. */
 import { type Random, seededRandom, type Weighted, weighted } from '../../../../cluster/base/random.ts'
 import { promisedProgress } from '../../../../cluster/interfaces/system-kind.ts'
-import type { Examination, FaultTask, Task } from '../../../../nemesis/plan/examination.ts'
+import type { FaultTask, LivenessCheck, Task } from '../../../../nemesis/plan/liveness-check.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../../../nemesis/plan/plan.ts'
 import { workloadFor } from '../../inputs/parts.ts'
 import type { Seed } from '../../inputs/seed.ts'
@@ -34,7 +34,7 @@ const faultsOfTask: Readonly<Record<Kind, readonly (keyof typeof targets)[]>> = 
   lead: ['partition'],
 }
 
-/** What follows a scenario. Each examination also ends with `catch-up`. */
+/** What follows a scenario. Each liveness check also ends with `catch-up`. */
 const afterFaults: readonly Weighted<readonly (Kind | 'idle')[]>[] = [
   { weight: 7, item: [] },
   { weight: 2, item: ['idle'] },
@@ -47,8 +47,8 @@ const afterFaults: readonly Weighted<readonly (Kind | 'idle')[]>[] = [
 
 const catchUp: Task = { task: 'catch-up' }
 
-/** Decides whether the run is examined, and which faults its examinations may use. */
-export function withExaminations(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
+/** Decides whether the run has liveness checks, and which faults they may use. */
+export function withLivenessChecks(plan: Plan, ranges: Ranges, { isVaried }: Seed): Plan {
   const { given, subject } = ranges
   const { bug, inline, kind, preset } = subject
   const isPromised = promisedProgress(kind) !== false
@@ -75,7 +75,7 @@ export function withExaminations(plan: Plan, ranges: Ranges, { isVaried }: Seed)
   }
 }
 
-/** The examination after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */
+/** The liveness check after a scenario ends when the cluster is healthy, so a fixed break would only cost time. */
 function withoutCalm(plan: Plan): Plan {
   if (plan.scenarios === undefined) return plan
   const { calmMs: _calmMs, ...scenarios } = plan.scenarios
@@ -89,7 +89,7 @@ function withTasks(plan: Plan, { faults, random }: TaskOptions): Plan {
       if (kind === 'idle') return { task: kind }
       return kind === 'restart' || system.nodes >= 3 ? (drawTask(kind, faults, stream) ?? []) : []
     })
-  const after = (id: string): Examination => {
+  const after = (id: string): LivenessCheck => {
     const stream = random.fork(id)
     const tasks = tasksOf(weighted(stream, afterFaults), stream)
     // Catching up shows a node that is stuck, but repairs one that has lost data. So it comes first only by chance.

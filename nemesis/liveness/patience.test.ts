@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Majority } from '../plan/examination.ts'
+import type { Majority } from '../plan/liveness-check.ts'
 import { Patience } from './patience.ts'
 
 test.each([

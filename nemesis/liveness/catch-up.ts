@@ -1,7 +1,7 @@
-/** The tasks that need no fault. Each returns whether the examination can go on. */
+/** The tasks that need no fault. Each returns whether the liveness check can go on. */
 import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
-import type { ActiveExamination } from './active.ts'
+import type { ActiveLivenessCheck } from './active.ts'
 
 /** A cluster is idle for so many failovers. If it elects a leader, it is watched for longer. */
 const idleFailovers = { usual: 2.5, longest: 15 }
@@ -9,39 +9,39 @@ const statusTimeoutMs = 500
 const pollMs = { shortest: 20, longest: 500 }
 
 /** After one write, every member must catch up. Each node is then read. */
-export function* catchUp(exam: ActiveExamination): Waiting<boolean> {
-  const { health, patience, system } = exam.context
+export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
+  const { health, patience, system } = liveness.context
   // Some stores send the commit index only with the next entry, so the write itself need not be applied everywhere.
   const targets = health.catchesUp === false ? undefined : yield* highestApplied(system)
-  const servedBy = yield* exam.serve()
+  const servedBy = yield* liveness.serve()
   if (servedBy === undefined) return false
   if (targets !== undefined) {
-    const limitMs = health.catchesUp ? patience.catchUpMs(awayMs(exam)) : 2 * patience.failoverMs
+    const limitMs = health.catchesUp ? patience.catchUpMs(awayMs(liveness)) : 2 * patience.failoverMs
     const behind = yield* stillBehind(system, targets, limitMs)
     if (behind.length > 0 && health.catchesUp)
-      return exam.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
+      return liveness.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
     health.catchesUp = behind.length === 0
   }
-  health.caughtUpUs = exam.nowUs
-  yield* exam.read(servingNodesOf(system), servedBy)
+  health.caughtUpUs = liveness.nowUs
+  yield* liveness.read(servingNodesOf(system), servedBy)
   return true
 }
 
 /** Lets the last entries reach all nodes. A voter that never stands for election could otherwise block the others. */
-export function* equalizeLogs(exam: ActiveExamination): Waiting<boolean> {
-  const { health, patience, system } = exam.context
-  const quietMs = Math.min(Math.max(patience.failoverMs, awayMs(exam)), patience.stallMs)
-  if (!(yield* catchUp(exam))) return false
+export function* equalizeLogs(liveness: ActiveLivenessCheck): Waiting<boolean> {
+  const { health, patience, system } = liveness.context
+  const quietMs = Math.min(Math.max(patience.failoverMs, awayMs(liveness)), patience.stallMs)
+  if (!(yield* catchUp(liveness))) return false
   if (health.catchesUp) yield* stillBehind(system, yield* highestApplied(system), patience.failoverMs)
   else yield { ms: quietMs }
   return true
 }
 
 /** Records what a cluster with one leader does without any request. */
-export function* stayIdle(exam: ActiveExamination): Waiting<boolean> {
-  const { health, patience, service, system } = exam.context
+export function* stayIdle(liveness: ActiveLivenessCheck): Waiting<boolean> {
+  const { health, patience, service, system } = liveness.context
   if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, patience.stallMs))) return true
-  const [fromUs, changes] = [exam.nowUs, health.changesOf(system.nodes)]
+  const [fromUs, changes] = [liveness.nowUs, health.changesOf(system.nodes)]
   const { longest, usual } = idleFailovers
   const periods = patience.savesIdleTime ? Array<number>(longest / usual).fill(usual) : [usual, longest - usual]
   for (const failovers of periods) {
@@ -50,15 +50,15 @@ export function* stayIdle(exam: ActiveExamination): Waiting<boolean> {
     if (health.elections === elections) break
   }
   const isCompared = health.catchesUp && patience.expectsIdleCatchUp && !health.hasLaggedIdle
-  const limitMs = patience.idleCatchUpMs(awayMs(exam))
+  const limitMs = patience.idleCatchUpMs(awayMs(liveness))
   const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []
   health.hasLaggedIdle ||= behind.length > 0
-  if (health.changesOf(system.nodes) === changes) exam.idle = { fromUs, toUs: exam.nowUs, behind }
+  if (health.changesOf(system.nodes) === changes) liveness.idle = { fromUs, toUs: liveness.nowUs, behind }
   return true
 }
 
 /** A node may need as long to reconnect as it may have been away. */
-function awayMs({ context, nowUs }: ActiveExamination): number {
+function awayMs({ context, nowUs }: ActiveLivenessCheck): number {
   return (nowUs - context.health.caughtUpUs) / 1000
 }
 

@@ -1,4 +1,4 @@
-/** What the examinations of a run know about its nodes. */
+/** What the liveness checks of a run know about its nodes. */
 import type { NodeId } from '../../cluster/interfaces/system.ts'
 import { isWipe, type SystemEvent } from '../../cluster/interfaces/system-event.ts'
 
@@ -7,7 +7,7 @@ export class Health {
   catchesUp: boolean | undefined
   /** When all nodes had last caught up, on the history's clock. */
   caughtUpUs = 0
-  /** The calm cluster did not serve without some nodes, so later examinations wait for no failover. */
+  /** The calm cluster did not serve without some nodes, so later liveness checks wait for no failover. */
   lacksFailover = false
   /** A node has lagged on the idle cluster. One such wait is enough for a run. */
   hasLaggedIdle = false

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Examination, historyTimeUs, planTimeUs } from '../../../nemesis/plan/examination.ts'
+import { historyTimeUs, type LivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { explanationOf } from '../../../results/report/headline/headline.ts'
 import { type Model, type ModelRun, runModel } from './model-cluster.fixture.ts'
@@ -10,10 +10,10 @@ const away = (task: 'leader-away' | 'followers-away' | 'lead' | 'restart', fault
   draw: 1,
 })
 const catchUp = { task: 'catch-up' } as const
-const opening: Examination = [away('leader-away'), away('followers-away'), catchUp]
-const examined: Partial<Plan> = { examination: opening, hasOpenRecovery: true }
+const opening: LivenessCheck = [away('leader-away'), away('followers-away'), catchUp]
+const checked: Partial<Plan> = { examination: opening, hasOpenRecovery: true }
 
-function fault(name: string, nodes: string, atMs: number, forMs: number, examination?: Examination): PlannedFault {
+function fault(name: string, nodes: string, atMs: number, forMs: number, examination?: LivenessCheck): PlannedFault {
   const target = { pick: 'these', draw: 0, nodes: nodes.split(' ') }
   return { id: `f${atMs}`, fault: name, target, begin: { atMs }, forMs, ...(examination && { examination }) }
 }
@@ -62,7 +62,7 @@ describe('the calm cluster loses its largest minority', () => {
     ],
     ['two nodes have no minority', { model: withoutFailover, nodes: 2 }, 'valid'],
   ])('%s', (_name, run, expected) => {
-    expect(verdictOf({ ...run, plan: { ...examined, ...run.plan } })).toBe(expected)
+    expect(verdictOf({ ...run, plan: { ...checked, ...run.plan } })).toBe(expected)
   })
 
   test('the failure names the majority, and the last error of each of its nodes', () => {
@@ -75,7 +75,7 @@ describe('the calm cluster loses its largest minority', () => {
 
   test('the failure ends the main phase, and says how to raise the bound', () => {
     const { evidence, outcome } = runModel({
-      plan: { ...examined, faults: [fault('kill', 'n2', 3000, 500)] },
+      plan: { ...checked, faults: [fault('kill', 'n2', 3000, 500)] },
       model: withoutFailover,
     })
     expect(evidence[0]?.beganUs).toBeUndefined()
@@ -89,7 +89,7 @@ describe('the calm cluster loses its largest minority', () => {
     ['as the campaign asks', { kind: {}, majorityWaitMs: 60_000 }, 60],
     ['with a promise, after another run has used the bound', { majorityWaitMs: 10_000 }, 10],
   ])('a wait that cannot fail the run is limited %s', (_name, run, seconds) => {
-    const { absences, outcome } = runModel({ ...run, plan: examined, model: withoutFailover })
+    const { absences, outcome } = runModel({ ...run, plan: checked, model: withoutFailover })
     const { fromUs, toUs } = absences[0]!
     expect([outcome.outcome, outcome.hasFailedOver, Math.round((toUs - fromUs) / 1e6)]).toEqual([
       'valid',
@@ -109,11 +109,11 @@ describe('the calm cluster loses its largest minority', () => {
   })
 
   test('no node is taken away once the campaign has given up', () => {
-    expect(runModel({ plan: examined, model: withoutFailover, majorityWaitMs: 0 }).evidence).toEqual([])
+    expect(runModel({ plan: checked, model: withoutFailover, majorityWaitMs: 0 }).evidence).toEqual([])
   })
 
   test('an interrupt ends the wait and its fault', () => {
-    const { evidence, outcome, seconds } = runModel({ plan: examined, model: withoutFailover, interruptAtUs: 20e6 })
+    const { evidence, outcome, seconds } = runModel({ plan: checked, model: withoutFailover, interruptAtUs: 20e6 })
     expect([outcome.outcome, outcome.isInterrupted]).toEqual(['vacuous', true])
     expect(evidence.map(({ endedUs }) => endedUs! < 20e6)).toEqual([true])
     expect(seconds).toBeLessThan(25)
@@ -124,13 +124,13 @@ describe('the calm cluster loses its largest minority', () => {
     [withoutFailover, { promises: { progress: 'clean-partitions' } }, noProgress],
     [withoutFailover, { protocol: 'raft' }, 'valid, no-failover, no-progress'],
   ])('the clients show the service of a workload that has no writes to spare: %j, %j', (model, kind, expected) => {
-    const plan = { ...examined, workload: { name: 'transactions', options: {} } }
+    const plan = { ...checked, workload: { name: 'transactions', options: {} } }
     expect(verdictOf({ model, plan, ...(kind && { kind }) })).toBe(expected)
   })
 })
 
 describe('the time of the plan', () => {
-  const plan = { ...examined, faults: [fault('pause', 'n3', 3000, 1000)] }
+  const plan = { ...checked, faults: [fault('pause', 'n3', 3000, 1000)] }
 
   test('stands still, and the clients are silent', () => {
     const { evidence, examinations, history } = runModel({ plan, model: withPriorities })
@@ -153,7 +153,7 @@ describe('the time of the plan', () => {
 })
 
 describe('after a burst of faults', () => {
-  const burst = (examination: Examination): Partial<Plan> => ({
+  const burst = (examination: LivenessCheck): Partial<Plan> => ({
     hasOpenRecovery: true,
     faults: [
       fault('kill', 'n3', 1000, 1000, examination),
@@ -224,14 +224,14 @@ describe('after a burst of faults', () => {
 })
 
 describe('a node that needs long to catch up', () => {
-  const restart = (examination?: Examination) => [fault('kill', 'n3', 1000, 1000, examination)]
+  const restart = (examination?: LivenessCheck) => [fault('kill', 'n3', 1000, 1000, examination)]
   const slow = (seconds: number): Model => ({
     follows: (_node, { hasRestarted, sinceRestartMs }) => !hasRestarted || sinceRestartMs > seconds * 1000,
   })
   const promised = { protocol: 'raft', promises: { catchesUpIdle: true } } as const
 
   test.each<[string, ModelRun]>([
-    ['in an examination', { plan: { faults: restart([catchUp]) } }],
+    ['in a liveness check', { plan: { faults: restart([catchUp]) } }],
     ['on an idle cluster', { plan: { faults: restart([{ task: 'idle' }]) }, kind: promised }],
     [
       'after a wipe',
@@ -260,7 +260,7 @@ describe('a node that needs long to catch up', () => {
   })
 })
 
-describe('a plan without examinations', () => {
+describe('a plan without liveness checks', () => {
   const long = { durationMs: 25_000, faults: [fault('kill', 'n1', 1500, 20_000)] }
   const longOfFollower = { ...long, faults: [fault('kill', 'n2', 1500, 20_000)] }
   const medium = { durationMs: 15_000, faults: [fault('kill', 'n1', 1100, 8800)] }
@@ -282,7 +282,7 @@ describe('a plan without examinations', () => {
     expect(verdictOf(run)).toBe(expected)
   })
 
-  test('is not examined if it shows a failover, or the system promises none', () => {
+  test('gets no liveness check if it shows a failover, or the system promises none', () => {
     expect(runModel({ plan: short }).examinations).toBeUndefined()
     expect(runModel({ plan: long, model: withoutFailover, kind: {} }).examinations).toBeUndefined()
   })
@@ -296,7 +296,7 @@ describe('a plan without examinations', () => {
   test.each<[string, ModelRun, boolean]>([
     ['a failover was measured', { model: withPriorities }, true],
     ['the system may have none', { model: withoutFailover, kind: {} }, false],
-    ['an examination has waited in vain', { model: withoutFailover, kind: {}, plan: examined }, false],
+    ['a liveness check has waited in vain', { model: withoutFailover, kind: {}, plan: checked }, false],
   ])('longer faults are advised only if they help: %s', (_name, run, isAdvised) => {
     const { outcome } = runModel({ ...run, plan: { ...short, ...run.plan } })
     expect(outcome.warnings?.map(({ kind }) => kind)).toContain('no-failover')

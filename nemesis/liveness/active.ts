@@ -1,4 +1,4 @@
-/** An examination in progress, and the steps from which its tasks are built. */
+/** A liveness check in progress, and the steps from which its tasks are built. */
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { membersOf, type NodeId, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import type { Cues } from '../../workloads/clients/cues.ts'
@@ -6,18 +6,18 @@ import { polling, type Waiting } from '../coroutine.ts'
 import type { DirectedFault } from '../director.ts'
 import {
   type Absence,
-  type Examined,
   type Excuse,
-  examinationName,
   type FaultTask,
   type Idleness,
-} from '../plan/examination.ts'
+  type LivenessResult,
+  livenessCheckName,
+} from '../plan/liveness-check.ts'
 import type { Schedule } from '../schedule.ts'
 import type { Health } from './health.ts'
 import type { Patience } from './patience.ts'
 import type { Attempt, Service } from './service.ts'
 
-/** What all examinations of a run share. */
+/** What all liveness checks of a run share. */
 export interface Context {
   readonly system: System
   /** See `Plan`. Default: 0. */
@@ -45,14 +45,14 @@ const settleMs = 120
 /** The node that serves is asked for so many keys, and the others for one. */
 const keysAtLeader = 8
 
-export class ActiveExamination {
+export class ActiveLivenessCheck {
   readonly context: Context
   readonly absences: Absence[] = []
   idle: Idleness | undefined
   /** The node that has lost its disk. */
   wiped: NodeId | undefined
   pace = 1
-  /** The main phase ends with this examination. */
+  /** The main phase ends with this liveness check. */
   isLast = false
   /** The node that has served since the last fault ended. */
   servedBy: NodeId | undefined
@@ -79,7 +79,7 @@ export class ActiveExamination {
   }
 
   /** Ends its faults and requests, and lets the plan and the clients go on. */
-  end(): Examined {
+  end(): LivenessResult {
     const { absences, idle, nowUs: toUs, pace } = this
     for (const fault of this.#faults) fault.end()
     for (const cleanup of this.#cleanups) cleanup()
@@ -104,7 +104,7 @@ export class ActiveExamination {
     return false
   }
 
-  /** Ends this fault together with those that the examination has begun itself. */
+  /** Ends this fault together with those that the liveness check has begun itself. */
   own<Fault extends Pick<DirectedFault, 'end'>>(fault: Fault | undefined): Fault | undefined {
     if (fault) this.#faults.push(fault)
     return fault
@@ -155,7 +155,7 @@ export class ActiveExamination {
     const earlier = [...this.#faults]
     const id = `${this.#id}.${earlier.length + 1}`
     this.#faults.push(
-      schedule.beginNow({ id, composite: examinationName, fault, target: { pick: 'these', draw, nodes } }),
+      schedule.beginNow({ id, composite: livenessCheckName, fault, target: { pick: 'these', draw, nodes } }),
     )
     for (const each of earlier) each.end()
     yield* this.settle()
@@ -173,7 +173,7 @@ export class ActiveExamination {
   }
 
   /**
-   * Ends the faults, and waits for all members. It forces no election. Returns false if the cluster cannot be examined,
+   * Ends the faults, and waits for all members. It forces no election. Returns false if the cluster cannot be checked,
    * because its members are changing, or a node cannot be expected to work.
    */
   *heal(): Waiting<boolean> {
