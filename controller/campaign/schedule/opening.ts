@@ -7,10 +7,10 @@ import { parseSeed, seedAfter } from '../../planning/inputs/seed.ts'
 import { hasOwnScenarios } from '../../planning/planner/planner.ts'
 
 const generalRuns = 4
-/** More than one turn of all emphases. */
+/** More than one turn of all profiles. */
 const seedsSearched = 50
 
-/** The options of the run with this index, if it gets this seed. Its faults decide which emphases it can have. */
+/** The options of the run with this index, if it gets this seed. Its faults decide which profiles it can have. */
 type OptionsOf = (index: number, seed: string) => PlanOptions
 
 /** Returns the seed of each run. No seed is left out, and those before `v4` keep their order. */

@@ -59,7 +59,7 @@ const shortMs = 20_000
 const cheapestSize = 3
 /** The other runs of a campaign never get this far from its first seed. */
 const seedsApart = 500_000
-/** Two turns of all emphases. */
+/** Two turns of all profiles. */
 const seedsSearched = 90
 
 /** `first` has the first seed of the campaign. A row is left out if the system never draws its first scenario. */

@@ -13,9 +13,9 @@ import { drawNemesis } from './draw/faults.ts'
 import { withLivenessChecks } from './draw/liveness-checks.ts'
 import { type Draw, drawClients, drawSettings } from './draw/settings.ts'
 import { withEndings, withSlowSyncs } from './draw/syncs-and-endings.ts'
-import { emphasisOf, emphasized } from './emphasize.ts'
 import { planOfV1 } from './v1/planner.ts'
-import { emphasesOf, knownToSeed, rangesFor, versions } from './versions.ts'
+import { knownToSeed, profilesOf, rangesFor, versions } from './versions.ts'
+import { profiled, profileOf } from './with-profile.ts'
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
@@ -29,13 +29,13 @@ export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; reado
   return { plan, repeat: repeatCommand({ ...given, without: [...lacking].sort() }) }
 }
 
-/** Whether the emphasis of the seed gives the whole run to a few scenarios. */
+/** Whether the profile of the seed gives the whole run to a few scenarios. */
 export function hasOwnScenarios(given: PlanOptions): boolean {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  const emphases = emphasesOf(seed)
-  if (seed === undefined || emphases === undefined) return false
+  const profiles = profilesOf(seed)
+  if (seed === undefined || profiles === undefined) return false
   const subject = restricted(knownToSeed(subjectOf(withOneBug(given)), given), given.without ?? [], new Set())
-  return emphasisOf(rangesFor(subject, given, seed), seed, emphases).row.scenarios !== undefined
+  return profileOf(rangesFor(subject, given, seed), seed, profiles).row.scenarios !== undefined
 }
 
 /** The whole way from a seed to its plan. */
@@ -43,11 +43,11 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
   const seed = parseSeed(options.seed)
   if (seed === undefined) return planOfV1(subject, options)
 
-  // 1. The options give ranges of values, and the emphasis of the seed narrows them.
+  // 1. The options give ranges of values, and the profile of the seed narrows them.
   const open = rangesFor(subject, options, seed)
-  const emphases = emphasesOf(seed)
-  const { ranges, pick } = emphases
-    ? emphasized(open, seed, emphases)
+  const profiles = profilesOf(seed)
+  const { ranges, pick } = profiles
+    ? profiled(open, seed, profiles)
     : { ranges: open, pick: stratifiedPicker(seed.number) }
 
   // 2. The seed draws the settings from the ranges, and then the faults or scenarios.
@@ -60,10 +60,10 @@ function drawPlan(subject: Subject, options: PlanOptions): Plan {
     ...settings,
     ...drawNemesis(ranges, draw, settings),
     ...(world && { world }),
-    ...(emphases && drawClients(ranges, settings, pick)),
+    ...(profiles && drawClients(ranges, settings, pick)),
   }
 
-  // 3. Later versions add to the plan. The emphasis does not limit these additions.
+  // 3. Later versions add to the plan. The profile does not limit these additions.
   const { hasEndings, hasLivenessChecks, hasSlowSyncs } = versions[seed.version]
   if (hasSlowSyncs) plan = withSlowSyncs(plan, open, seed)
   if (hasLivenessChecks) plan = withLivenessChecks(plan, open, seed)

@@ -8,14 +8,14 @@ import { workloadFor } from '../inputs/parts.ts'
 import { parseSeed, type Seed, withVariation } from '../inputs/seed.ts'
 import { type Subject, subjectOf, supportOf, type WhyNot } from '../inputs/subject.ts'
 import { checkedSystem } from '../inputs/validate.ts'
-import type { Emphasis } from './emphases.ts'
-import { deckBeside, emphasesFor } from './emphasize.ts'
+import type { Profile } from './profiles.ts'
 import { fieldsToAdd, hasOptions, keepsToDefaults, servedWorkloads } from './ranges/candidates.ts'
 import { addedChanges, changesMembers, fewestNodes, wantedFaults, withFaults } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 import { allScenarios, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
 import { allows, type Scenario } from './scenarios/script.ts'
-import { emphasesOf, knownToSeed, rangesFor } from './versions.ts'
+import { knownToSeed, profilesOf, rangesFor } from './versions.ts'
+import { deckBeside, profilesFor } from './with-profile.ts'
 
 /** The ranges of a campaign, with what follows from them. */
 interface Drawn {
@@ -27,10 +27,10 @@ interface Drawn {
   /** As `NAME` or `NAME:TARGET`. The system supports them. */
   readonly faults: readonly string[]
   readonly whyNot: WhyNot
-  /** Both are absent if the seeds draw no emphasis. */
-  readonly emphases: readonly Emphasis[] | undefined
-  /** The scenarios of the emphases that apply. */
-  readonly emphasized: readonly string[] | undefined
+  /** Both are absent if the seeds draw no profile. */
+  readonly profiles: readonly Profile[] | undefined
+  /** The scenarios of the profiles that apply. */
+  readonly profiled: readonly string[] | undefined
 }
 
 /** These need an operator's help in many correct systems, so no campaign of a third-party system draws them by itself. */
@@ -39,23 +39,23 @@ const diskDamage = ['full', 'error', 'flip']
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
 export function repertoireOf(given: PlanOptions): CoverageItem[] {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  return itemsOf(given, seed, emphasesOf(seed))
+  return itemsOf(given, seed, profilesOf(seed))
 }
 
-/** The part of the repertoire that any run can play. The scenarios and faults of an emphasis may need its settings. */
+/** The part of the repertoire that any run can play. The scenarios and faults of a profile may need its settings. */
 export function generalRepertoireOf(given: PlanOptions): CoverageItem[] {
   return itemsOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
 }
 
-function itemsOf(given: PlanOptions, seed: Seed | undefined, emphases?: readonly Emphasis[]): CoverageItem[] {
-  const drawn = drawnOf(given, seed, emphases)
+function itemsOf(given: PlanOptions, seed: Seed | undefined, profiles?: readonly Profile[]): CoverageItem[] {
+  const drawn = drawnOf(given, seed, profiles)
   const items = [...workloadItems(drawn), ...faultItems(drawn), ...scenarioItems(drawn)]
   if (seed !== undefined) return items
   const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
   return items.map(({ isBeyondDefaults: _is, ...item }) => (item.isRequired ? item : { leftOut, ...item }))
 }
 
-function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly Emphasis[] | undefined): Drawn {
+function drawnOf(given: PlanOptions, seed: Seed | undefined, profiles: readonly Profile[] | undefined): Drawn {
   const isVaried = seed?.isVaried ?? given.isVaried === true
   const bug = given.bug?.split(',', 1).join()
   const subject = knownToSeed(subjectOf({ ...given, ...(bug !== undefined && { bug }) }), given)
@@ -74,10 +74,10 @@ function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly 
     const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
     return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
   })
-  const emphasized = emphases && emphasesFor(ranges, emphases).flatMap((row) => row.scenarios ?? [])
-  const needs = (emphasized ?? []).flatMap((name) => scenarioNamed(name).needs)
+  const profiled = profiles && profilesFor(ranges, profiles).flatMap((row) => row.scenarios ?? [])
+  const needs = (profiled ?? []).flatMap((name) => scenarioNamed(name).needs)
   const supported = withFaults([...new Set(faults)], needs).filter((each) => !whyNot(each))
-  return { ranges, isVaried, system, workloads, whyNot, emphases, emphasized, faults: supported }
+  return { ranges, isVaried, system, workloads, whyNot, profiles, profiled, faults: supported }
 }
 
 function workloadItems(drawn: Drawn): CoverageItem[] {
@@ -110,7 +110,7 @@ function faultItems(drawn: Drawn): CoverageItem[] {
     const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
     if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
     if (!drawn.faults.map(nameIn).includes(name))
-      return isOnlyEmphasized(name) && !drawn.emphasized
+      return isOnlyInProfiles(name) && !drawn.profiled
         ? []
         : [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn), ...(fields[name] && { field: fields[name] }) }]
     const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
@@ -158,12 +158,12 @@ function whyFaultLeftOut(name: string, drawn: Drawn): string {
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
   if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
-  if (isOnlyEmphasized(name)) return `No scenario of these runs needs it. Use ${commandWith('faults', subject)}.`
+  if (isOnlyInProfiles(name)) return `No scenario of these runs needs it. Use ${commandWith('faults', subject)}.`
   const reason = isChange ? 'Drawn only if `kill` is' : 'The workload has its own faults'
   return `${reason}. Use ${commandWith('faults', subject)}.`
 }
 
-function isOnlyEmphasized(fault: string): boolean {
+function isOnlyInProfiles(fault: string): boolean {
   return (
     Object.hasOwn(builtInFaults, fault) && isExtra(fault) && !Object.hasOwn({ ...changes, ...restartFaults }, fault)
   )
@@ -184,13 +184,13 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
 
 function scenarioItems(drawn: Drawn): CoverageItem[] {
   const { scenarios: named } = drawn.ranges.given
-  const deck = drawn.emphases ? deckBeside(drawn.ranges, drawn.emphases) : drawn.ranges.deck
+  const deck = drawn.profiles ? deckBeside(drawn.ranges, drawn.profiles) : drawn.ranges.deck
   return Object.entries(allScenarios).flatMap(([name, scenario]): CoverageItem | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
-    if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
+    if (drawn.profiled?.includes(name)) return { kind: 'scenario', name }
     const isGeneral = deck.includes(name)
     // Other scenarios have replaced it in this version of the seeds, or it came with a later one.
-    if (!isGeneral && !drawn.emphases?.some(({ scenarios }) => scenarios?.includes(name))) return []
+    if (!isGeneral && !drawn.profiles?.some(({ scenarios }) => scenarios?.includes(name))) return []
     const undrawn = isGeneral
       ? undefined
       : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`

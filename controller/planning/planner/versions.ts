@@ -7,7 +7,7 @@ import { builtInFaults, changes, nameIn } from '../../../nemesis/registry.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { parseSeed, type Seed, type SeedVersion } from '../inputs/seed.ts'
 import { needsRealProcesses, type Subject } from '../inputs/subject.ts'
-import { type Emphasis, emphasesOfV3, emphasesOfV4, emphasesOfV5 } from './emphases.ts'
+import { type Profile, profilesOfV3, profilesOfV4, profilesOfV5 } from './profiles.ts'
 import { isExcluded, keepsToDefaults } from './ranges/candidates.ts'
 import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import { type Ranges, rangesOf } from './ranges/ranges.ts'
@@ -15,8 +15,8 @@ import { allScenarios, generalScenarios, scenariosOfV4, scenariosOfV5 } from './
 import type { Scenario } from './scenarios/script.ts'
 
 interface Version {
-  /** Each varied run concentrates on one of these. Default: the runs have no emphasis. */
-  readonly emphases?: readonly Emphasis[]
+  /** Each varied run concentrates on one of these. Default: the runs have no profile. */
+  readonly profiles?: readonly Profile[]
   /** The deck of `--scenario all`. Default: that flag only turns scenarios on. */
   readonly scenarios?: Readonly<Record<string, Scenario>>
   readonly hasSlowSyncs?: true
@@ -29,10 +29,10 @@ interface Version {
 /** Seeds without a version have their own planner, in `v1/`. */
 export const versions: Readonly<Record<SeedVersion, Version>> = {
   2: { whyUndrawn: lackedUntilV3 },
-  3: { emphases: Object.values(emphasesOfV3), whyUndrawn: lackedUntilV3 },
-  4: { emphases: Object.values(emphasesOfV4), scenarios: scenariosOfV4, hasLivenessChecks: true },
+  3: { profiles: Object.values(profilesOfV3), whyUndrawn: lackedUntilV3 },
+  4: { profiles: Object.values(profilesOfV4), scenarios: scenariosOfV4, hasLivenessChecks: true },
   5: {
-    emphases: Object.values(emphasesOfV5),
+    profiles: Object.values(profilesOfV5),
     scenarios: scenariosOfV5,
     hasSlowSyncs: true,
     hasLivenessChecks: true,
@@ -58,9 +58,9 @@ export function knownToSeed(
   return { ...subject, whyUndrawn: (fault) => (named.includes(fault) ? undefined : whyUndrawn?.(fault, subject)) }
 }
 
-/** Returns `undefined` if the run of this seed has no emphasis. */
-export function emphasesOf(seed: Seed | undefined): readonly Emphasis[] | undefined {
-  return seed?.isVaried ? versions[seed.version].emphases : undefined
+/** Returns `undefined` if the run of this seed has no profile. */
+export function profilesOf(seed: Seed | undefined): readonly Profile[] | undefined {
+  return seed?.isVaried ? versions[seed.version].profiles : undefined
 }
 
 /** The reasons are part of the released plans. */

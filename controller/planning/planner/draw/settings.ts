@@ -60,7 +60,7 @@ export function drawSettings(ranges: Ranges, { hasChanges, pick, random, seed }:
 }
 
 /**
- * The clients of a run with an emphasis. A given timeout holds for all clients, and a given number of clients leaves no
+ * The clients of a run with a profile. A given timeout holds for all clients, and a given number of clients leaves no
  * room for extra readers.
  */
 export function drawClients(

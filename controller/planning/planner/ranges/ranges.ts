@@ -26,7 +26,7 @@ export interface Ranges extends SettingRanges, FaultRanges, Pacing {
   readonly deck: readonly string[]
 }
 
-/** Only an emphasis sets these fields. */
+/** Only a profile sets these fields. */
 export interface Pacing {
   /** The plan lists each of these scenarios once, in this order. Default: they stay as they are dealt. */
   readonly order?: readonly string[] | undefined

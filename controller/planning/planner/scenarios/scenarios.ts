@@ -43,7 +43,7 @@ export const scenariosOfV5: Readonly<Record<string, Scenario>> = { ...scenariosO
 
 export const allScenarios = scenariosOfV5
 
-/** The scenarios of a run that names none, and has no emphasis. */
+/** The scenarios of a run that names none, and has no profile. */
 export const generalScenarios: readonly string[] = Object.keys({ ...basicScenarios, ...changeScenarios })
 
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */

@@ -21,7 +21,7 @@ export interface ScriptOptions extends FaultNames {
 export interface Scenario {
   /** The faults that it cannot do without. */
   readonly needs: readonly string[]
-  /** Further faults that it uses if the run has them. A run of an emphasis gets them. Default: none. */
+  /** Further faults that it uses if the run has them. A run of a profile gets them. Default: none. */
   readonly uses?: readonly string[]
   /** Default: 3. */
   readonly minNodes?: number

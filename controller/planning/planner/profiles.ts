@@ -1,5 +1,5 @@
 /**
- * The emphases of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
+ * The profiles of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
  * a deep bug needs, so each run concentrates on one row of these tables. `emphasize.ts` applies the row to the ranges.
  */
 
@@ -7,10 +7,10 @@ import { hold } from '../../../nemesis/faults/hold-fault.ts'
 import { changesMembers } from './ranges/needs.ts'
 import type { Ranges } from './ranges/ranges.ts'
 
-export interface Emphasis {
+export interface Profile {
   /** Its number of runs in each round of consecutive seeds. */
   readonly weight: number
-  /** The run plays only these. The emphasis is skipped if each needs a fault that is not allowed. Default: no limit. */
+  /** The run plays only these. The profile is skipped if each needs a fault that is not allowed. Default: no limit. */
   readonly scenarios?: readonly string[]
   /** Faults for these scenarios that other runs never have. A list of faults or an exclusion still rules them out. */
   readonly adds?: readonly string[]
@@ -28,7 +28,7 @@ export interface Emphasis {
   narrow?(ranges: Ranges): Partial<Ranges>
 }
 
-type Row = Omit<Emphasis, 'weight'>
+type Row = Omit<Profile, 'weight'>
 
 /** Scenarios that send the writes that they need wait for only a few before they begin. */
 const fewWrites = 3
@@ -91,7 +91,7 @@ const withChanges: Row = {
 }
 
 /** All three tables are released, so a change of a row or of their order changes the plans of printed seeds. */
-export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
+export const profilesOfV3: Readonly<Record<string, Profile>> = {
   mixed: { weight: 4, ...mixed },
   members: { weight: 4, ...members },
   aftermath: { weight: 2, ...aftermath },
@@ -106,7 +106,7 @@ export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
 }
 
 /** `ARCHITECTURE.md` describes each row. A system without the faults of a row leaves its runs to the others. */
-export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
+export const profilesOfV4: Readonly<Record<string, Profile>> = {
   mixed: { weight: 4, ...mixed },
   rounds: { weight: 7, ...generated, scenarios: ['rounds'] },
   longReigns: { weight: 3, ...generated, scenarios: ['long-reign'] },
@@ -128,8 +128,8 @@ export const emphasesOfV4: Readonly<Record<string, Emphasis>> = {
   lostDisks: { weight: 2, ...withChanges, scenarios: ['lost-disk'] },
 }
 
-export const emphasesOfV5: Readonly<Record<string, Emphasis>> = {
-  ...emphasesOfV4,
+export const profilesOfV5: Readonly<Record<string, Profile>> = {
+  ...profilesOfV4,
   smallClusters: { weight: 3, ...withChanges, scenarios: ['dwindle'] },
 }
 

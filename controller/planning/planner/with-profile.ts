@@ -1,4 +1,4 @@
-/** Draws the emphasis of a run from a table of `emphases.ts`, and narrows the ranges to it. */
+/** Draws the profile of a run from a table of `emphases.ts`, and narrows the ranges to it. */
 
 import { type Picker, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import { isMembership } from '../../../nemesis/registry.ts'
@@ -6,7 +6,7 @@ import { keyRequestsOf } from '../../../workloads/clients/cues.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { type Seed, seedText } from '../inputs/seed.ts'
-import type { Emphasis } from './emphases.ts'
+import type { Profile } from './profiles.ts'
 import { addable, supportAtLargest, withFaults } from './ranges/needs.ts'
 import type { Pacing, Ranges } from './ranges/ranges.ts'
 import { minNodesOf, scenarioNamed, whyUnplayable } from './scenarios/scenarios.ts'
@@ -16,23 +16,23 @@ import { allows } from './scenarios/script.ts'
 const shortRunMs = 20_000
 
 /** The ranges of a run with this seed, and the picker for its settings. */
-export function emphasized(
+export function profiled(
   ranges: Ranges,
   seed: Seed,
-  emphases: readonly Emphasis[],
+  profiles: readonly Profile[],
 ): { readonly ranges: Ranges; readonly pick: Picker } {
-  const { pick, row } = emphasisOf(ranges, seed, emphases)
-  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, deck: deckBeside(ranges, emphases) }
+  const { pick, row } = profileOf(ranges, seed, profiles)
+  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, deck: deckBeside(ranges, profiles) }
   return { ranges: { ...open, ...row.narrow?.(open), ...drawPacing(ranges, row, seed) }, pick }
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
-export function emphasisOf(
+export function profileOf(
   ranges: Ranges,
   { number }: Seed,
-  emphases: readonly Emphasis[],
-): { readonly row: Emphasis; readonly pick: Picker } {
-  const round = emphasesFor(ranges, emphases).flatMap((row, index) =>
+  profiles: readonly Profile[],
+): { readonly row: Profile; readonly pick: Picker } {
+  const round = profilesFor(ranges, profiles).flatMap((row, index) =>
     Array.from({ length: row.weight }, (_none, turn) => ({ row, index, turn })),
   )
   const { index, row, turn } = stratifiedPicker(number)('emphasis', round)
@@ -41,8 +41,8 @@ export function emphasisOf(
 }
 
 /** The rows that these ranges allow, each with only its playable scenarios. */
-export function emphasesFor(ranges: Ranges, emphases: readonly Emphasis[]): Emphasis[] {
-  return emphases.flatMap((row) => {
+export function profilesFor(ranges: Ranges, profiles: readonly Profile[]): Profile[] {
+  return profiles.flatMap((row) => {
     if (row.applies?.(ranges) === false) return []
     if (row.scenarios === undefined) return row
     const scenarios = playableScenarios(ranges, row)
@@ -51,15 +51,15 @@ export function emphasesFor(ranges: Ranges, emphases: readonly Emphasis[]): Emph
 }
 
 /** The deck without the scenarios that the rows replace. Real processes keep all, because the messages of many cannot be read. */
-export function deckBeside(ranges: Ranges, emphases: readonly Emphasis[]): readonly string[] {
+export function deckBeside(ranges: Ranges, profiles: readonly Profile[]): readonly string[] {
   if (ranges.subject.mode === 'real') return ranges.deck
-  const replaced = emphasesFor(ranges, emphases).flatMap(({ replaces = {}, scenarios = [] }) =>
+  const replaced = profilesFor(ranges, profiles).flatMap(({ replaces = {}, scenarios = [] }) =>
     scenarios.flatMap((name) => replaces[name] ?? []),
   )
   return ranges.deck.filter((name) => !replaced.includes(name))
 }
 
-function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
+function playableScenarios(ranges: Ranges, row: Profile): string[] {
   const { deck, given, subject } = ranges
   // With `--scenario all`, every run has these scenarios in its deck.
   const own = (row.scenarios ?? []).filter((name) => !deck.includes(name))
@@ -77,13 +77,13 @@ function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   return own.filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
 }
 
-function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Workload): string[] {
+function allowedFaults(ranges: Ranges, { adds = [] }: Profile, workload: Workload): string[] {
   const { names, rare = [] } = ranges.faults(workload)
   return [...names, ...rare, ...addable(adds, ranges, workload)]
 }
 
 /** Gives the run the scenarios of the row, with the faults and nodes that they need. */
-function withScenarios(ranges: Ranges, row: Emphasis): Ranges {
+function withScenarios(ranges: Ranges, row: Profile): Ranges {
   const scenarios = (row.scenarios ?? []).map((name) => scenarioNamed(name))
   const whyNot = supportAtLargest(ranges)
   const needs = [
@@ -134,7 +134,7 @@ function takesCues({ subject }: Ranges, name: string): boolean {
   return keyRequestsOf(workloadFor(subject.kind, name, subject.inline), {}) !== undefined
 }
 
-function drawPacing({ given, subject }: Ranges, { healthyWrites, isOrdered, scenarios }: Emphasis, seed: Seed): Pacing {
+function drawPacing({ given, subject }: Ranges, { healthyWrites, isOrdered, scenarios }: Profile, seed: Seed): Pacing {
   if (!isOrdered) return { healthyWrites }
   // `--start-with` sets the order instead.
   if (given.startsWith?.length) return {}

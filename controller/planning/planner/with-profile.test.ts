@@ -4,12 +4,12 @@ import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { emptyTally } from '../../../results/situations/tally.ts'
 import { Steering } from '../../campaign/schedule/steering.ts'
 import type { PlanOptions } from '../inputs/options.ts'
-import { emphasesOfV3 as emphases } from './emphases.ts'
 import { hasOwnScenarios, planOf } from './planner.ts'
+import { profilesOfV3 as profiles } from './profiles.ts'
 import { repertoireOf } from './repertoire.ts'
 
 const system = 'controller/tests/fixtures/stores/open-raft.yaml'
-const round = Object.values(emphases).reduce((sum, { weight }) => sum + weight, 0)
+const round = Object.values(profiles).reduce((sum, { weight }) => sum + weight, 0)
 const seeds = Array.from({ length: round }, (_none, at) => `v3-${at}`)
 
 const plansOf = (options: Partial<PlanOptions>): Plan[] => seeds.map((seed) => planOf({ system, ...options, seed }))
@@ -20,15 +20,15 @@ const faultsIn = (plans: readonly Plan[]) => new Set(plans.flatMap(faultsOf).map
 beforeAll(() => assumeMachine({}))
 
 test.each([true, false])('one round of seeds plans each scenario of the repertoire (simulated: %s)', (isSimulated) => {
-  const emphasized = Object.values(emphases).flatMap((row) => row.scenarios ?? [])
+  const profiled = Object.values(profiles).flatMap((row) => row.scenarios ?? [])
   const offered = repertoireOf({ system, isSimulated, nodes: 5, seed: 'v3-1' })
-    .filter(({ leftOut, name }) => !leftOut && emphasized.includes(name))
+    .filter(({ leftOut, name }) => !leftOut && profiled.includes(name))
     .map(({ name }) => name)
   expect(offered).toContain('dropout')
   expect(scenariosIn(plansOf({ isSimulated, nodes: 5 }))).toEqual(expect.arrayContaining(offered))
 })
 
-test('no emphasis overrides a flag', () => {
+test('no profile overrides a flag', () => {
   const given = { clients: 4, durationMs: 25_000, opTimeoutMs: 700 }
   for (const plan of plansOf({ ...given, isSimulated: true, nodes: 5, workload: 'append' })) {
     expect(plan).toMatchObject({ ...given, system: { nodes: 5 }, workload: { name: 'append' } })
@@ -39,7 +39,7 @@ test('no emphasis overrides a flag', () => {
   expect(scenariosIn(plansOf({ hasScenarios: false }))).toEqual([])
 })
 
-test('no emphasis overrides the limits of a definition', () => {
+test('no profile overrides the limits of a definition', () => {
   const listed = plansOf({ system: 'controller/tests/fixtures/stores/raft.yaml', isSimulated: true })
   expect(faultsIn(listed)).toEqual(new Set(['partition', 'pause']))
   const excluding = faultsIn(plansOf({ system: 'redis-sentinel' }))
@@ -58,7 +58,7 @@ test('a campaign leaves a run with its own scenarios as it is', () => {
   expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
 })
 
-test('a campaign never moves a scenario or fault out of its emphasis', () => {
+test('a campaign never moves a scenario or fault out of its profile', () => {
   const asked = seeds
     .map((seed) => ({ system, seed }))
     .find((each) => !hasOwnScenarios(each) && planOf(each).scenarios)!
