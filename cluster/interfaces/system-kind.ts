@@ -48,7 +48,7 @@ export interface SystemKind {
   readonly reportingFields?: readonly ('leads' | 'logEvents')[]
   /** The field that its definition lacks for a control. Default: none. */
   readonly lackingFields?: { readonly [control in Control]?: string }
-  /** What its nodes never do, so that no run can reach the situations that need it. */
+  /** What its nodes never do, so that no run can reach the coverage points that need it. */
   readonly lacks?: readonly ('failover' | 'snapshots' | 'disk' | 'crash points')[]
   /** Options with which its nodes take snapshots often. `sentOnlyIf` is a clause with a further condition for sending one. */
   readonly frequentSnapshots?: { readonly options: Options; readonly sentOnlyIf?: string }

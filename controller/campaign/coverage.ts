@@ -1,23 +1,23 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
-import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import {
   type Coverage,
   type CoverageItem,
   coverageRows,
   diskCoverage,
   paceOf,
-} from '../../results/situations/coverage.ts'
-import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
-import { emptyTally, livenessCheckCount, type Tally, withTally } from '../../results/situations/tally.ts'
-import { totalTime } from '../../results/situations/time-spent.ts'
+} from '../../results/coverage/coverage.ts'
+import { type CoveragePointRow, coveragePointRows, noCoveragePoints, withRun } from '../../results/coverage/rows.ts'
+import { emptyTally, livenessCheckCount, type Tally, withTally } from '../../results/coverage/tally.ts'
+import { totalTime } from '../../results/coverage/time-spent.ts'
+import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import type { PlannedRuns } from '../run/parallel/planned-run.ts'
 
 export class CampaignCoverage {
   readonly #items = new Map<Mode, readonly CoverageItem[]>()
   /** Simulated runs are only summed up. Real ones are kept by their ids, as a run may be repeated. */
-  #simulated = { situations: noSituations, tally: emptyTally, us: 0 }
+  #simulated = { situations: noCoveragePoints, tally: emptyTally, us: 0 }
   readonly #real = new Map<string, CampaignRun>()
   /** The time in which at least one cluster ran. */
   #realSeconds = 0
@@ -65,7 +65,7 @@ export class CampaignCoverage {
   }
 
   /** Both are empty or absent if no run was counted. */
-  tested(): { readonly situations: SituationRow[]; readonly coverage?: Coverage } {
+  tested(): { readonly situations: CoveragePointRow[]; readonly coverage?: Coverage } {
     const [real, sim] = [this.realTally(), this.#simulated.tally]
     const tally = withTally(real, sim)
     const rows = coverageRows([...this.#items.values()].flat(), tally, allScenarios)
@@ -73,7 +73,7 @@ export class CampaignCoverage {
       (sum, run) => withRun(sum, run.situations),
       this.#simulated.situations,
     )
-    if (tally.runs === 0) return { situations: situationRows(totals) }
+    if (tally.runs === 0) return { situations: coveragePointRows(totals) }
     const spent = totalTime([...this.#real.values()].flatMap((run) => (tallyIn(run) && run.spent) || []))
     const coverage = {
       operations: tally.operations,
@@ -86,7 +86,7 @@ export class CampaignCoverage {
       ...(tally.checkedRules && { checkedRules: tally.checkedRules }),
       ...diskCoverage(tally),
     }
-    return { situations: situationRows(totals, rows), coverage }
+    return { situations: coveragePointRows(totals, rows), coverage }
   }
 }
 

@@ -102,7 +102,7 @@ describe('a campaign on real processes', () => {
     expect([begun().left, todo(begun())]).toEqual([6, ids.slice(2)])
   })
 
-  test('keeps its situations when it continues, and counts a repeated run once', async () => {
+  test('keeps its coverage points when it continues, and counts a repeated run once', async () => {
     const { situations } = (
       await simulate(simulatedRuns({ isVaried: false, faults: [], durationMs: 1000, seed: '1' }, 1).at(0))
     ).run
@@ -123,7 +123,7 @@ describe('a campaign on real processes', () => {
       hits: 2,
       runs: 2,
     })
-    expect(read('summary.md')).toContain('| situations | leader changes 7 |')
+    expect(read('summary.md')).toContain('| coverage points | leader changes 7 |')
     expect(read('summary.md')).toMatch(
       /\| never: deaths at crash points or disk steps \| .*`simulate --faults crash-point`/,
     )
@@ -363,7 +363,7 @@ function withoutTimes(text: string): string {
   return text.replace(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:[\d.]+Z)?/g, 'TIME')
 }
 
-test('simulated runs reach all situations, also those runs that the summary only counts', {
+test('simulated runs reach all coverage points, also those runs that the summary only counts', {
   tags: ['slow'],
 }, async () => {
   const systemOptions = { snapshotEvery: 20, keepEntries: 0 }

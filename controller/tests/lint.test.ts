@@ -35,7 +35,7 @@ const forbidden = [
   ['results/report/a.ts', '../../controller/run.ts'],
   ['controller/campaign/a.ts', '../../cluster/raft-kv/index.ts'],
   ['controller/planning/a.ts', '../../cluster/systems/raft-kv.ts'],
-  ['results/situations/a.ts', '../../cluster/systems/etcd.ts'],
+  ['results/coverage/a.ts', '../../cluster/systems/etcd.ts'],
   ['cluster/runtimes/sim/a.test.ts', '../../raft-kv/raft/message.ts'],
   ['controller/run/a.ts', '../../cluster/raft-kv/bugs/index.ts'],
 ] as const

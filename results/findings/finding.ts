@@ -1,9 +1,9 @@
 /** A finding and the runs of a campaign, as they are stored. */
 
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import type { RunSituations } from '../situations/of-run.ts'
-import type { Tally } from '../situations/tally.ts'
-import type { TimeSpent } from '../situations/time-spent.ts'
+import type { RunCoveragePoints } from '../coverage/of-run.ts'
+import type { Tally } from '../coverage/tally.ts'
+import type { TimeSpent } from '../coverage/time-spent.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Environment, Revision } from '../store/run.ts'
@@ -220,7 +220,7 @@ export interface CampaignRun {
   /** The command that repeats the run. */
   readonly repeat?: string
   /** Summaries list them only for real runs, so that a campaign can be resumed. Absent in those of older versions. */
-  readonly situations?: RunSituations
+  readonly situations?: RunCoveragePoints
   /** The workload, faults and scenarios. Listed like `situations`. */
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */

@@ -1,11 +1,12 @@
 /** The page of a campaign. Its first screen has the result and the overview. The findings and the details follow. */
+
+import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from '../coverage/table.ts'
 import { findingTitle } from '../findings/advice.ts'
 import type { CampaignRun } from '../findings/finding.ts'
 import { isOpen, statusWord } from '../findings/rows.ts'
 import { asSentence } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { type Html, html, type Part } from '../report/wording/html.ts'
-import { missingText, scenarioHeads, scenarioRows, tableHeads, tableRows } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
 import { functionsHeading, lcovFile, neverRanTexts } from '../summaries/functions.ts'

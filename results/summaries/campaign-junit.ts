@@ -1,4 +1,6 @@
 /** Renders the summary of a campaign as `junit.xml`. */
+
+import { missingText } from '../coverage/table.ts'
 import { findingTitle } from '../findings/advice.ts'
 import { idOf } from '../findings/finding.ts'
 import {
@@ -12,7 +14,6 @@ import {
   titleOf,
 } from '../findings/rows.ts'
 import { plural } from '../report/wording/figures.ts'
-import { missingText } from '../situations/table.ts'
 import { outcomes } from '../store/outcome.ts'
 import { blindSpotLines } from './blind-spots.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'

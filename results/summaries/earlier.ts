@@ -1,8 +1,8 @@
 /** Compares a campaign with the earlier ones of its system and command. Each summary carries them on, so they outlast their files. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join, normalize } from 'node:path'
+import { faultCountOf } from '../coverage/fault-kinds.ts'
 import { count, plural } from '../report/wording/figures.ts'
-import { faultCountOf } from '../situations/fault-kinds.ts'
 import { isLocked } from '../store/disk.ts'
 import { type BriefCampaign, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
 import { summaryFiles } from './of-run.ts'

@@ -2,11 +2,11 @@
 import { messageRules } from '../../cluster/interfaces/audit-settings.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { nameIn, traitsOf } from '../../nemesis/registry.ts'
+import { type CoveragePointName, isOfRaft } from '../coverage/count.ts'
+import type { CoverageRow } from '../coverage/coverage.ts'
+import { faultCountOf, faultTitle } from '../coverage/fault-kinds.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { quoted } from '../report/wording/shell.ts'
-import { isOfRaft, type SituationName } from '../situations/count.ts'
-import type { CoverageRow } from '../situations/coverage.ts'
-import { faultCountOf, faultTitle } from '../situations/fault-kinds.ts'
 import { neverRanTexts } from './functions.ts'
 import { type CampaignSummary, systemOf } from './of-campaign.ts'
 
@@ -26,11 +26,11 @@ const finders: readonly Finder[] = [
   (summary) => rulesUnchecked(summary, (share) => share < 0.5),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
-  (summary) => missedSituation(summary, 'leader-change', 'change of leader'),
+  (summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader'),
   noRealRuns,
   noAudit,
   (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
-  (summary) => missedSituation(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
+  (summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
   (summary) => rulesUnchecked(summary, (share) => share >= 0.5),
   unplayedScenarios,
   uncalledFunctions,
@@ -125,7 +125,11 @@ function lackingFields(summary: CampaignSummary): Gap | undefined {
   }
 }
 
-function missedSituation({ situations = [] }: CampaignSummary, name: SituationName, noun: string): Gap | undefined {
+function missedCoveragePoint(
+  { situations = [] }: CampaignSummary,
+  name: CoveragePointName,
+  noun: string,
+): Gap | undefined {
   const { advice, times } = situations.find((row) => row.name === name) ?? {}
   // Nothing can close the gap of a system that lacks the ability.
   if (!advice?.includes('`')) return undefined

@@ -2,11 +2,11 @@
 
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Coverage } from '../coverage/coverage.ts'
+import type { CoveragePointRow } from '../coverage/rows.ts'
 import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
 import type { FindingRow } from '../findings/rows.ts'
-import type { Coverage } from '../situations/coverage.ts'
-import type { SituationRow } from '../situations/rows.ts'
 import { isFailure, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { type Revision, revisionText } from '../store/run.ts'
 import type { BlindSpotRow } from './blind-spots.ts'
@@ -95,7 +95,7 @@ export interface CampaignSummary extends CampaignOrigin {
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
-  readonly situations?: readonly SituationRow[]
+  readonly situations?: readonly CoveragePointRow[]
   /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
   readonly coverage?: Coverage
   /** Present if the user's programs were simulated. */

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { CoverageRow } from '../situations/coverage.ts'
+import type { CoverageRow } from '../coverage/coverage.ts'
 import { freshRoot } from '../store/list/runs.fixture.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
 import { comparedCampaigns, earlierCampaigns } from './earlier.ts'

@@ -2,9 +2,10 @@
  * The overview of a campaign, for its page, the terminal and `summary.md`. It says what was tested, which faults took effect,
  * what the result does not cover, and how it compares with earlier campaigns.
  */
+
+import type { Pace } from '../coverage/coverage.ts'
+import { type FaultKind, faultCountOf, faultKindsOf } from '../coverage/fault-kinds.ts'
 import { count, duration, plural } from '../report/wording/figures.ts'
-import type { Pace } from '../situations/coverage.ts'
-import { type FaultKind, faultCountOf, faultKindsOf } from '../situations/fault-kinds.ts'
 import { revisionText } from '../store/run.ts'
 import { comparisonText } from './earlier.ts'
 import { type Gap, gapsOf } from './gaps.ts'

@@ -1,12 +1,12 @@
 /** Says what else an edit has changed, because a failure can also disappear without a fix. */
 import { dirname } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { coveragePointNames, coveragePointTitles } from '../../../results/coverage/count.ts'
+import { coveragePointsOf, type RunCoveragePoints } from '../../../results/coverage/of-run.ts'
+import { type ResponseCounts, responseCountsOf } from '../../../results/coverage/responses.ts'
 import type { Layer } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { share } from '../../../results/report/wording/figures.ts'
-import { situationNames, situationTitles } from '../../../results/situations/count.ts'
-import { type RunSituations, situationsOf } from '../../../results/situations/of-run.ts'
-import { type ResponseCounts, responseCountsOf } from '../../../results/situations/responses.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -14,7 +14,7 @@ import type { Reproducer } from './reproducer.ts'
 
 /** What a run has done, apart from its failures. */
 export interface Observed {
-  readonly situations?: RunSituations | undefined
+  readonly situations?: RunCoveragePoints | undefined
   readonly responses?: ResponseCounts | undefined
 }
 
@@ -65,7 +65,12 @@ export function observedBefore({ plan, planFile }: Reproducer): Observed[] {
 function observedAt(dir: string, plan: Plan): Observed[] {
   try {
     const run = readRun(dir)
-    const situations = situationsOf({ ...run, mode: run.environment.mode, plan, kind: systemNamed(plan.system.name) })
+    const situations = coveragePointsOf({
+      ...run,
+      mode: run.environment.mode,
+      plan,
+      kind: systemNamed(plan.system.name),
+    })
     return [{ situations, responses: responseCountsOf(run.history) }]
   } catch (error) {
     if (error instanceof DamagedRunError) return []
@@ -73,7 +78,7 @@ function observedAt(dir: string, plan: Plan): Observed[] {
   }
 }
 
-/** Fewer tries may miss a situation by chance. */
+/** Fewer tries may miss a coverage point by chance. */
 const fewestTries = 3
 /** More failed operations are worth a sentence if their share has doubled, and grown by this much. */
 const notableShare = 0.05
@@ -90,13 +95,13 @@ interface Compared {
   readonly now: readonly Observed[]
 }
 
-/** Sentences about the situations of the failed runs that no try reaches now, and about operations that now fail. */
+/** Sentences about the coverage points of the failed runs that no try reaches now, and about operations that now fail. */
 export function differences({ failed, old, alike, now }: Compared): string[] {
   if (failed.length === 0 || now.length < fewestTries) return []
-  const reaches = (name: keyof RunSituations) => (each: Observed) => typeof each.situations?.[name] === 'number'
-  const lost = situationNames.filter((name) => failed.every(reaches(name)) && !now.some(reaches(name)))
+  const reaches = (name: keyof RunCoveragePoints) => (each: Observed) => typeof each.situations?.[name] === 'number'
+  const lost = coveragePointNames.filter((name) => failed.every(reaches(name)) && !now.some(reaches(name)))
   const runs = failed.length === 1 ? 'the failed run' : 'the failed runs'
-  const titles = lost.map((name) => situationTitles[name]).join(', and no ')
+  const titles = lost.map((name) => coveragePointTitles[name]).join(', and no ')
   const operations = new Set(failed.flatMap(({ responses = {} }) => Object.keys(responses)))
   const known = new Set([...operations].flatMap((f) => [...endsOf([...failed, ...old], f).keys()]))
   return [

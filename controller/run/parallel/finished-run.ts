@@ -2,12 +2,12 @@
 
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
+import { coveragePointsOf } from '../../../results/coverage/of-run.ts'
+import { type ResponseCounts, responseCountsOf } from '../../../results/coverage/responses.ts'
+import { tallyOf } from '../../../results/coverage/tally.ts'
 import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
-import { situationsOf } from '../../../results/situations/of-run.ts'
-import { type ResponseCounts, responseCountsOf } from '../../../results/situations/responses.ts'
-import { tallyOf } from '../../../results/situations/tally.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import { hintsOf } from '../../../results/summaries/hints.ts'
@@ -58,7 +58,7 @@ export async function simulate(
     coversFunctions: !isTry,
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
-  const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
+  const situations = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {
     seconds: run.seconds,
     ...(run.codeFingerprint && { codeFingerprint: run.codeFingerprint }),
@@ -94,7 +94,7 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
   try {
     const run = readRun(dir)
     const { outcome, plan } = run
-    const situations = situationsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
+    const situations = coveragePointsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
     return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }, allScenarios) }) }
   } catch (error) {
     if (error instanceof DamagedRunError) return {}

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { scenarioText } from '../../../../results/situations/scenario-texts.ts'
+import { scenarioText } from '../../../../results/coverage/scenario-texts.ts'
 import { allScenarios } from './scenarios.ts'
 
 test('each scenario has a description for the page of a campaign', () => {

@@ -54,6 +54,6 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
   ['to transactions', {}, writes('fail', { f: 'txn' }), 'locks'],
   ['to hasty clients', { leader: 'n2' }, writes('info'), 'n2 may only have been slower'],
   ['to patient clients', { leader: 'n2' }, writes('info', { takes: 5 }), 'no excuse'],
-])('a majority acknowledges no write %s', (_name, situation, facts, expected) => {
-  expect(excuseFor({ ...absence, ...situation }, { ...known, ...facts })?.text ?? 'no excuse').toContain(expected)
+])('a majority acknowledges no write %s', (_name, coveragePoint, facts, expected) => {
+  expect(excuseFor({ ...absence, ...coveragePoint }, { ...known, ...facts })?.text ?? 'no excuse').toContain(expected)
 })

@@ -200,7 +200,7 @@ function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): reado
     : begins.filter(({ fault, target }) => fault !== 'weather' && !target.isOfSyncs).slice(0, 1)
 }
 
-/** Whether a scenario reaches its situation even if this fault, which it does not wait for, has no effect. */
+/** Whether a scenario reaches its aim even if this fault, which it does not wait for, has no effect. */
 function mayBeIdle({ as, on }: BeginStep, { beganUs, planned }: FaultEvidence): boolean {
   const { from, nodes, pick } = planned.target
   // A small cluster has no node for the step.

@@ -1,7 +1,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
-import { countSituations } from './count.ts'
+import { countCoveragePoints } from './count.ts'
 
 const role = (
   timeUs: number,
@@ -45,7 +45,7 @@ test.each([
   ['each group has its leader', [leads(1, 'n1', 1, 'a'), leads(2, 'n2', 2, 'b'), leads(3, 'n1', 3)], 0],
   ['one group changes its leader', [leads(1, 'n1', 9, 'a'), leads(2, 'n2', 1, 'b'), leads(3, 'n3', 2, 'b')], 1],
 ])('leader changes, if %s', (_title, events, times) => {
-  expect(countSituations({ events, history: [] })['leader-change']).toBe(times)
+  expect(countCoveragePoints({ events, history: [] })['leader-change']).toBe(times)
 })
 
 test.each([
@@ -56,7 +56,7 @@ test.each([
   ['the other leader has another group', [leads(1, 'n1', 1, 'a'), leads(10, 'n2', 2, 'b')], 0, 0],
 ])('requests to a deposed leader, if %s', (_title, events, lateUs, times) => {
   const history = [...op(5, 'n1'), ...op(20, 'n1'), ...op(25, 'n2'), ...op(40, 'n1')]
-  expect(countSituations({ events: [leads(0, 'n1', 1), ...events], history }, lateUs)['deposed-leader']).toBe(times)
+  expect(countCoveragePoints({ events: [leads(0, 'n1', 1), ...events], history }, lateUs)['deposed-leader']).toBe(times)
 })
 
 const write = op(10, 'n2')
@@ -71,11 +71,11 @@ test.each([
   ['one peer could reach it', [cut(5, 'n2', 'n1'), dead(20, 'n1')], write, 0],
 ])('restarts of a lagging node, if %s', (_title, faults, history, times) => {
   const events = [...['n1', 'n2', 'n3'].map((node) => step(-1, node, 'started')), ...faults, step(30, 'n1', 'started')]
-  expect(countSituations({ events, history })['lagging-restart']).toBe(times)
+  expect(countCoveragePoints({ events, history })['lagging-restart']).toBe(times)
 })
 
 test('only power cuts with unsynced data and deaths at crash points count', () => {
   const deaths = [{}, { lostBytes: 0 }, { lostBytes: 9 }, { hadUnsyncedData: true }, { cause: 'crash-point' }]
   const events = deaths.map((more) => dead(1, 'n1', more))
-  expect(countSituations({ events, history: [] })).toMatchObject({ 'unsynced-power-cut': 2, 'crash-point': 1 })
+  expect(countCoveragePoints({ events, history: [] })).toMatchObject({ 'unsynced-power-cut': 2, 'crash-point': 1 })
 })

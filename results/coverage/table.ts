@@ -1,16 +1,16 @@
 /** The tables of what a campaign has tested, in `summary.md` and on its page. */
 import { count, plural } from '../report/wording/figures.ts'
 import { outcomes } from '../store/outcome.ts'
-import { isOfRaft, situationTitles } from './count.ts'
+import { isOfRaft, coveragePointTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
-import type { SituationRow } from './rows.ts'
-import { scenarioText } from './scenario-texts.ts'
+import type { CoveragePointRow } from './rows.ts'
+import { scenarioText, shownScenarioName } from './scenario-texts.ts'
 import { timeSpentText } from './time-spent.ts'
 
-/** The summaries of older versions have no coverage, and the oldest ones no situations either. */
+/** The summaries of older versions have no coverage, and the oldest ones no coverage points either. */
 export interface Tested {
   readonly coverage?: Coverage | undefined
-  readonly situations?: readonly SituationRow[] | undefined
+  readonly situations?: readonly CoveragePointRow[] | undefined
   readonly tooFewResults?: string | undefined
   readonly exitCode?: number | undefined
   readonly findingSeconds?: number | undefined
@@ -37,7 +37,7 @@ export function tableRows({ coverage, findingSeconds, situations = [] }: Tested)
     ...(coverage?.examinations ? [['liveness checks', count(coverage.examinations)] as const] : []),
     ...timeRows(coverage?.real, findingSeconds),
     ...reached(
-      'situations',
+      'coverage points',
       titled.filter(({ isOnChecklist }) => !isOnChecklist),
     ),
     ...checklist(
@@ -64,7 +64,7 @@ export function scenarioRows({ coverage }: Tested): (readonly [name: string, tex
   return rows
     .toSorted((a, b) => b.times - a.times || Number(a.isLeftOut ?? false) - Number(b.isLeftOut ?? false))
     .map(({ name, times, advice = '' }) => [
-      name,
+      shownScenarioName(name),
       scenarioText(name),
       times > 0 ? plural(times, 'time') : `never. ${advice}`.trim(),
     ])
@@ -104,11 +104,11 @@ interface Item {
   readonly advice?: string
 }
 
-function titledRows(situations: readonly SituationRow[]): (Item & { readonly isOnChecklist: boolean })[] {
+function titledRows(situations: readonly CoveragePointRow[]): (Item & { readonly isOnChecklist: boolean })[] {
   const isRaft = situations.some(({ name }) => isOfRaft(name))
   return situations.map((row) => ({
     ...row,
-    name: situationTitles[row.name],
+    name: coveragePointTitles[row.name],
     isOnChecklist: isRaft && (isOfRaft(row.name) || row.name === 'snapshot-installed'),
   }))
 }

@@ -1,4 +1,4 @@
-/** The situations of one run. For each that it has not reached, names the change that would reach it. */
+/** The coverage points of one run. For each that it has not reached, names the change that would reach it. */
 
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import type { Report, SystemKind } from '../../cluster/interfaces/system-kind.ts'
@@ -8,24 +8,24 @@ import { whyNotInjected } from '../../nemesis/registry.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { pollLagUs } from '../timeline/reigns.ts'
 import {
-  countSituations,
-  type GeneralSituation,
+  countCoveragePoints,
+  type GeneralCoveragePoint,
   isOfRaft,
-  type RaftSituation,
+  type RaftCoveragePoint,
   type Recording,
-  type SituationName,
-  situationNames,
+  type CoveragePointName,
+  coveragePointNames,
 } from './count.ts'
 
-/** The number of times that a run has reached each situation, or why it has not. */
-export type RunSituations = Readonly<Partial<Record<SituationName, number | Miss>>>
+/** The number of times that a run has reached each coverage point, or why it has not. */
+export type RunCoveragePoints = Readonly<Partial<Record<CoveragePointName, number | Miss>>>
 
 export interface Miss {
   readonly obstacle: (typeof obstacles)[number]
   readonly advice: string
-  /** The only kind of fault that leads to the situation, if there is one. */
+  /** The only kind of fault that leads to the coverage point, if there is one. */
   readonly fault?: string
-  /** The system does not report the situation, so it may have occurred. */
+  /** The system does not report the coverage point, so it may have occurred. */
   readonly isUnobserved?: true
 }
 
@@ -40,12 +40,12 @@ export interface RecordedRun extends Recording {
   readonly outcome?: Pick<Outcome, 'audited' | 'repeatedWrites'> | undefined
 }
 
-export function situationsOf(run: RecordedRun): RunSituations {
-  const counts = countSituations(run, run.kind.isBlackBox ? pollLagUs : 0)
+export function coveragePointsOf(run: RecordedRun): RunCoveragePoints {
+  const counts = countCoveragePoints(run, run.kind.isBlackBox ? pollLagUs : 0)
   const { audited, repeatedWrites } = run.outcome ?? {}
   // The built-in store has traces instead.
   const isRaft = run.kind.protocol === 'raft' && (run.kind.isBlackBox || audited !== undefined)
-  const entries = situationNames.flatMap((name): [SituationName, number | Miss][] => {
+  const entries = coveragePointNames.flatMap((name): [CoveragePointName, number | Miss][] => {
     if (isOfRaft(name)) return isRaft ? [[name, audited?.reached?.[name] || raftMiss(name, run)]] : []
     if (name === 'repeated-write') {
       const isListed = run.kind.promises?.exactlyOnce ?? repeatedWrites !== undefined
@@ -61,14 +61,14 @@ export function situationsOf(run: RecordedRun): RunSituations {
   return Object.fromEntries(entries)
 }
 
-/** The fault that leads to each situation most directly. */
-const raftFaults: Readonly<Record<RaftSituation, string>> = {
+/** The fault that leads to each coverage point most directly. */
+const raftFaults: Readonly<Record<RaftCoveragePoint, string>> = {
   'stale-candidate': 'partition',
   'log-truncated': 'partition:isolate-leader',
   'late-reply': 'pause,weather',
 }
 
-function raftMiss(name: RaftSituation, run: RecordedRun): Miss {
+function raftMiss(name: RaftCoveragePoint, run: RecordedRun): Miss {
   if (run.outcome?.audited?.reached)
     return { obstacle: 'chance', advice: `Use more runs, or \`${commandWith(raftFaults[name], run)}\`.` }
   const advice = 'Only the audit of messages sees these, and it was off or understood too little.'
@@ -91,7 +91,7 @@ interface Needs {
   readonly faults: readonly string[]
 }
 
-const needs: Readonly<Record<GeneralSituation, Needs>> = {
+const needs: Readonly<Record<GeneralCoveragePoint, Needs>> = {
   'leader-change': { hasPeers: true, faults: ['kill:leader', 'partition:isolate-leader', 'pause:leader'] },
   'deposed-leader': { hasPeers: true, faults: ['pause:leader', 'partition:isolate-leader'] },
   'lagging-restart': { hasPeers: true, faults: ['kill:one'] },
@@ -103,8 +103,8 @@ const needs: Readonly<Record<GeneralSituation, Needs>> = {
 
 type Lack = NonNullable<SystemKind['lacks']>[number]
 
-/** What a system must do for a run to reach a situation. */
-const abilities: Readonly<Partial<Record<GeneralSituation, Lack>>> = {
+/** What a system must do for a run to reach a coverage point. */
+const abilities: Readonly<Partial<Record<GeneralCoveragePoint, Lack>>> = {
   'leader-change': 'failover',
   'deposed-leader': 'failover',
   'snapshot-taken': 'snapshots',
@@ -120,16 +120,16 @@ const lackTexts: Readonly<Record<Lack, string>> = {
   'crash points': 'These nodes have no crash points.',
 }
 
-/** The events that show a situation. A log that names only elections does not show when the old leader stepped down. */
-const shownBy: Readonly<Partial<Record<GeneralSituation, readonly Report[]>>> = {
+/** The events that show a coverage point. A log that names only elections does not show when the old leader stepped down. */
+const shownBy: Readonly<Partial<Record<GeneralCoveragePoint, readonly Report[]>>> = {
   'leader-change': ['leader-elected'],
   'deposed-leader': ['leader-elected', 'leader-deposed'],
   'snapshot-taken': ['snapshot-taken'],
   'snapshot-installed': ['snapshot-installed'],
 }
 
-/** Returns how to make the system report the situation; `undefined` if it does. */
-function whyUnobserved(name: GeneralSituation, { kind, plan }: RecordedRun): string | undefined {
+/** Returns how to make the system report the coverage point; `undefined` if it does. */
+function whyUnobserved(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): string | undefined {
   if ((shownBy[name] ?? []).every((report) => kind.reports.includes(report))) return undefined
   const { reportingFields = [] } = kind
   const add = (field: string): string =>
@@ -143,12 +143,12 @@ function whyUnobserved(name: GeneralSituation, { kind, plan }: RecordedRun): str
     : 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.'
 }
 
-function tooFewNodes(name: GeneralSituation, { kind, plan }: RecordedRun): string | undefined {
+function tooFewNodes(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): string | undefined {
   if (!needs[name].hasPeers || plan.system.nodes > 1) return undefined
   return kind.nodes.max === 1 ? 'The system has only one node.' : 'This needs several nodes. Use `--nodes 3`.'
 }
 
-function missOf(name: GeneralSituation, run: RecordedRun): Miss {
+function missOf(name: GeneralCoveragePoint, run: RecordedRun): Miss {
   const { mode, plan, kind, evidence } = run
   const nodes = tooFewNodes(name, run)
   if (nodes !== undefined) return { obstacle: 'nodes', advice: nodes }
@@ -172,7 +172,7 @@ function missOf(name: GeneralSituation, run: RecordedRun): Miss {
   return { obstacle: 'faults', advice: `${advice}.`, ...only }
 }
 
-function snapshotMiss(name: GeneralSituation, { kind, outcome, plan: { system } }: RecordedRun): Miss {
+function snapshotMiss(name: GeneralCoveragePoint, { kind, outcome, plan: { system } }: RecordedRun): Miss {
   const isTaken = name === 'snapshot-taken'
   const { options: wanted, sentOnlyIf } = kind.frequentSnapshots ?? {}
   if (wanted === undefined) {
@@ -209,7 +209,7 @@ function thresholdAdvice(options: Plan['system']['options']): string {
 }
 
 /** Advice for a run that had the right kind of fault. */
-function harderFault(name: GeneralSituation, fault: string, run: RecordedRun): string {
+function harderFault(name: GeneralCoveragePoint, fault: string, run: RecordedRun): string {
   if (name === 'crash-point') return 'No node passed its crash point during the fault. Use a longer `--fault-length`.'
   if (name === 'unsynced-power-cut') {
     const isUnsure = run.events.some((event) => event.type === 'node-dead' && event.spared !== undefined)

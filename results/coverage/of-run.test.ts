@@ -3,10 +3,10 @@ import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
-import type { SituationName } from './count.ts'
+import type { CoveragePointName } from './count.ts'
 import { diskCoverage } from './coverage.ts'
-import { type RunSituations, situationsOf } from './of-run.ts'
-import { noSituations, situationRows, withRun } from './rows.ts'
+import { type RunCoveragePoints, coveragePointsOf } from './of-run.ts'
+import { noCoveragePoints, coveragePointRows, withRun } from './rows.ts'
 import { tableRows } from './table.ts'
 import { emptyTally, withTally } from './tally.ts'
 
@@ -23,21 +23,21 @@ const full = supported(systems.etcd)
 function quiet(
   kind: SystemKind,
   { name = './store.yaml', nodes = 3, options = {}, faults = [] as string[] } = {},
-): RunSituations {
+): RunCoveragePoints {
   const evidence = faults.map((fault) => ({ planned: { ...plan.faults[0]!, fault }, beganUs: 1 }))
   const system = { name, nodes, options }
-  return situationsOf({ mode: 'real', kind, plan: { ...plan, system, faults: [] }, evidence, events: [], history: [] })
+  return coveragePointsOf({ mode: 'real', kind, plan: { ...plan, system, faults: [] }, evidence, events: [], history: [] })
 }
 
-function rowOf(name: SituationName, ...runs: RunSituations[]): string {
-  const row = situationRows(runs.reduce(withRun, noSituations)).find((each) => each.name === name)
+function rowOf(name: CoveragePointName, ...runs: RunCoveragePoints[]): string {
+  const row = coveragePointRows(runs.reduce(withRun, noCoveragePoints)).find((each) => each.name === name)
   const { advice = '', hits, runs: all, times } = row!
   return times === undefined ? `cannot be observed | ${advice}` : `${times || 'never'} | ${hits} of ${all} | ${advice}`
 }
 
 const elections = supported(thirdPartySystem({ ...bare, logEvents: { 'leader-elected': /leads/ } }))
 
-test.each<[SituationName, RunSituations, RegExp]>([
+test.each<[CoveragePointName, RunCoveragePoints, RegExp]>([
   ['leader-change', quiet(thirdPartySystem(bare)), /^cannot be observed \| Add `leads` to the definition\.$/],
   ['leader-change', quiet(thirdPartySystem(bare), { nodes: 1 }), /^cannot be observed.*`leads`.*`--nodes 3`/],
   ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*cannot report their leader/],
@@ -61,17 +61,17 @@ test.each<[SituationName, RunSituations, RegExp]>([
 test('power cuts that had to spare files get no advice about the rate', () => {
   const spared = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'power', spared: 'log' } as const
   const evidence = [{ planned: { ...plan.faults[0]!, fault: 'power' }, beganUs: 1 }]
-  const run = situationsOf({ mode: 'real', kind: full, plan, evidence, events: [spared], history: [] })
+  const run = coveragePointsOf({ mode: 'real', kind: full, plan, evidence, events: [spared], history: [] })
   expect(rowOf('unsynced-power-cut', run)).toMatch(/spared files(?!.*rate)/)
 })
 
-test('a situation whose fault never took effect has the advice of that fault', () => {
-  const totals = withRun(noSituations, quiet(full))
-  const rows = situationRows(totals, [{ kind: 'fault', name: 'crash-point', times: 0, advice: 'No run got to it.' }])
+test('a coverage point whose fault never took effect has the advice of that fault', () => {
+  const totals = withRun(noCoveragePoints, quiet(full))
+  const rows = coveragePointRows(totals, [{ kind: 'fault', name: 'crash-point', times: 0, advice: 'No run got to it.' }])
   expect(rows.find(({ name }) => name === 'crash-point')?.advice).toBe('No run got to it.')
 })
 
-test('a campaign gets the advice of the run that came closest, and no advice once a run has reached the situation', () => {
+test('a campaign gets the advice of the run that came closest, and no advice once a run has reached the coverage point', () => {
   const runs = [quiet(full, { nodes: 1 }), quiet(full, { faults: ['kill'] }), quiet(full)]
   for (const order of [runs, runs.toReversed()])
     expect(rowOf('lagging-restart', ...order)).toMatch(/^never \| 0 of 3 \| No write was acknowledged/)
@@ -80,7 +80,7 @@ test('a campaign gets the advice of the run that came closest, and no advice onc
 
 test('the checklist of a Raft store says what is missing, and how to get snapshots', () => {
   const reached = { 'stale-candidate': 2, 'log-truncated': 1, 'late-reply': 0, 'snapshot-installed': 0 }
-  const run = situationsOf({
+  const run = coveragePointsOf({
     mode: 'real',
     kind: supported(thirdPartySystem(bare)),
     plan: { ...plan, system: { name: './store.yaml', nodes: 3, options: { compactAfter: 5000 } } },
@@ -94,7 +94,7 @@ test('the checklist of a Raft store says what is missing, and how to get snapsho
     { ...emptyTally, diskSteps: { seen: ['rename', 'sync'], hit: ['sync'] } },
   )
   const coverage = { operations: 0, rows: [], ...diskCoverage(tally) }
-  const rows = tableRows({ situations: situationRows(withRun(noSituations, run)), coverage })
+  const rows = tableRows({ situations: coveragePointRows(withRun(noCoveragePoints, run)), coverage })
   expect(rows.slice(1, 6).map(([, text]) => text)).toEqual([
     '✕ snapshots installed from another node 0',
     '✓ elections with a stale log 2',
@@ -116,7 +116,7 @@ test.each([
   'with exactlyOnce %s and %o, the summary counts repeated writes or says what they need',
   (exactlyOnce, outcome, row) => {
     const kind = { ...full, promises: { exactlyOnce } }
-    const run = situationsOf({ mode: 'real', kind, plan, outcome, evidence: [], events: [], history: [] })
+    const run = coveragePointsOf({ mode: 'real', kind, plan, outcome, evidence: [], events: [], history: [] })
     expect(run['repeated-write']).toEqual(row)
   },
 )

@@ -1,4 +1,4 @@
-/** Counts the situations in which bugs usually show, from the events and the history of one run. */
+/** Counts the coverage points in which bugs usually show, from the events and the history of one run. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { NodeId } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
@@ -8,8 +8,8 @@ import { deafPeriodsOf } from '../timeline/isolations.ts'
 import { isNewer, type Reign } from '../timeline/reigns.ts'
 import { joined, ofNode, type Timeline, timelineOf } from '../timeline/timeline.ts'
 
-/** The situations in the order of their table, with their titles. */
-export const situationTitles = {
+/** The coverage points in the order of their table, with their titles. */
+export const coveragePointTitles = {
   'leader-change': 'leader changes',
   'deposed-leader': 'requests sent to a deposed leader',
   'lagging-restart': 'restarts of a lagging node',
@@ -23,19 +23,19 @@ export const situationTitles = {
   'late-reply': 'replies of an earlier term',
 } as const
 
-export type SituationName = keyof typeof situationTitles
+export type CoveragePointName = keyof typeof coveragePointTitles
 
 /** Only the messages of a Raft store show these. */
-export const raftSituations = ['stale-candidate', 'log-truncated', 'late-reply'] as const
+export const raftCoveragePoints = ['stale-candidate', 'log-truncated', 'late-reply'] as const
 
-export type RaftSituation = (typeof raftSituations)[number]
-export type GeneralSituation = Exclude<SituationName, RaftSituation | 'repeated-write'>
+export type RaftCoveragePoint = (typeof raftCoveragePoints)[number]
+export type GeneralCoveragePoint = Exclude<CoveragePointName, RaftCoveragePoint | 'repeated-write'>
 
-export function isOfRaft(name: SituationName): name is RaftSituation {
-  return raftSituations.some((each) => each === name)
+export function isOfRaft(name: CoveragePointName): name is RaftCoveragePoint {
+  return raftCoveragePoints.some((each) => each === name)
 }
 
-export const situationNames = Object.keys(situationTitles) as readonly SituationName[]
+export const coveragePointNames = Object.keys(coveragePointTitles) as readonly CoveragePointName[]
 
 export interface Recording {
   readonly events: readonly SystemEvent[]
@@ -43,7 +43,7 @@ export interface Recording {
 }
 
 /** `lateUs` is how long after a change of a node's role its event may have been recorded. */
-export function countSituations({ events, history }: Recording, lateUs = 0): Record<GeneralSituation, number> {
+export function countCoveragePoints({ events, history }: Recording, lateUs = 0): Record<GeneralCoveragePoint, number> {
   const timeline = timelineOf(events)
   const groups = reignsByGroup(timeline)
   const reported = events.flatMap((event) => (event.type === 'trace' ? event.event.type : []))

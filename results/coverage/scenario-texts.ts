@@ -55,6 +55,23 @@ const texts: Readonly<Record<string, string>> = {
   'lost-disk': 'a member loses all its data, often after a snapshot',
 }
 
+/** Plans store the name on the right. Flags and options accept both names. */
+const aliases: Readonly<Record<string, string>> = {
+  'lagging-majority': 'laggard',
+  'leader-without-quorum': 'holdout',
+  'shrink-to-one-voter': 'dwindle',
+}
+
+/** The name under which plans store a scenario. */
+export function storedScenarioName(name: string): string {
+  return (Object.hasOwn(aliases, name) && aliases[name]) || name
+}
+
+/** The name that people are shown for a stored one. */
+export function shownScenarioName(stored: string): string {
+  return Object.keys(aliases).find((alias) => aliases[alias] === stored) ?? stored
+}
+
 /** Empty for a scenario that a user has written. */
 export function scenarioText(name: string): string {
   return (Object.hasOwn(texts, name) && texts[name]) || ''

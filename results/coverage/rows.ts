@@ -1,13 +1,13 @@
-/** Sums up the situations that the runs of a campaign have reached. */
-import { type SituationName, situationNames } from './count.ts'
+/** Sums up the coverage points that the runs of a campaign have reached. */
+import { type CoveragePointName, coveragePointNames } from './count.ts'
 import type { CoverageRow } from './coverage.ts'
-import { type Miss, obstacles, type RunSituations } from './of-run.ts'
+import { type Miss, obstacles, type RunCoveragePoints } from './of-run.ts'
 
-export interface SituationRow {
-  readonly name: SituationName
+export interface CoveragePointRow {
+  readonly name: CoveragePointName
   /** How often it occurred. Absent if it cannot be observed in this system. */
   readonly times?: number
-  /** Number of runs in which it occurred, of all runs whose situations were counted. */
+  /** Number of runs in which it occurred, of all runs whose coverage points were counted. */
   readonly hits: number
   readonly runs: number
   /** The change that would reach it, or make it observable. Absent if it occurred. */
@@ -15,9 +15,9 @@ export interface SituationRow {
 }
 
 /** The sum over runs. It does not depend on their order. */
-export interface SituationTotals {
+export interface CoveragePointTotals {
   readonly runs: number
-  readonly byName: Readonly<Partial<Record<SituationName, Total>>>
+  readonly byName: Readonly<Partial<Record<CoveragePointName, Total>>>
 }
 
 interface Total {
@@ -27,12 +27,12 @@ interface Total {
   readonly miss: Miss | undefined
 }
 
-export const noSituations: SituationTotals = { runs: 0, byName: {} }
+export const noCoveragePoints: CoveragePointTotals = { runs: 0, byName: {} }
 
-/** Runs without situations, such as those of older versions, are left out. */
-export function withRun(totals: SituationTotals, run: RunSituations | undefined): SituationTotals {
+/** Runs without coverage points, such as those of older versions, are left out. */
+export function withRun(totals: CoveragePointTotals, run: RunCoveragePoints | undefined): CoveragePointTotals {
   if (run === undefined) return totals
-  const entries = situationNames.flatMap((name): [SituationName, Total][] => {
+  const entries = coveragePointNames.flatMap((name): [CoveragePointName, Total][] => {
     const { times = 0, hits = 0, miss } = totals.byName[name] ?? {}
     const reached = run[name]
     if (reached === undefined) return []
@@ -47,12 +47,12 @@ function isCloser(one: Miss, other: Miss): boolean {
   return ahead === 0 ? one.advice < other.advice : ahead > 0
 }
 
-/** Empty if no run was counted. If a situation needs a fault that never took effect, that fault's row has the advice. */
-export function situationRows(
-  { runs, byName }: SituationTotals,
+/** Empty if no run was counted. If a coverage point needs a fault that never took effect, that fault's row has the advice. */
+export function coveragePointRows(
+  { runs, byName }: CoveragePointTotals,
   coverage: readonly CoverageRow[] = [],
-): SituationRow[] {
-  return situationNames.flatMap((name) => {
+): CoveragePointRow[] {
+  return coveragePointNames.flatMap((name) => {
     const total = byName[name]
     if (total === undefined) return []
     const { times, hits, miss } = total
