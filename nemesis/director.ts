@@ -71,7 +71,7 @@ const pollMs = 5
 const eagerWrites = { everyMs: 30, timeoutMs: 500 }
 const shortestFailoverMs = 300
 /** A failover that takes this many times longer than the usual one has failed. */
-const patience = 4
+const timeLimits = 4
 /** A system counts as healthy after it has acknowledged this many writes. */
 const usualHealthyWrites = 15
 /** No scenario begins this shortly before the end, as its faults would have no time to take effect. */
@@ -124,7 +124,7 @@ export class Director {
     const { durationMs, checkLiveness, hasOddList, opening, scenarios, system } = this.#options
     const { healthyWrites = usualHealthyWrites } = scenarios
     const healthy = () =>
-      this.#writes(system.nodes, healthyWrites, Math.min(patience * this.#failoverMs, durationMs / 3))
+      this.#writes(system.nodes, healthyWrites, Math.min(timeLimits * this.#failoverMs, durationMs / 3))
     if (opening) {
       yield* healthy()
       checkLiveness?.(opening)
@@ -244,7 +244,7 @@ export class Director {
     const { durationMs, isSimulated, scenarios } = this.#options
     // A store may replace a dead leader much faster than an isolated one.
     const usualMs = Math.max(this.#failoverMs, isSimulated ? 0 : scenarios.failoverMs)
-    const ms = Math.max(patience * usualMs, this.#hasAwaitedFailover ? 0 : durationMs / 3)
+    const ms = Math.max(timeLimits * usualMs, this.#hasAwaitedFailover ? 0 : durationMs / 3)
     this.#hasAwaitedFailover ||= this.#mayHaveQuorum(outside, play)
     yield { ms: settleMs }
     this.#recent = []

@@ -56,7 +56,7 @@ export class CampaignCoverage {
 
   /** Learns what a part of the campaign can draw. Its options are valid once it has a run. */
   addPlanned(planned: PlannedRuns): void {
-    if (!this.#items.has(planned.mode)) this.#items.set(planned.mode, planned.repertoire?.() ?? [])
+    if (!this.#items.has(planned.mode)) this.#items.set(planned.mode, planned.drawableItems?.() ?? [])
   }
 
   /** What the planned runs on real processes have tested. */

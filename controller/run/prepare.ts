@@ -35,7 +35,7 @@ export interface RunOptions extends DirectoryOptions {
   readonly failFast?: boolean
   /** The user agrees that the tester breaks a cluster that it has not started. Otherwise it asks. */
   readonly mayTouch?: boolean
-  /** See `PatienceOptions`. */
+  /** See `TimeLimitsOptions`. */
   readonly majorityWaitMs?: number | undefined
   readonly hurriedMs?: number | undefined
   /** The main phase and the sweep end this long after the run has begun, so that it fits into its campaign. Default: as planned. */

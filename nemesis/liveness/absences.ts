@@ -70,10 +70,10 @@ export function* restartMajorities(liveness: ActiveLivenessCheck, task: FaultTas
 
 /** A system whose nodes become ready only together has not promised to serve without some of them. */
 function* afterRestart(liveness: ActiveLivenessCheck, { fault }: FaultTask, absent: readonly NodeId[]) {
-  const { patience, schedule, system } = liveness.context
+  const { timeLimits, schedule, system } = liveness.context
   const nodes = membersOf(system).filter((node) => !absent.includes(node))
   const areReady = (): boolean => nodes.every((node) => schedule.isReady(node))
-  if (!(yield* polling(() => areReady() || !liveness.canWork(), patience.stallMs)) || !liveness.canWork())
+  if (!(yield* polling(() => areReady() || !liveness.canWork(), timeLimits.stallMs)) || !liveness.canWork())
     return undefined
   const faults = [{ fault, text: `${absent.toSorted().join(', ')}, after all nodes had died` }]
   const absence = yield* awaitMajority(liveness, { nodes, absent: absent.toSorted(), faults }, liveness.nowUs)
@@ -113,8 +113,8 @@ function* ended(liveness: ActiveLivenessCheck, absence: Absence | undefined): Wa
 
 /** Returns 0 if the task could show nothing. */
 function absentCount({ context }: ActiveLivenessCheck, { most = Infinity, task }: FaultTask): number {
-  const { hasMajorities, health, patience, system } = context
-  const isPointless = !hasMajorities || patience.hasGivenUp || (health.lacksFailover && task !== 'followers-away')
+  const { hasMajorities, health, timeLimits, system } = context
+  const isPointless = !hasMajorities || timeLimits.hasGivenUp || (health.lacksFailover && task !== 'followers-away')
   return isPointless ? 0 : Math.min(most, (votersOf(system).length - 1) >> 1)
 }
 
@@ -124,8 +124,8 @@ function namedVoters({ context }: ActiveLivenessCheck, { nodes }: FaultTask): No
 }
 
 /** The nodes are polled for their roles, so the last leader may be outdated for a moment. */
-function* leaderOf({ context: { patience, system } }: ActiveLivenessCheck): Waiting<NodeId | undefined> {
-  yield* polling(() => system.hasOneLeader?.() ?? true, patience.failoverMs)
+function* leaderOf({ context: { timeLimits, system } }: ActiveLivenessCheck): Waiting<NodeId | undefined> {
+  yield* polling(() => system.hasOneLeader?.() ?? true, timeLimits.failoverMs)
   return votersOf(system).find((node) => node === system.leader?.())
 }
 
@@ -151,23 +151,23 @@ function* awaitMajority(
   majority: Majority,
   fromUs: number,
 ): Waiting<Absence | undefined> {
-  const { excuseFor, health, patience, system } = liveness.context
+  const { exemptionFor, health, timeLimits, system } = liveness.context
   const nodes = servingNodesOf(system).filter((node) => majority.nodes.includes(node))
   if (nodes.length === 0 || !majority.nodes.every((node) => health.isFit(node))) return undefined
   const changes = health.changesOf(majority.nodes)
   const hasChanged = (): boolean => health.changesOf(majority.nodes) !== changes
   const attempt = liveness.ask(nodes)
   const soFar = (): Absence => ({ ...majority, fromUs, toUs: liveness.nowUs, ...attempt.result() })
-  const limitMs = (): number => patience.majorityMs(majority, { isExcused: excuseFor(soFar()) !== undefined })
-  // The limit grows if an excuse no longer holds, for example because all nodes have stood for election by now.
+  const limitMs = (): number => timeLimits.majorityMs(majority, { isExempt: exemptionFor(soFar()) !== undefined })
+  // The limit grows if an exemption no longer holds, for example because all nodes have stood for election by now.
   for (let waitedMs = 0, untilMs = limitMs(); waitedMs < untilMs; waitedMs = untilMs, untilMs = limitMs())
     if (yield* polling(() => attempt.isOver || hasChanged(), untilMs - waitedMs)) break
   attempt.stop()
   const isServed = attempt.servedBy !== undefined
   if (!isServed && hasChanged()) return undefined
-  const excuse = isServed ? undefined : (excuseFor(soFar()) ?? patience.excuse)
+  const excuse = isServed ? undefined : (exemptionFor(soFar()) ?? timeLimits.excuse)
   const absence = { ...soFar(), ...(excuse && { excuse }) }
   liveness.absences.push(absence)
-  patience.learn(absence)
+  timeLimits.learn(absence)
   return absence
 }

@@ -6,7 +6,7 @@ import { polling, type Waiting } from '../coroutine.ts'
 import type { DirectedFault } from '../director.ts'
 import {
   type Absence,
-  type Excuse,
+  type Exemption,
   type FaultTask,
   type Idleness,
   type LivenessResult,
@@ -14,8 +14,8 @@ import {
 } from '../plan/liveness-check.ts'
 import type { Schedule } from '../schedule.ts'
 import type { Health } from './health.ts'
-import type { Patience } from './patience.ts'
 import type { Attempt, Service } from './service.ts'
+import type { TimeLimits } from './time-limits.ts'
 
 /** What all liveness checks of a run share. */
 export interface Context {
@@ -30,12 +30,12 @@ export interface Context {
   readonly schedule: Pick<Schedule, 'beginNow' | 'hold' | 'isCalm' | 'isReady' | 'measured'>
   readonly cues: Cues
   readonly service: Service
-  readonly patience: Patience
+  readonly timeLimits: TimeLimits
   readonly health: Health
   /** Whether any majority of the nodes should serve. If not, no minority is taken away. */
   readonly hasMajorities: boolean
   /** Why a correct system might not serve in this coverage point. */
-  excuseFor(absence: Absence): Excuse | undefined
+  exemptionFor(absence: Absence): Exemption | undefined
   /** Called if the system has failed, or does not recover. `reason` is a clause. */
   endMain(reason: string): void
 }
@@ -99,7 +99,7 @@ export class ActiveLivenessCheck {
    */
   giveUp(reason: string, healedUs = this.#healedUs): false {
     this.isLast = true
-    this.context.patience.waitedInVain((this.nowUs - healedUs) / 1000)
+    this.context.timeLimits.waitedInVain((this.nowUs - healedUs) / 1000)
     this.context.endMain(reason)
     return false
   }
@@ -132,9 +132,9 @@ export class ActiveLivenessCheck {
 
   /** Waits until the whole cluster serves, and returns the node that did. */
   *serve(): Waiting<NodeId | undefined> {
-    const { patience, system } = this.context
+    const { timeLimits, system } = this.context
     const attempt = this.ask(servingNodesOf(system))
-    yield* polling(() => attempt.isOver, patience.recoveryMs())
+    yield* polling(() => attempt.isOver, timeLimits.recoveryMs())
     attempt.stop()
     this.servedBy = attempt.servedBy
     if (this.servedBy === undefined) this.giveUp('no node served after the faults had ended')
@@ -143,8 +143,8 @@ export class ActiveLivenessCheck {
 
   /** The history records these reads, so the checker sees what each node has kept. */
   *read(nodes: readonly NodeId[], leader: NodeId): Waiting {
-    const { cues, patience } = this.context
-    const { timeoutMs } = patience
+    const { cues, timeLimits } = this.context
+    const { timeoutMs } = timeLimits
     const reads = nodes.map((node) => cues.read(node, { timeoutMs, keys: node === leader ? keysAtLeader : 1 }))
     yield* polling(() => reads.every(({ open }) => open === 0), timeoutMs)
   }
@@ -177,12 +177,12 @@ export class ActiveLivenessCheck {
    * because its members are changing, or a node cannot be expected to work.
    */
   *heal(): Waiting<boolean> {
-    const { patience, schedule, examinationDelayMs = 0 } = this.context
+    const { timeLimits, schedule, examinationDelayMs = 0 } = this.context
     for (const fault of this.#faults) fault.end()
     this.#healedUs = this.nowUs
     this.servedBy = undefined
     yield { ms: settleMs + examinationDelayMs }
-    return (yield* polling(() => schedule.isCalm() || !this.canWork(), patience.briefMs(0))) && this.canWork()
+    return (yield* polling(() => schedule.isCalm() || !this.canWork(), timeLimits.briefMs(0))) && this.canWork()
   }
 
   /** Whether the members are not changing, and each of them can be expected to work. */

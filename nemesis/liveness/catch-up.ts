@@ -10,13 +10,13 @@ const pollMs = { shortest: 20, longest: 500 }
 
 /** After one write, every member must catch up. Each node is then read. */
 export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
-  const { health, patience, system } = liveness.context
+  const { health, timeLimits, system } = liveness.context
   // Some stores send the commit index only with the next entry, so the write itself need not be applied everywhere.
   const targets = health.catchesUp === false ? undefined : yield* highestApplied(system)
   const servedBy = yield* liveness.serve()
   if (servedBy === undefined) return false
   if (targets !== undefined) {
-    const limitMs = health.catchesUp ? patience.catchUpMs(awayMs(liveness)) : 2 * patience.failoverMs
+    const limitMs = health.catchesUp ? timeLimits.catchUpMs(awayMs(liveness)) : 2 * timeLimits.failoverMs
     const behind = yield* stillBehind(system, targets, limitMs)
     if (behind.length > 0 && health.catchesUp)
       return liveness.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
@@ -29,28 +29,28 @@ export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
 
 /** Lets the last entries reach all nodes. A voter that never stands for election could otherwise block the others. */
 export function* equalizeLogs(liveness: ActiveLivenessCheck): Waiting<boolean> {
-  const { health, patience, system } = liveness.context
-  const quietMs = Math.min(Math.max(patience.failoverMs, awayMs(liveness)), patience.stallMs)
+  const { health, timeLimits, system } = liveness.context
+  const quietMs = Math.min(Math.max(timeLimits.failoverMs, awayMs(liveness)), timeLimits.stallMs)
   if (!(yield* catchUp(liveness))) return false
-  if (health.catchesUp) yield* stillBehind(system, yield* highestApplied(system), patience.failoverMs)
+  if (health.catchesUp) yield* stillBehind(system, yield* highestApplied(system), timeLimits.failoverMs)
   else yield { ms: quietMs }
   return true
 }
 
 /** Records what a cluster with one leader does without any request. */
 export function* stayIdle(liveness: ActiveLivenessCheck): Waiting<boolean> {
-  const { health, patience, service, system } = liveness.context
-  if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, patience.stallMs))) return true
+  const { health, timeLimits, service, system } = liveness.context
+  if (service.needsClients || !(yield* polling(() => system.hasOneLeader?.() ?? true, timeLimits.stallMs))) return true
   const [fromUs, changes] = [liveness.nowUs, health.changesOf(system.nodes)]
   const { longest, usual } = idleFailovers
-  const periods = patience.savesIdleTime ? Array<number>(longest / usual).fill(usual) : [usual, longest - usual]
+  const periods = timeLimits.savesIdleTime ? Array<number>(longest / usual).fill(usual) : [usual, longest - usual]
   for (const failovers of periods) {
     const { elections } = health
-    yield { ms: failovers * patience.idleFailoverMs }
+    yield { ms: failovers * timeLimits.idleFailoverMs }
     if (health.elections === elections) break
   }
-  const isCompared = health.catchesUp && patience.expectsIdleCatchUp && !health.hasLaggedIdle
-  const limitMs = patience.idleCatchUpMs(awayMs(liveness))
+  const isCompared = health.catchesUp && timeLimits.expectsIdleCatchUp && !health.hasLaggedIdle
+  const limitMs = timeLimits.idleCatchUpMs(awayMs(liveness))
   const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []
   health.hasLaggedIdle ||= behind.length > 0
   if (health.changesOf(system.nodes) === changes) liveness.idle = { fromUs, toUs: liveness.nowUs, behind }

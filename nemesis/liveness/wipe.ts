@@ -11,7 +11,7 @@ import { appliedAt, equalizeLogs, stillBehind } from './catch-up.ts'
 
 /** Returns whether the liveness check can go on. The wipe stays due if the cluster is not ready for it. */
 export function* wipeMember(liveness: ActiveLivenessCheck, due: DueWipe): Waiting<boolean> {
-  const { health, patience, system } = liveness.context
+  const { health, timeLimits, system } = liveness.context
   if (!(yield* equalizeLogs(liveness))) return false
   const leader = system.leader?.()
   const fault = health.catchesUp && votersOf(system).length >= 3 ? liveness.own(due.begin()) : undefined
@@ -20,7 +20,7 @@ export function* wipeMember(liveness: ActiveLivenessCheck, due: DueWipe): Waitin
   const others = servingNodesOf(system).filter((each) => each !== node)
   // Without `applied` of this node, nothing would show that it has caught up.
   if (!servingNodesOf(system).includes(node)) return yield* liveness.heal()
-  const isIdle = due.isIdle && patience.expectsIdleCatchUp && !liveness.context.service.needsClients
+  const isIdle = due.isIdle && timeLimits.expectsIdleCatchUp && !liveness.context.service.needsClients
   // A write that the others acknowledge proves that a majority without the node holds all earlier entries.
   if (!isIdle && !(yield* serveWithout(liveness, node, leader))) return !liveness.isLast && (yield* liveness.heal())
   const targets = yield* appliedAt(system, others, Math.min)
@@ -28,11 +28,11 @@ export function* wipeMember(liveness: ActiveLivenessCheck, due: DueWipe): Waitin
   system.controls.wipe?.erase(node, () => {
     isErased = true
   })
-  if (!(yield* polling(() => isErased, patience.catchUpMs(0)))) return false
+  if (!(yield* polling(() => isErased, timeLimits.catchUpMs(0)))) return false
   liveness.wiped = node
   fault.end()
   const fromUs = liveness.nowUs
-  const catchingUp = stillBehind(system, targets, patience.catchUpMs(0), [node])
+  const catchingUp = stillBehind(system, targets, timeLimits.catchUpMs(0), [node])
   const behind = yield* isIdle ? catchingUp : liveness.withClients(catchingUp)
   if (behind.length === 0) return yield* liveness.heal()
   if (isIdle) liveness.idle = { fromUs, toUs: liveness.nowUs, behind, wiped: node }

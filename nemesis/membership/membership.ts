@@ -95,7 +95,7 @@ export class Membership {
     const leader = candidates.find((node) => node === system.leader?.())
     if (leader !== this.#failures.leader) this.#failures = { ...this.#failures, leader, atLeader: 0 }
     const { all, atLeader } = this.#failures
-    if (leader !== undefined && atLeader < patience) return leader
+    if (leader !== undefined && atLeader < timeLimits) return leader
     return candidates[all % candidates.length] ?? system.nodes[0] ?? ''
   }
 
@@ -106,4 +106,4 @@ export class Membership {
 }
 
 /** Failures at the known leader after which the other members are tried as well. */
-const patience = 3
+const timeLimits = 3

@@ -82,10 +82,10 @@ export interface Absence extends Majority, Period {
   readonly lacksOnlyReads?: true
   readonly refusals: readonly Refusal[]
   /** Why a wait in vain is no failure of the system. */
-  readonly excuse?: Excuse
+  readonly excuse?: Exemption
 }
 
-export interface Excuse {
+export interface Exemption {
   /** A clause. */
   readonly text: string
   /** The same absence on a calm cluster would decide it. */

@@ -222,8 +222,8 @@ describe.each(Object.keys(encodings) as Encoding[])('in the format of %s', (enco
       story(correct, false)
       expect(broken.audit.result().broken[0]).toMatchObject({ rule, sentence })
       // The two libraries are known to name the next term in a pre-vote, and to check the position of each append.
-      const hasNoExcuse = /etcd|hashicorp/.test(encoding) && /pre-vote|described its log/.test(sentence)
-      expect(correct.audit.result()).toMatchObject({ broken: hasNoExcuse ? [{ rule }] : [], switchedOff: [] })
+      const hasNoExemption = /etcd|hashicorp/.test(encoding) && /pre-vote|described its log/.test(sentence)
+      expect(correct.audit.result()).toMatchObject({ broken: hasNoExemption ? [{ rule }] : [], switchedOff: [] })
     })
 })
 

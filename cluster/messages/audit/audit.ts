@@ -1,6 +1,6 @@
 /**
  * Audits Raft from the messages between the nodes of any store, while the run goes on. `cluster.ts` says what the order
- * of messages proves, and `doubts/` when a rule switches itself off.
+ * of messages proves, and `assumptions/` when a rule switches itself off.
  */
 
 import {
@@ -20,8 +20,8 @@ import { rolesOfKind } from '../../messages/raft/roles.ts'
 import { Adviser } from './advice/adviser.ts'
 import { type BlindSpot, blindness, blindSpots, uncertainty } from './advice/blind-spots.ts'
 import { Samples } from './advice/samples.ts'
+import { type Assumption, assumptionsOf, rolesOf } from './assumptions/assumptions.ts'
 import { Cluster, type Suspicion } from './cluster.ts'
-import { type Assumption, assumptionsOf, rolesOf } from './doubts/assumptions.ts'
 import { Events } from './events.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent } from './leaders.ts'
@@ -68,7 +68,7 @@ export class MessageAudit implements WireListener {
   readonly #sightings = new Sightings()
   readonly #reached = new Reached(this.#cluster, this.#sightings)
   readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached, this.#sightings)
-  /** The first one of each rule and its assumptions. An excuse for it holds for all later ones. */
+  /** The first one of each rule and its assumptions. An exemption for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
   readonly #understanding: Understanding
@@ -102,11 +102,11 @@ export class MessageAudit implements WireListener {
 
   gap({ detail, from, isOtherProtocol, to, timeUs }: Gap): void {
     const { assumptions } = this.#cluster
-    const doubt = { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs }
+    const failedAssumption = { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs }
     this.#gapDetail ??= detail
     this.#understanding.missed()
-    if (!isOtherProtocol) assumptions.end('capture', doubt)
-    else if (timeUs < (assumptions.otherProtocol?.fromUs ?? Infinity)) assumptions.otherProtocol = doubt
+    if (!isOtherProtocol) assumptions.end('capture', failedAssumption)
+    else if (timeUs < (assumptions.otherProtocol?.fromUs ?? Infinity)) assumptions.otherProtocol = failedAssumption
   }
 
   sent(wire: WireMessage): void {
@@ -195,7 +195,7 @@ export class MessageAudit implements WireListener {
       ...(spot.toUs !== undefined && { toUs: spot.toUs - startUs }),
     }))
     const isMisleading = (hint: string): boolean =>
-      assumptions.doubtAt(Number.POSITIVE_INFINITY, ['one-group', 'terms', ...(neededByHints[hint] ?? [])]) !==
+      assumptions.failedAt(Number.POSITIVE_INFINITY, ['one-group', 'terms', ...(neededByHints[hint] ?? [])]) !==
         undefined || broken.some(({ rule }) => rule === provenForms[hint])
     const readings = hints.readings((message) => quote(message)).filter(({ name }) => !isMisleading(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
@@ -203,7 +203,7 @@ export class MessageAudit implements WireListener {
     const seenRoles = assumptions.habits.isLibrary ? given : this.reader.givenRolesSeen()
     const unseenRoles = given.filter((role) => !seenRoles.includes(role))
     const isCounted =
-      assumptions.doubtAt(startUs, ['one-group', 'terms', 'positions', 'acknowledgements']) === undefined
+      assumptions.failedAt(startUs, ['one-group', 'terms', 'positions', 'acknowledgements']) === undefined
     return {
       broken,
       readings,
@@ -265,7 +265,7 @@ export class MessageAudit implements WireListener {
   }
 
   #isProven({ assumes, rule, timeUs }: Suspicion): boolean {
-    return this.#cluster.assumptions.doubtAt(timeUs, [...assumptionsOf(rule), ...assumes]) === undefined
+    return this.#cluster.assumptions.failedAt(timeUs, [...assumptionsOf(rule), ...assumes]) === undefined
   }
 
   /** A message that was not understood may be a vote, an acknowledgement or a snapshot, so it excuses all of these. */

@@ -2,7 +2,7 @@
  * What messages have shown of a cluster, in bounded memory.
  *
  * A message is made at some moment before it is seen, and is read at some moment after its delivery, or never. So every
- * delivery is an excuse for its receiver. A promise (a vote, an acknowledgement, an append) binds only the messages that
+ * delivery is an exemption for its receiver. A promise (a vote, an acknowledgement, an append) binds only the messages that
  * were surely made later: replies to later requests, and messages of a restarted process or of a higher term.
  */
 
@@ -11,7 +11,7 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { MessageMap } from '../../messages/message-map.ts'
 import { none } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
-import { type Assumption, Assumptions } from './doubts/assumptions.ts'
+import { type Assumption, Assumptions } from './assumptions/assumptions.ts'
 import { Hints } from './hints.ts'
 import { LeaderLog } from './leader-log.ts'
 import { Members } from './members/members.ts'

@@ -2,8 +2,8 @@
 import type { AuditSettings } from '../../interfaces/audit-settings.ts'
 import type { NodeId } from '../../interfaces/system.ts'
 import { isWipe, type SystemEvent } from '../../interfaces/system-event.ts'
+import type { FailedAssumption } from './assumptions/assumptions.ts'
 import { type Cluster, pushRecent } from './cluster.ts'
-import type { Doubt } from './doubts/assumptions.ts'
 
 export class Events {
   readonly #cluster: Cluster
@@ -21,7 +21,7 @@ export class Events {
   observe(event: SystemEvent): void {
     const cluster = this.#cluster
     const { assumptions } = cluster
-    const from = (why: string): Doubt => ({ why, fromUs: event.timeUs })
+    const from = (why: string): FailedAssumption => ({ why, fromUs: event.timeUs })
     if (event.type === 'node-started') pushRecent(cluster.node(event.node).startsUs, event.timeUs, 16)
     if (event.type === 'node-dead' || event.type === 'node-paused' || event.type === 'link-cut')
       cluster.firstFaultUs = Math.min(cluster.firstFaultUs, event.timeUs)

@@ -4,8 +4,8 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { realEntries } from '../../messages/raft/facts.ts'
 import { endOf, none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
+import { needing } from './assumptions/assumptions.ts'
 import { type Cluster, isPromise, pushRecent, type Term } from './cluster.ts'
-import { needing } from './doubts/assumptions.ts'
 import { isUnprocessed } from './hints.ts'
 import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
@@ -118,13 +118,16 @@ export class Followers {
     this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
     this.#cluster.habits.refusesWithOwnTerm ||= (reply.fields.term ?? none) > (reply.request?.fields.term ?? Number.NaN)
     if (reply.isYes && termOf(reply) === undefined) {
-      const doubt = { why: 'some replies to appends named neither their term nor their request' }
-      this.#cluster.assumptions.weaken('undated', ['term-went-back', ...needing('acknowledgements')], doubt)
+      const failedAssumption = { why: 'some replies to appends named neither their term nor their request' }
+      this.#cluster.assumptions.weaken('undated', ['term-went-back', ...needing('acknowledgements')], failedAssumption)
     }
     if (term === undefined) return
     if (reply.isYes === undefined && (reply.fields.success ?? reply.fields.match) !== undefined) {
-      const doubt = { why: 'some replies to appends had no clear answer', fix: { roles: ['success'] } } as const
-      this.#cluster.assumptions.weaken('answers', ['term-went-back', ...needing('acknowledgements')], doubt)
+      const failedAssumption = {
+        why: 'some replies to appends had no clear answer',
+        fix: { roles: ['success'] },
+      } as const
+      this.#cluster.assumptions.weaken('answers', ['term-went-back', ...needing('acknowledgements')], failedAssumption)
     }
     if (isPromise(reply)) this.#accepted(reply, term)
     else if (reply.isYes === false && !isUnprocessed(reply)) this.#refused(reply, term)
@@ -148,8 +151,11 @@ export class Followers {
     part.hasFollowed = true
     const match = matchOf(reply)
     if (reply.request === undefined && match === undefined && part.covered > 0) {
-      const doubt = { why: 'some replies did not say which entries they accept', fix: { roles: ['match'] } } as const
-      cluster.assumptions.weaken('matches', needing('acknowledgements'), doubt)
+      const failedAssumption = {
+        why: 'some replies did not say which entries they accept',
+        fix: { roles: ['match'] },
+      } as const
+      cluster.assumptions.weaken('matches', needing('acknowledgements'), failedAssumption)
     }
     const request = reply.request ?? this.#requestEndingAt(match, reply, leader.term)
     if (reply.request === undefined && match !== undefined) cluster.habits.acknowledged(match, request !== undefined)
@@ -242,14 +248,14 @@ export class Followers {
       mayMatter &&
       (reply.fields.refusedIndex === undefined || reply.fields.round === undefined)
     ) {
-      const doubt = {
+      const failedAssumption = {
         why: 'some refusals did not say which request they mean',
         fix: { roles: [reply.fields.refusedIndex === undefined ? 'refusedIndex' : 'round'] },
       } as const
       cluster.assumptions.weaken(
         'refusals',
         ['acknowledged-entry-forgotten', 'leader-contradicts-itself', 'acknowledged-snapshot-refused'],
-        doubt,
+        failedAssumption,
       )
     }
     const likely = request ?? inbox.appends.at(-1)

@@ -59,8 +59,8 @@ export class Snapshots {
       )
       this.#cluster.likelyRequests.set(reply.wire, transfer.request)
     } else if (isLast === undefined) {
-      const doubt = { why: 'the last chunk of a snapshot was not recognized' }
-      this.#cluster.assumptions.weaken('chunks', ['acknowledged-snapshot-refused'], doubt)
+      const failedAssumption = { why: 'the last chunk of a snapshot was not recognized' }
+      this.#cluster.assumptions.weaken('chunks', ['acknowledged-snapshot-refused'], failedAssumption)
     }
   }
 

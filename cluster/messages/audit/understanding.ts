@@ -7,8 +7,8 @@ import { type AuditSettings, type MessageKind, messageRules } from '../../interf
 import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { Groups } from './assumptions/groups.ts'
 import type { Cluster } from './cluster.ts'
-import { Groups } from './doubts/groups.ts'
 import type { Position } from './leader-log.ts'
 import { majorityOf } from './rules/elections.ts'
 

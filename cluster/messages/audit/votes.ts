@@ -4,8 +4,8 @@ import type { NodeId } from '../../interfaces/system.ts'
 import { datedUs } from '../../interfaces/wire.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
+import { needing } from './assumptions/assumptions.ts'
 import { type Cluster, isPromise, type Part, pushRecent, type Term } from './cluster.ts'
-import { needing } from './doubts/assumptions.ts'
 import { isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import { termWentBack, withoutMajority } from './rules/elections.ts'
@@ -128,14 +128,17 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   // A bare `success` is trusted only after it has been `false`, so the votes before that were not counted.
   habits.hasDoubtedGrants ||= reply.isYes === undefined && reply.fields.success === true
   if (habits.hasDoubtedGrants && reply.isYes && reply.request && reply.fields.granted === undefined) {
-    const doubt = { why: 'the first replies to votes had no clear answer', fix: { roles: ['success'] } } as const
-    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], doubt)
+    const failedAssumption = {
+      why: 'the first replies to votes had no clear answer',
+      fix: { roles: ['success'] },
+    } as const
+    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], failedAssumption)
   }
   if (reply.isYes !== false && (mayBePre || reply.isYes === undefined) && reply.fields.term !== undefined) {
-    const doubt = mayBePre
+    const failedAssumption = mayBePre
       ? ({ why: 'the replies to votes and to pre-votes look alike', fix: { roles: ['isPre'] } } as const)
       : ({ why: 'some replies to votes had no clear answer', fix: { roles: ['granted'] } } as const)
-    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], doubt)
+    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], failedAssumption)
   }
   if (reply.isYes && !mayBePre && request === undefined && cluster.node(to).campaigned === none) {
     const why =

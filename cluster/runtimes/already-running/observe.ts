@@ -149,8 +149,8 @@ function silenceOf(signal: Signal, control: Outage['control'], fault: Period, ob
     const { fromUs, untilUs } = periodOf(other)
     const ownUs = firstAfter(times, untilUs)
     // A signal that never returns may have ended with the node's role, and a restarted node may need long.
-    const isExcused = ownUs === never || (other.control !== 'links' && other.node === signal.node)
-    const peerUs = isExcused ? never : Math.min(...peers.map((peer) => firstAfter(peer, untilUs))) + lagUs
+    const isExempt = ownUs === never || (other.control !== 'links' && other.node === signal.node)
+    const peerUs = isExempt ? never : Math.min(...peers.map((peer) => firstAfter(peer, untilUs))) + lagUs
     return { fromUs, untilUs: Math.min(ownUs, peerUs) }
   })
   for (const { fromUs, untilUs } of without(fault, shadows)) {

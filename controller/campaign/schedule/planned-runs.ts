@@ -12,9 +12,9 @@ import { readCampaign } from '../../../results/summaries/of-campaign.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
+import { drawableItemsOf } from '../../planning/planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../../planning/planner/planner.ts'
 import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
-import { repertoireOf } from '../../planning/planner/repertoire.ts'
 import { switchesFor, withCampaignChoices } from '../../planning/planner/v1/planner.ts'
 import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { generalRunsFirst } from './opening.ts'
@@ -40,7 +40,7 @@ export function simulatedRuns(given: PlanOptions, count: number, workloads: read
       const asked = seen && index === 0 ? new Steering().steered(open, emptyTally) : open
       return drawnRun(idAt(index), asked, asked !== open)
     },
-    repertoire: () => repertoireOfAll({ ...options, isSimulated: true }, { workloads }),
+    drawableItems: () => drawableItemsOfAll({ ...options, isSimulated: true }, { workloads }),
   }
 }
 
@@ -135,9 +135,9 @@ export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): 
       if (run === undefined) throw new Error(`the campaign has no run ${index}`)
       return { id: run.id, mode: 'real', group: groupOf(run.asked), ...repeatablePlan(run.asked) }
     },
-    repertoire() {
+    drawableItems() {
       const groups = new Map(runs.map(({ asked }) => [groupOf(asked), asked]))
-      const items = [...groups.values()].flatMap(repertoireOf)
+      const items = [...groups.values()].flatMap(drawableItemsOf)
       return items.map(({ isRequired, ...item }) =>
         isRequired && !(hasDefaultFaults && item.kind === 'fault') ? { ...item, isRequired } : item,
       )
@@ -205,7 +205,8 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
       const asked = planOf(chosen).opTimeoutMs > unmetMs ? chosen : { ...chosen, opTimeoutMs: longestTimeoutMs }
       return drawnRun(idAt(index), asked, isShort || asked !== drawn)
     },
-    repertoire: () => repertoireOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
+    drawableItems: () =>
+      drawableItemsOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {
       const { defaults: usual } = systemNamed(common.system ?? defaults.system)
       const isDrawn = (common.opTimeoutMs ?? usual?.opTimeoutMs) === undefined && opTimeoutMs < longestTimeoutMs
@@ -214,14 +215,14 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
   }
 }
 
-/** The repertoire of runs that take these workloads and fault sets in turn. An empty list leaves the choice open. */
-function repertoireOfAll(
+/** The drawable items of runs that take these workloads and fault sets in turn. An empty list leaves the choice open. */
+function drawableItemsOfAll(
   options: PlanOptions,
   { workloads = [], faultSets = [] }: Pick<OpenCampaign, 'workloads' | 'faultSets'>,
 ): CoverageItem[] {
   const each = workloads.length === 0 ? [options] : workloads.map((workload) => ({ ...options, workload }))
   const all = faultSets.length === 0 ? each : each.flatMap((one) => faultSets.map((faults) => ({ ...one, faults })))
-  return all.flatMap(repertoireOf)
+  return all.flatMap(drawableItemsOf)
 }
 
 /** `v5-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */

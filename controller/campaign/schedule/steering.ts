@@ -12,8 +12,8 @@ import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { workloadFor } from '../../planning/inputs/parts.ts'
 import { parseSeed } from '../../planning/inputs/seed.ts'
 import { subjectOf } from '../../planning/inputs/subject.ts'
+import { generalItemsOf } from '../../planning/planner/drawable-items.ts'
 import { hasOwnScenarios, planOf } from '../../planning/planner/planner.ts'
-import { generalRepertoireOf } from '../../planning/planner/repertoire.ts'
 import { changeScenarios } from '../../planning/planner/scenarios/change-scenarios.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 
@@ -59,7 +59,7 @@ export class Steering {
 
   #withWorkload(asked: PlanOptions, seen: Tally): PlanOptions {
     const drawn = planOf(asked).workload.name
-    const missing = this.#missing(generalRepertoireOf(asked), seen).filter(({ kind }) => kind === 'workload')
+    const missing = this.#missing(generalItemsOf(asked), seen).filter(({ kind }) => kind === 'workload')
     const [first] = missing
     const next = missing.find(({ name }) => name === drawn) ?? first
     if (next === undefined) return asked
@@ -70,7 +70,7 @@ export class Steering {
   #firstOf(asked: PlanOptions, seen: Tally): readonly string[] {
     const plan = planOf(asked)
     // The share of the runs that change the cluster stays as it is.
-    const items = generalRepertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
+    const items = generalItemsOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
     const missing = this.#missing(items, seen).filter(({ kind }) => kind !== 'workload')
     const named = missing.filter((item) => item.isRequired && mayBeMissed(item, asked, plan))
     const opensWithTelling = !asked.isSimulated && (parseSeed(asked.seed)?.version ?? 0) >= 4

@@ -11,8 +11,8 @@ import { runnablePlan } from '../../investigate/verify/options.ts'
 import { readReproducer, reproducerText } from '../../investigate/verify/reproducer-file.ts'
 import { mistakesIn, printedCommands, wordsOf } from '../../tests/fixtures/printed-commands.ts'
 import { plansOfCommand, runsOfCommand } from '../planner/commands.fixture.ts'
+import { drawableItemsOf } from '../planner/drawable-items.ts'
 import { planOf, repeatablePlan } from '../planner/planner.ts'
-import { repertoireOf } from '../planner/repertoire.ts'
 import { systemNamed } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
 
@@ -75,7 +75,7 @@ test.each(['real', 'sim'] as const)('a saved %s reproducer gives its plan back',
 test.each([{ system: example }, { system: example, isSimulated: true }, { system: 'galera' }, { bug: 'double-vote' }])(
   'the advice of a nightly campaign with %j has no flag that nightly lacks',
   async (options) => {
-    const advice = new Set(repertoireOf({ ...options, seed: 'v2-1' }).map(({ leftOut }) => leftOut))
+    const advice = new Set(drawableItemsOf({ ...options, seed: 'v2-1' }).map(({ leftOut }) => leftOut))
     const text = [...advice].join('\n')
     expect(printedCommands(text)).not.toEqual([])
     expect(await mistakesIn(text, 'nightly')).toEqual([])

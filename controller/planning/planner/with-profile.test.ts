@@ -4,9 +4,9 @@ import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { emptyTally } from '../../../results/coverage/tally.ts'
 import { Steering } from '../../campaign/schedule/steering.ts'
 import type { PlanOptions } from '../inputs/options.ts'
+import { drawableItemsOf } from './drawable-items.ts'
 import { hasOwnScenarios, planOf } from './planner.ts'
 import { profilesOfV3 as profiles } from './profiles.ts'
-import { repertoireOf } from './repertoire.ts'
 
 const system = 'controller/tests/fixtures/stores/open-raft.yaml'
 const round = Object.values(profiles).reduce((sum, { weight }) => sum + weight, 0)
@@ -19,14 +19,17 @@ const faultsIn = (plans: readonly Plan[]) => new Set(plans.flatMap(faultsOf).map
 
 beforeAll(() => assumeMachine({}))
 
-test.each([true, false])('one round of seeds plans each scenario of the repertoire (simulated: %s)', (isSimulated) => {
-  const profiled = Object.values(profiles).flatMap((row) => row.scenarios ?? [])
-  const offered = repertoireOf({ system, isSimulated, nodes: 5, seed: 'v3-1' })
-    .filter(({ leftOut, name }) => !leftOut && profiled.includes(name))
-    .map(({ name }) => name)
-  expect(offered).toContain('dropout')
-  expect(scenariosIn(plansOf({ isSimulated, nodes: 5 }))).toEqual(expect.arrayContaining(offered))
-})
+test.each([true, false])(
+  'one round of seeds plans each scenario of the drawable items (simulated: %s)',
+  (isSimulated) => {
+    const profiled = Object.values(profiles).flatMap((row) => row.scenarios ?? [])
+    const offered = drawableItemsOf({ system, isSimulated, nodes: 5, seed: 'v3-1' })
+      .filter(({ leftOut, name }) => !leftOut && profiled.includes(name))
+      .map(({ name }) => name)
+    expect(offered).toContain('dropout')
+    expect(scenariosIn(plansOf({ isSimulated, nodes: 5 }))).toEqual(expect.arrayContaining(offered))
+  },
+)
 
 test('no profile overrides a flag', () => {
   const given = { clients: 4, durationMs: 25_000, opTimeoutMs: 700 }

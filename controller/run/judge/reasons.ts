@@ -116,7 +116,7 @@ function hadDiskError(node: NodeId, events: readonly SystemEvent[]): boolean {
 export function recoveryProblems(result: SessionResult): Problem[] {
   const problems = serviceProblems(result)
   const { hung } = result.recovery ?? {}
-  if (problems.length > 0 || hung === undefined || excuseFor(hung, result) !== undefined) return problems
+  if (problems.length > 0 || hung === undefined || exemptionFor(hung, result) !== undefined) return problems
   return [
     stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped ${hung.refusals ? 'serving' : 'responding'}`),
   ]
@@ -127,7 +127,7 @@ export function hungNotes(result: SessionResult): string[] {
   const { hung } = result.recovery ?? {}
   if (hung === undefined) return []
   if (serviceProblems(result).length > 0) return [hungText(hung)]
-  const excuse = excuseFor(hung, result)
+  const excuse = exemptionFor(hung, result)
   return excuse === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${excuse}`]
 }
 
@@ -137,7 +137,7 @@ function hungText({ forMs, nodes, refusals }: HungNodes): string {
   return `${nodes.join(', ')} had worked earlier, but failed every request ${when}. The last errors were ${refusalsText(refusals)}`
 }
 
-function excuseFor(
+function exemptionFor(
   { mayBeNormal, nodes, refusals = [] }: HungNodes,
   { crashes, events }: SessionResult,
 ): string | undefined {

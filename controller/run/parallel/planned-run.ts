@@ -42,7 +42,7 @@ export interface PlannedRuns {
   /** With `seen`, which counts the finished runs on real processes, the run gets what those have missed. */
   at(index: number, seen?: Tally): PlannedRun & { readonly repeat: string }
   /** What the runs can draw, and what they leave out. */
-  repertoire?(): readonly CoverageItem[]
+  drawableItems?(): readonly CoverageItem[]
   /** Lets a finished run change the plans of later ones. */
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }

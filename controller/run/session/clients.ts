@@ -99,7 +99,7 @@ export class Clients {
       prefersLeader,
       opTimeoutMs: opTimeoutMs ?? plan.opTimeoutMs,
       random: options.random.fork('interpreter'),
-      timeoutFor: (client, request) => this.#patienceOf(client, request),
+      timeoutFor: (client, request) => this.#timeLimitsOf(client, request),
       repeats: this.repeats,
       done: () => {
         this.endMain()
@@ -166,7 +166,7 @@ export class Clients {
     return () => end?.()
   }
 
-  #patienceOf(client: number, { f }: Request): number | undefined {
+  #timeLimitsOf(client: number, { f }: Request): number | undefined {
     const { plan, workload } = this.#options
     return this.#isMain && client % 3 === 2 && !workload.operations[f]?.readOnly ? plan.patienceMs : undefined
   }

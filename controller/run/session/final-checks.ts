@@ -56,10 +56,10 @@ export class FinalChecks {
   }
 
   readAllKeys(next: () => void): void {
-    const { baseline, clock, enter, finalReads, patience, plan, skipRest, state } = this.#options
-    const boundMs = patience.recoveryMs()
+    const { baseline, clock, enter, finalReads, timeLimits, plan, skipRest, state } = this.#options
+    const boundMs = timeLimits.recoveryMs()
     // The run has failed, and reads that no node serves would only time out.
-    const isDecided = (plan.hasOpenPace && state.hasViolation) || patience.isHurried
+    const isDecided = (plan.hasOpenPace && state.hasViolation) || timeLimits.isHurried
     if (isDecided && this.#recovery?.servedMs === undefined) return skipRest()
     enter('final')
     this.#readsBeganUs = clock.monotonicUs()

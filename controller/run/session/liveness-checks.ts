@@ -15,11 +15,11 @@ import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import type { Aftermath } from '../../../nemesis/due-liveness-checks.ts'
 import { stallMs } from '../../../nemesis/liveness/bound.ts'
 import { LivenessChecker } from '../../../nemesis/liveness/liveness-checker.ts'
-import type { Patience } from '../../../nemesis/liveness/patience.ts'
 import { type Service, serviceFor } from '../../../nemesis/liveness/service.ts'
+import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import {
   type Absence,
-  type Excuse,
+  type Exemption,
   hasFailed,
   type LivenessCheck,
   type LivenessResult,
@@ -29,7 +29,7 @@ import type { Baseline } from '../../../nemesis/recovery/baseline.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import { isTransaction, matchedOperations } from '../../../results/store/operations.ts'
 import { reignsOf } from '../../../results/timeline/reigns.ts'
-import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
+import { exemptionFor, whyUnpromised } from '../judge/liveness/exemptions.ts'
 import { failoverOf } from '../judge/liveness/failover.ts'
 import { isSharded, periodsOfRun, type RunPeriods } from '../judge/liveness/periods.ts'
 import { knowsVoters } from '../judge/liveness/settled-voters.ts'
@@ -42,7 +42,7 @@ export interface LivenessChecksOptions extends FinalReadsOptions {
   readonly startUs: number
   readonly schedule: Schedule
   readonly clients: Clients
-  readonly patience: Patience
+  readonly timeLimits: TimeLimits
   /** The events of the system so far, on the history's clock. */
   readonly events: readonly SystemEvent[]
   readonly baseline: Baseline | undefined
@@ -68,13 +68,13 @@ export class LivenessChecks {
   #undecided: Majority | undefined
 
   constructor(options: LivenessChecksOptions) {
-    const { baseline, clients, ignoresStalls, kind, parts, patience } = options
+    const { baseline, clients, ignoresStalls, kind, parts, timeLimits } = options
     const { workload } = parts
     const hasMajorities = baseline?.hasOneLeader !== false && !isSharded(reignsOf(options.events))
     // A Raft store may have failed the baseline only because its commit index travels with the next entry.
     const mayLagByOne = kind.protocol === 'raft' && hasMajorities
     this.#options = options
-    this.#service = serviceFor({ ...options, workload, operations: kind.operations, timeoutMs: patience.timeoutMs })
+    this.#service = serviceFor({ ...options, workload, operations: kind.operations, timeoutMs: timeLimits.timeoutMs })
     this.#livenessChecker = new LivenessChecker({
       ...options,
       rotation: options.plan.rotation,
@@ -83,9 +83,9 @@ export class LivenessChecks {
       service: this.#service,
       hasMajorities: hasMajorities && kind.promises?.progress !== false,
       catchesUp: baseline?.behind.length && mayLagByOne ? undefined : !baseline?.behind.length,
-      excuseFor: (absence) => this.#excuseFor(absence),
+      exemptionFor: (absence) => this.#exemptionFor(absence),
     })
-    this.#checksStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !patience.hasGivenUp
+    this.#checksStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !timeLimits.hasGivenUp
     this.#nextWatchUs = this.#checksStalls ? 0 : Infinity
   }
 
@@ -188,12 +188,12 @@ export class LivenessChecks {
     if (stall === undefined || isSharded(periods.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
     if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return undefined
     const { fromUs, toUs: _toUs, ...majority } = stall
-    const excuse = this.#excuseFor({ ...stall, refusals: [] })
+    const excuse = this.#exemptionFor({ ...stall, refusals: [] })
     if (excuse?.needsCalm) this.#undecided ??= majority
     return excuse === undefined ? { majority, fromUs } : undefined
   }
 
-  #excuseFor(absence: Absence): Excuse | undefined {
+  #exemptionFor(absence: Absence): Exemption | undefined {
     const { audit, events, kind, system } = this.#options
     const { candidates = [], voters = [] } = audit?.electorate() ?? {}
     const reported = events.flatMap((each) =>
@@ -204,7 +204,7 @@ export class LivenessChecks {
     const changes = events.filter((each) => each.type === 'member')
     const hasChangedMembers = changes.length > 0
     const has = (state: MemberState): boolean => changes.some((each) => each.state === state)
-    return excuseFor(absence, {
+    return exemptionFor(absence, {
       kind,
       // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
       voters: hasChangedMembers ? [] : voters,

@@ -9,7 +9,7 @@ import { type Answer, type Call, ScriptedSystem } from '../../../workloads/fixtu
 import { workloadNamed } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { judge } from '../judge/judge.ts'
-import type { Promising } from '../judge/liveness/excuses.ts'
+import type { Promising } from '../judge/liveness/exemptions.ts'
 import type { SessionResult } from '../judge/session-result.ts'
 import { Session } from './session.ts'
 import type { SessionOptions } from './state.ts'

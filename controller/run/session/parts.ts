@@ -4,7 +4,7 @@ import type { Random } from '../../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { probeValue } from '../../../cluster/interfaces/workload-spec.ts'
-import { Patience } from '../../../nemesis/liveness/patience.ts'
+import { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import { openingOf } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { remainingBackoffMs } from '../../../nemesis/recovery/recovery.ts'
@@ -21,7 +21,7 @@ import type { SessionOptions, SessionState } from './state.ts'
 export interface SessionParts {
   readonly clients: Clients
   readonly schedule: Schedule
-  readonly patience: Patience
+  readonly timeLimits: TimeLimits
   readonly examinations: LivenessChecks
   readonly recoveryCheck: RecoveryCheck
   readonly finalReads: FinalReads
@@ -77,7 +77,7 @@ export function createParts(options: PartsOptions): SessionParts {
     onMistake: options.onMistake,
   })
   const probes = probesFor(options, baseline)
-  const patience = new Patience({
+  const timeLimits = new TimeLimits({
     plan,
     isSimulated,
     startMs: options.startMs,
@@ -87,10 +87,10 @@ export function createParts(options: PartsOptions): SessionParts {
     catchesUpIdle: kind.promises?.catchesUpIdle,
     backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - startUs),
   })
-  const run = { ...options, clients, schedule, patience, startUs, baseline }
+  const run = { ...options, clients, schedule, timeLimits, startUs, baseline }
   const recoveryCheck = new RecoveryCheck({ ...run, ...probes })
   const examinations = new LivenessChecks(run)
-  return { clients, schedule, patience, examinations, recoveryCheck, finalReads, baseline }
+  return { clients, schedule, timeLimits, examinations, recoveryCheck, finalReads, baseline }
 }
 
 /** The requests that show whether the system serves. */

@@ -4,7 +4,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../../cluster/base/clock.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import type { Patience } from '../../../nemesis/liveness/patience.ts'
+import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import type { Plan, Recovery } from '../../../nemesis/plan/plan.ts'
 import { checkFullRecovery } from '../../../nemesis/recovery/absent-nodes.ts'
 import type { Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
@@ -20,7 +20,7 @@ export interface RecoveryCheckOptions extends ReturnType<typeof probesOf> {
   readonly startUs: number
   readonly clients: Clients
   readonly schedule: Schedule
-  readonly patience: Patience
+  readonly timeLimits: TimeLimits
   readonly baseline: Baseline | undefined
   readonly events: readonly SystemEvent[]
 }
@@ -44,12 +44,12 @@ export class RecoveryCheck {
 
   /** Waits until all faults have ended, and then until the system has recovered or its time is up. */
   begin(done: (recovery: Recovery) => void): Cancel {
-    const { baseline, clients, clock, patience, probes, schedule, startUs, system, timeoutMs } = this.#options
+    const { baseline, clients, clock, timeLimits, probes, schedule, startUs, system, timeoutMs } = this.#options
     let cancel: Cancel
     const end = (recovery: Recovery): void => {
       const hasFailed = !hasRecovered(recovery) || recovery.absent !== undefined
-      const boundMs = recovery.boundMs + (hasFailed ? patience.waitedMs : 0)
-      patience.sawRecovery({ hasFailed })
+      const boundMs = recovery.boundMs + (hasFailed ? timeLimits.waitedMs : 0)
+      timeLimits.sawRecovery({ hasFailed })
       done({ ...recovery, boundMs })
     }
     const check = (): void => {
@@ -60,7 +60,7 @@ export class RecoveryCheck {
           : checkFullRecovery({
               system,
               clock,
-              boundMs: patience.recoveryMs(),
+              boundMs: timeLimits.recoveryMs(),
               probes,
               awaitOp: this.hasProbes ? undefined : clients.awaitOp.bind(clients),
               timeoutMs,
@@ -75,7 +75,7 @@ export class RecoveryCheck {
 
   /** Returns `undefined`, and never calls `done`, if the final reads leave no node in doubt. */
   findHungNodes(done: (hung: Recovery['hung']) => void): Cancel | undefined {
-    const { clients, clock, events, patience, plan, probes, schedule, system, timeoutMs } = this.#options
+    const { clients, clock, events, timeLimits, plan, probes, schedule, system, timeoutMs } = this.#options
     const history = clients.history.events
     const healedUs = this.#healedUs
     // If no node serves clients, the failed recovery says it all.
@@ -90,8 +90,8 @@ export class RecoveryCheck {
       healedUs,
       healthyUntilUs: Math.min(plan.durationMs * 1000, ...faultsUs),
       restarted: events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])),
-      boundMs: patience.recoveryMs(),
-      shortBoundMs: patience.briefMs(0),
+      boundMs: timeLimits.recoveryMs(),
+      shortBoundMs: timeLimits.briefMs(0),
     }
     const suspects = suspectsOf(options)
     return suspects.length === 0 ? undefined : checkHungNodes(suspects, { ...options, done })

@@ -52,7 +52,7 @@ export function resultOf(
     ...(system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
     isInterrupted: noted.isInterrupted,
     ...(noted.openWaitMs ? { openWaitMs: noted.openWaitMs } : {}),
-    ...(parts?.patience.isHurried && { isHurried: true }),
+    ...(parts?.timeLimits.isHurried && { isHurried: true }),
     ...(shortened && { shortened }),
     ...(onlyLeader === undefined ? {} : { onlyLeader }),
     ...(frozen && { frozen }),

@@ -72,7 +72,7 @@ export class Session {
       ...this.#options,
       state: this.#state,
       events: this.#log.events,
-      patience: () => this.#parts?.patience,
+      timeLimits: () => this.#parts?.timeLimits,
       endMain: (reason) => this.shorten(reason, { isPlanned: true }),
       freeze: (alarm) => this.#freeze(alarm),
     })

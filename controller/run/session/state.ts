@@ -20,7 +20,7 @@ export interface SessionOptions extends FinalReadsOptions {
   /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
   readonly audit?: MessageAudit | undefined
   readonly isSimulated?: boolean
-  /** See `PatienceOptions`. */
+  /** See `TimeLimitsOptions`. */
   readonly majorityWaitMs?: number | undefined
   readonly hurriedMs?: number | undefined
   /** See `LivenessChecksOptions`. */

@@ -4,7 +4,7 @@
  */
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import type { Patience } from '../../../nemesis/liveness/patience.ts'
+import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import type { Alarm } from '../judge/session-result.ts'
 import { FailFast } from './fail-fast.ts'
@@ -16,7 +16,7 @@ export interface ViolationsOptions extends SessionOptions {
   /** The events of the system so far, on the history's clock. */
   readonly events: readonly SystemEvent[]
   /** Absent before the main phase. */
-  readonly patience: () => Patience | undefined
+  readonly timeLimits: () => TimeLimits | undefined
   readonly endMain: (reason: string) => void
   readonly freeze: (alarm: Alarm) => void
 }
@@ -43,9 +43,9 @@ export class Violations {
 
   /** Must be called with each event of the system, after it was added to `events`. */
   observe(event: SystemEvent): void {
-    const { events, patience, plan, state } = this.#options
+    const { events, timeLimits, plan, state } = this.#options
     if (event.type === 'node-dead' && isCertainCrash(event, events)) {
-      if (plan.hurriesAfterCrash) patience()?.sawCrash()
+      if (plan.hurriesAfterCrash) timeLimits()?.sawCrash()
       if (plan.endsAtViolation) this.#endMain(`${event.node} had crashed`)
     }
     if (plan.endsAtBrokenRule && state.phase === 'main' && mayBreakRule(event)) this.endIfRuleIsBroken()
@@ -62,13 +62,13 @@ export class Violations {
     if (state.phase === 'start') this.#ruleBrokenAtStart ??= rule
     if (state.phase === 'start' || state.phase === 'over') return
     const reason = `the rule ${rule} had been broken`
-    const patience = this.#options.patience()
-    patience?.sawBrokenRule()
+    const timeLimits = this.#options.timeLimits()
+    timeLimits?.sawBrokenRule()
     // Not synchronously, because a node is sending the message.
     if (failFast) clock.after(0, () => freeze({ rule, time: timeUs - state.startUs }))
     else if (plan.endsAtBrokenRule && state.phase === 'main') this.#endMain(reason)
-    else if (plan.hasOpenPace && plan.endsAtBrokenRule !== false && patience && state.phase === 'main')
-      clock.after(harmFailovers * patience.failoverMs * 1000, () => this.#endMain(reason))
+    else if (plan.hasOpenPace && plan.endsAtBrokenRule !== false && timeLimits && state.phase === 'main')
+      clock.after(harmFailovers * timeLimits.failoverMs * 1000, () => this.#endMain(reason))
   }
 
   #endMain(reason: string): void {

@@ -6,7 +6,7 @@ import type { AuditSettings, FieldRole, MessageKind, RaftMapping } from '../../.
 import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
 import { type RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../../messages/raft/roles.ts'
-import type { Fix } from '../doubts/assumptions.ts'
+import type { Fix } from '../assumptions/assumptions.ts'
 import { auditLine, withProposals } from './audit-line.ts'
 import { candidates } from './candidates.ts'
 import type { Sample } from './samples.ts'

@@ -5,12 +5,12 @@ import type { RaftReader } from '../../../messages/raft/reader.ts'
 import {
   type Assumptions,
   assumptionsOf,
-  type Doubt,
+  type FailedAssumption,
   type Fix,
   type Habits,
   helpful,
   needing,
-} from '../doubts/assumptions.ts'
+} from '../assumptions/assumptions.ts'
 import type { Advice, Adviser } from './adviser.ts'
 
 export interface BlindSpot extends Advice {
@@ -34,24 +34,24 @@ export function blindSpots(
   const end = Number.POSITIVE_INFINITY
   const weakened = [...assumptions.weakened.values()]
   const ofTerms = missingTerms(assumptions.habits, reader)
-  if (ofTerms) weakened.push({ rules: needing('positions'), doubt: ofTerms })
-  const all = checked.flatMap((rule): { rule: MessageRule; isOff: boolean; doubt: Doubt }[] => {
-    const doubt = assumptions.doubtAt(end, assumptionsOf(rule))
-    const off = doubt ? [{ rule, isOff: true, doubt }] : []
-    if (doubt && doubt.fromUs === undefined) return off
+  if (ofTerms) weakened.push({ rules: needing('positions'), failedAssumption: ofTerms })
+  const all = checked.flatMap((rule): { rule: MessageRule; isOff: boolean; failedAssumption: FailedAssumption }[] => {
+    const failedAssumption = assumptions.failedAt(end, assumptionsOf(rule))
+    const off = failedAssumption ? [{ rule, isOff: true, failedAssumption }] : []
+    if (failedAssumption && failedAssumption.fromUs === undefined) return off
     const others = [
-      assumptions.doubtAt(end, helpful[rule] ?? []) ?? [],
-      weakened.flatMap(({ rules, doubt }) => (rules.includes(rule) ? doubt : [])),
+      assumptions.failedAt(end, helpful[rule] ?? []) ?? [],
+      weakened.flatMap(({ rules, failedAssumption }) => (rules.includes(rule) ? failedAssumption : [])),
     ]
-    return [...off, ...others.flat().map((doubt) => ({ rule, isOff: false, doubt }))]
+    return [...off, ...others.flat().map((failedAssumption) => ({ rule, isOff: false, failedAssumption }))]
   })
-  const byReason = [...Map.groupBy(all, ({ doubt }) => doubt.why)]
-  const fixes = byReason.map(([, items]) => items[0]?.doubt.fix)
+  const byReason = [...Map.groupBy(all, ({ failedAssumption }) => failedAssumption.why)]
+  const fixes = byReason.map(([, items]) => items[0]?.failedAssumption.fix)
   const advice = adviser.adviseOn(
     fixes.map((fix) => (fix && assumptions.habits.isLibrary && 'roles' in fix ? undefined : fix)),
   )
   return byReason.map(([why, items], at) => {
-    const { fromUs } = items[0]?.doubt ?? {}
+    const { fromUs } = items[0]?.failedAssumption ?? {}
     return {
       why,
       ...(fromUs !== undefined && { fromUs }),
@@ -70,7 +70,7 @@ export function uncertainty(
 ): BlindSpot[] {
   if (period === undefined) return []
   const isOn = (rule: MessageRule): boolean =>
-    checked.includes(rule) && assumptions.doubtAt(period.fromUs, assumptionsOf(rule)) === undefined
+    checked.includes(rule) && assumptions.failedAt(period.fromUs, assumptionsOf(rule)) === undefined
   const weakened = needing('members').filter(isOn)
   return weakened.length === 0 ? [] : [{ why: 'the voters were uncertain', ...period, rules: [], weakened }]
 }
@@ -98,7 +98,10 @@ export function blindness(
   return { ...off, why: 'it understood none of the messages between the nodes', ...adviser.adviseOn([fix])[0] }
 }
 
-function missingTerms({ hasEntryTerms, lacksEntryTerms }: Habits, { termPosition }: RaftReader): Doubt | undefined {
+function missingTerms(
+  { hasEntryTerms, lacksEntryTerms }: Habits,
+  { termPosition }: RaftReader,
+): FailedAssumption | undefined {
   const fix = { roles: ['entryTerm'] } as const
   if (!hasEntryTerms) return { why: 'no entry had a term', fix }
   if (termPosition?.hasUnread || (termPosition?.hasArrays && lacksEntryTerms))

@@ -10,7 +10,7 @@ import { coverageRows } from '../../../../results/coverage/coverage.ts'
 import { fieldsText } from '../../../../results/coverage/table.ts'
 import { emptyTally } from '../../../../results/coverage/tally.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
-import { repertoireOf } from '../repertoire.ts'
+import { drawableItemsOf } from '../drawable-items.ts'
 import { allScenarios } from '../scenarios/scenarios.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-changes-'))
@@ -105,7 +105,7 @@ test.each<[Changed, string | undefined]>([
 ])("with the changed fields %j, a campaign's summary says: %s", (changed, expected) => {
   const system = definitionWith(changed)
   for (const isSimulated of [false, true]) {
-    const rows = coverageRows(repertoireOf({ system, isSimulated, seed: 'v4-1' }), emptyTally, allScenarios)
+    const rows = coverageRows(drawableItemsOf({ system, isSimulated, seed: 'v4-1' }), emptyTally, allScenarios)
     const fields = Object.fromEntries(rows.flatMap(({ field, name }) => (field ? [[name, field]] : [])))
     expect(fieldsText(fields) || undefined).toBe(expected)
   }

@@ -4,7 +4,7 @@ import { duration, moment } from '../../../../results/report/wording/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
 import { electionsOf } from '../../../../results/timeline/reigns.ts'
-import type { Promising } from './excuses.ts'
+import type { Promising } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 
 /** One election may have been under way when the faults ended, and its loser may start another. */

@@ -4,7 +4,7 @@ import type { MemberState } from '../../../../cluster/interfaces/members.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import type { Absence } from '../../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence } from '../../../../nemesis/plan/plan.ts'
-import type { Promising } from './excuses.ts'
+import type { Promising } from './exemptions.ts'
 import { livenessOf } from './liveness.ts'
 import type { LivenessRun } from './periods.ts'
 
@@ -97,7 +97,7 @@ describe('a majority acknowledges no write for 12 s', () => {
   test.each<[string, Case, string]>([
     ['in a Raft store', {}, stalls],
     ['and none in a liveness check', checked({}), 'fails: no progress'],
-    ['and none in a liveness check that has an excuse', checked({ excuse: { text: 'learners' } }), 'learners'],
+    ['and none in a liveness check that has an exemption', checked({ excuse: { text: 'learners' } }), 'learners'],
     ['but one in a liveness check', checked({ servedBy: 'n2' }), 'nothing'],
     ['in another system', { kind: {} }, 'progress: clean-partitions'],
     ['with the check turned off', { kind: { protocol: 'raft', promises: { progress: false } } }, 'nothing'],

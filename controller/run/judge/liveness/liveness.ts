@@ -2,7 +2,7 @@
 import { moment } from '../../../../results/report/wording/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
-import type { Promising } from './excuses.ts'
+import type { Promising } from './exemptions.ts'
 import { judgeIdleElections, judgeIdleLag } from './idleness.ts'
 import { type NeedlessElection, needlessElectionsIn } from './needless-elections.ts'
 import { isSharded, type LivenessRun, periodsOfRun, type RunPeriods } from './periods.ts'

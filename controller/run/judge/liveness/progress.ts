@@ -6,7 +6,7 @@ import { shownOperation } from '../../../../results/store/operations.ts'
 import type { Problem, StallKind, Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
 import { overlap } from '../../../../results/timeline/timeline.ts'
-import { type Promising, whyUnpromised } from './excuses.ts'
+import { type Promising, whyUnpromised } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 import { type Stall, stallsIn } from './stalls.ts'
 

@@ -1,12 +1,12 @@
 /**
  * The ways in which a correct system can serve no write although a majority is connected. A liveness check waits with silent
- * clients and for a generous time, so split votes, backlogs, slow leaders and slow elections need no excuse.
+ * clients and for a generous time, so split votes, backlogs, slow leaders and slow elections need no exemption.
  */
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import { promisedProgress, type SystemKind } from '../../../../cluster/interfaces/system-kind.ts'
 import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
-import type { Absence, Excuse, Majority } from '../../../../nemesis/plan/liveness-check.ts'
+import type { Absence, Exemption, Majority } from '../../../../nemesis/plan/liveness-check.ts'
 
 export type Promising = Pick<SystemKind, 'protocol' | 'promises' | 'audit'>
 
@@ -25,7 +25,7 @@ export interface Known {
   readonly clientWrites?: readonly Matched[]
 }
 
-export function excuseFor(absence: Absence, known: Known): Excuse | undefined {
+export function exemptionFor(absence: Absence, known: Known): Exemption | undefined {
   const text = whyUnpromised(absence, known.kind) ?? lacksVoters(absence, known) ?? blamesClients(absence, known)
   return text === undefined ? unequalLogs(absence, known) : { text }
 }
@@ -75,7 +75,7 @@ function blamesClients({ fromUs, leader, nodes, toUs }: Absence, { clientWrites,
  * A voter that never stands for election blocks the others if it has the longest log. That cannot happen if all logs are
  * equal, or the leader stays. A definition that promises progress explicitly rules it out too.
  */
-function unequalLogs({ isCalm, leader, nodes }: Majority, known: Known): Excuse | undefined {
+function unequalLogs({ isCalm, leader, nodes }: Majority, known: Known): Exemption | undefined {
   if (isCalm) return undefined
   if (known.mayMissChange) return { text: 'some of these nodes may not have known the newest members', needsCalm: true }
   const passive = nodes.filter((node) => !known.candidates.includes(node))

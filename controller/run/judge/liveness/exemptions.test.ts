@@ -1,7 +1,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { Absence } from '../../../../nemesis/plan/liveness-check.ts'
-import { excuseFor, type Known } from './excuses.ts'
+import { exemptionFor, type Known } from './exemptions.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const absence: Absence = {
@@ -29,9 +29,9 @@ function writes(type: 'fail' | 'info', { at = nodes, takes = 0.1, f = 'write' } 
 }
 
 test.each<[string, Partial<Absence>, Partial<Known>, string]>([
-  ['in a Raft store', {}, {}, 'no excuse'],
+  ['in a Raft store', {}, {}, 'no exemption'],
   ['in another system', {}, { kind: {} }, 'progress: clean-partitions'],
-  ['in another system that promises progress', {}, { kind: promising }, 'no excuse'],
+  ['in another system that promises progress', {}, { kind: promising }, 'no exemption'],
   ['with other quorums', {}, { kind: { protocol: 'raft', audit: { skip: ['commit-without-majority'] } } }, 'has no'],
   ['in memory', {}, { kind: { protocol: 'raft', audit: { durable: false } } }, 'has no'],
   ['under a partial partition', { isPartial: true }, {}, 'progress: partial-partitions'],
@@ -39,21 +39,23 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
     'against a promise for those',
     { isPartial: true },
     { kind: { promises: { progress: 'partial-partitions' } } },
-    'no excuse',
+    'no exemption',
   ],
   ['with a learner', { isCalm: true }, { voters: ['n1', 'n3'] }, 'learners'],
   ['with a list that marks no learner', { isCalm: true }, { mayHideLearners: true }, 'isLearner'],
-  ['with messages that are not understood', {}, { voters: [] }, 'no excuse'],
+  ['with messages that are not understood', {}, { voters: [] }, 'no exemption'],
   ['with a voter that never stood for election', {}, { candidates: ['n1', 'n2'] }, 'n3 never stood'],
-  ['the same with equal logs', { isCalm: true }, { candidates: ['n1'] }, 'no excuse'],
-  ['the same beside the leader', { leader: 'n2' }, { candidates: ['n2'] }, 'no excuse'],
-  ['the same against a promise', {}, { candidates: ['n1'], kind: promising }, 'no excuse'],
+  ['the same with equal logs', { isCalm: true }, { candidates: ['n1'] }, 'no exemption'],
+  ['the same beside the leader', { leader: 'n2' }, { candidates: ['n2'] }, 'no exemption'],
+  ['the same against a promise', {}, { candidates: ['n1'], kind: promising }, 'no exemption'],
   ['after a change of members', {}, { mayMissChange: true }, 'newest members'],
-  ['to clients that are refused', {}, writes('fail'), 'no excuse'],
+  ['to clients that are refused', {}, writes('fail'), 'no exemption'],
   ['while a node gets no request', {}, writes('fail', { at: ['n2'] }), 'no client sent a write to n3'],
   ['to transactions', {}, writes('fail', { f: 'txn' }), 'locks'],
   ['to hasty clients', { leader: 'n2' }, writes('info'), 'n2 may only have been slower'],
-  ['to patient clients', { leader: 'n2' }, writes('info', { takes: 5 }), 'no excuse'],
+  ['to patient clients', { leader: 'n2' }, writes('info', { takes: 5 }), 'no exemption'],
 ])('a majority acknowledges no write %s', (_name, coveragePoint, facts, expected) => {
-  expect(excuseFor({ ...absence, ...coveragePoint }, { ...known, ...facts })?.text ?? 'no excuse').toContain(expected)
+  expect(exemptionFor({ ...absence, ...coveragePoint }, { ...known, ...facts })?.text ?? 'no exemption').toContain(
+    expected,
+  )
 })

@@ -7,8 +7,8 @@
  */
 
 import type { NodeId } from '../../../interfaces/system.ts'
-import { isCallId } from '../../../messages/raft/fields.ts'
-import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
+import { isCallId } from '../../raft/fields.ts'
+import type { RaftMessage, RaftReader } from '../../raft/reader.ts'
 
 interface Sample {
   readonly from: NodeId

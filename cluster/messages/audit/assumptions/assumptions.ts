@@ -82,7 +82,7 @@ export function needing(assumption: Assumption): MessageRule[] {
   return messageRules.filter((rule) => needed[rule].includes(assumption))
 }
 
-/** What a definition can add to remove a doubt. */
+/** What a definition can add to restore an assumption. */
 export type Fix =
   /** The fields with these roles. */
   | { readonly roles: readonly FieldRole[] }
@@ -92,7 +92,7 @@ export type Fix =
   | { readonly decodes: true }
 
 /** Why an assumption fails, as a clause. Without `fromUs`, it fails for the whole run. */
-export interface Doubt {
+export interface FailedAssumption {
   readonly why: string
   readonly fromUs?: number
   readonly fix?: Fix
@@ -180,48 +180,54 @@ export class Habits {
 
 export class Assumptions {
   readonly habits = new Habits()
-  readonly #ended = new Map<Assumption, Doubt>()
-  /** The first doubt of each cause that leaves rules on, but hides some of their violations. */
-  readonly weakened = new Map<string, { readonly rules: readonly MessageRule[]; readonly doubt: Doubt }>()
+  readonly #ended = new Map<Assumption, FailedAssumption>()
+  /** The first failed assumption of each cause that leaves rules on, but hides some of their violations. */
+  readonly weakened = new Map<
+    string,
+    { readonly rules: readonly MessageRule[]; readonly failedAssumption: FailedAssumption }
+  >()
 
   /** The first traffic in another protocol. It may hide messages of Raft, unless these are known to use a library's format. */
-  otherProtocol: Doubt | undefined
+  otherProtocol: FailedAssumption | undefined
 
-  weaken(cause: string, rules: readonly MessageRule[], doubt: Doubt): void {
-    if (!this.weakened.has(cause)) this.weakened.set(cause, { rules, doubt })
+  weaken(cause: string, rules: readonly MessageRule[], failedAssumption: FailedAssumption): void {
+    if (!this.weakened.has(cause)) this.weakened.set(cause, { rules, failedAssumption })
   }
 
   /** The earliest end counts. A gap may be reported late. */
-  end(assumption: Assumption, doubt: Doubt): void {
+  end(assumption: Assumption, failedAssumption: FailedAssumption): void {
     const known = this.#ended.get(assumption)
-    const begin = ({ fromUs = Number.NEGATIVE_INFINITY }: Doubt): number => fromUs
-    if (known === undefined || begin(doubt) < begin(known)) this.#ended.set(assumption, doubt)
+    const begin = ({ fromUs = Number.NEGATIVE_INFINITY }: FailedAssumption): number => fromUs
+    if (known === undefined || begin(failedAssumption) < begin(known)) this.#ended.set(assumption, failedAssumption)
   }
 
   /** The first of these assumptions that does not hold at this time. */
-  doubtAt(timeUs: number, assumptions: readonly Assumption[]): Doubt | undefined {
-    const doubts = assumptions.flatMap(
+  failedAt(timeUs: number, assumptions: readonly Assumption[]): FailedAssumption | undefined {
+    const failedAssumptions = assumptions.flatMap(
       (each) => this.#ended.get(each) ?? this.#ambiguous(each) ?? this.#unconfirmed(each) ?? [],
     )
-    if (this.otherProtocol && !this.habits.isLibrary && assumptions.includes('capture')) doubts.push(this.otherProtocol)
-    const begin = ({ fromUs = Number.MIN_SAFE_INTEGER }: Doubt): number => fromUs
-    return doubts.filter((doubt) => begin(doubt) <= timeUs).toSorted((a, b) => begin(a) - begin(b))[0]
+    if (this.otherProtocol && !this.habits.isLibrary && assumptions.includes('capture'))
+      failedAssumptions.push(this.otherProtocol)
+    const begin = ({ fromUs = Number.MIN_SAFE_INTEGER }: FailedAssumption): number => fromUs
+    return failedAssumptions
+      .filter((failedAssumption) => begin(failedAssumption) <= timeUs)
+      .toSorted((a, b) => begin(a) - begin(b))[0]
   }
 
-  #ambiguous(assumption: Assumption): Doubt | undefined {
+  #ambiguous(assumption: Assumption): FailedAssumption | undefined {
     const { rivals } = this.habits
     const role = rolesOf[assumption]?.find((each) => rivals.has(each))
     return role && { why: `both ${rivals.get(role)?.join(' and ')} may have the role ${role}`, fix: { roles: [role] } }
   }
 
-  #unconfirmed(assumption: Assumption): Doubt | undefined {
+  #unconfirmed(assumption: Assumption): FailedAssumption | undefined {
     const { habits } = this
     if (habits.isLibrary && assumption !== 'one-group') return undefined
-    const unless = (holds: boolean, why: string, ...roles: FieldRole[]): Doubt | undefined =>
+    const unless = (holds: boolean, why: string, ...roles: FieldRole[]): FailedAssumption | undefined =>
       holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
     switch (assumption) {
       case 'one-group':
-        return groupDoubt(habits)
+        return failedForGroups(habits)
       case 'appends':
         return unless(habits.hasAppends, 'no append was recognized', 'prevIndex', 'prevTerm', 'entries')
       case 'real-votes':
@@ -275,7 +281,7 @@ export class Assumptions {
   }
 }
 
-function groupDoubt({ beginsTwice, groupMark, hasLastIndex }: Habits): Doubt | undefined {
+function failedForGroups({ beginsTwice, groupMark, hasLastIndex }: Habits): FailedAssumption | undefined {
   const fix = { hasOneGroup: true } as const
   const cause = hasLastIndex ? '' : 'the elections were not understood, so '
   if (groupMark !== undefined) return { why: `${cause}${groupMark} may name one of several Raft groups`, fix }

@@ -1,10 +1,10 @@
 /** All time limits of the liveness checks and the recovery of one run. They grow with the failovers that the run has measured. */
 
-import { type Absence, type Excuse, isFailover, type Majority } from '../plan/liveness-check.ts'
+import { type Absence, type Exemption, isFailover, type Majority } from '../plan/liveness-check.ts'
 import type { Plan } from '../plan/plan.ts'
 import { failoverBoundMs, stallMs } from './bound.ts'
 
-export interface PatienceOptions {
+export interface TimeLimitsOptions {
   readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'scenarios'>
   /** The time that the nodes needed to start and to serve their first requests. */
   readonly startMs: number
@@ -26,8 +26,8 @@ export interface PatienceOptions {
 
 const usualFailoverMs = 1000
 
-export class Patience {
-  readonly #options: PatienceOptions
+export class TimeLimits {
+  readonly #options: TimeLimitsOptions
   /** Only half of the start counts as an election, because it includes the start of the processes. */
   #slowestMs: number
   /** The longest failover that a liveness check has seen. */
@@ -39,7 +39,7 @@ export class Patience {
   /** Why the run fails in any case, as a clause. */
   #failure: string | undefined
 
-  constructor(options: PatienceOptions) {
+  constructor(options: TimeLimitsOptions) {
     this.#options = options
     this.#slowestMs = options.startMs / 2
   }
@@ -93,7 +93,7 @@ export class Patience {
   }
 
   /** Present if the waits for a majority end before the bound. */
-  get excuse(): Excuse | undefined {
+  get excuse(): Exemption | undefined {
     const { majorityWaitMs = Infinity } = this.#options
     if (this.#failure) return { text: `the wait was cut short, as ${this.#failure}` }
     return majorityWaitMs < this.#boundMs
@@ -102,10 +102,10 @@ export class Patience {
   }
 
   /** A wait that cannot fail the run is short, unless it is cheap or the campaign asks for it. */
-  majorityMs({ isCalm }: Majority, { isExcused }: { readonly isExcused: boolean }): number {
+  majorityMs({ isCalm }: Majority, { isExempt }: { readonly isExempt: boolean }): number {
     const { backoffMs, isSimulated, majorityWaitMs } = this.#options
-    const isLong = !this.#failure && (!isExcused || (isCalm && (isSimulated || majorityWaitMs !== undefined)))
-    return Math.min(isLong ? this.#boundMs : this.stallMs, majorityWaitMs ?? Infinity) + (isExcused ? 0 : backoffMs())
+    const isLong = !this.#failure && (!isExempt || (isCalm && (isSimulated || majorityWaitMs !== undefined)))
+    return Math.min(isLong ? this.#boundMs : this.stallMs, majorityWaitMs ?? Infinity) + (isExempt ? 0 : backoffMs())
   }
 
   /** How long a cluster without faults may serve no request. */

@@ -37,13 +37,13 @@ interface Drawn {
 const diskDamage = ['full', 'error', 'flip']
 
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
-export function repertoireOf(given: PlanOptions): CoverageItem[] {
+export function drawableItemsOf(given: PlanOptions): CoverageItem[] {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
   return itemsOf(given, seed, profilesOf(seed))
 }
 
-/** The part of the repertoire that any run can play. The scenarios and faults of a profile may need its settings. */
-export function generalRepertoireOf(given: PlanOptions): CoverageItem[] {
+/** The part of the drawable items that any run can play. The scenarios and faults of a profile may need its settings. */
+export function generalItemsOf(given: PlanOptions): CoverageItem[] {
   return itemsOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
 }
 
