@@ -56,7 +56,7 @@ export interface SimulatedRuntime extends Runtime {
   /** It only imitates the real runtime, to measure faultline itself. Nightly campaigns leave it out. Default: false. */
   readonly isImitation?: boolean
   /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */
-  readonly search?: Search
+  readonly search?: SearchRanges
   /** The rates per client that varied runs draw, if there is no `search`. Default: those of real processes. */
   readonly rates?: readonly number[]
   /** Draws the world of a varied run, if there is no `search`. */
@@ -235,7 +235,7 @@ export interface Branch {
 }
 
 /** The values from which a simulated campaign draws. A value that is listed twice is twice as likely. */
-export interface Search {
+export interface SearchRanges {
   readonly nodes: readonly number[]
   readonly durationsMs: readonly number[]
   readonly clients: readonly number[]

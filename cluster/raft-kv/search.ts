@@ -1,7 +1,7 @@
 /** What simulated campaigns of the Raft store draw. */
 
 import type { Random } from '../base/random.ts'
-import type { Search, World } from '../interfaces/runtime.ts'
+import type { SearchRanges, World } from '../interfaces/runtime.ts'
 import type { RaftKvOptions } from './node/options.ts'
 
 const percent = { 3: 42, 5: 42, 4: 8, 7: 5, 1: 3 }
@@ -18,7 +18,7 @@ const mixes = {
   appends: [30, 50, 80],
 }
 
-export const search: Search = {
+export const search: SearchRanges = {
   nodes: ([3, 5, 4, 7, 1] as const).flatMap((size) => Array<number>(percent[size]).fill(size)),
   durationsMs: numbers(20, 30).map((seconds) => seconds * 1000),
   clients: numbers(3, 10),

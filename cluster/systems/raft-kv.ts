@@ -4,7 +4,7 @@
  */
 
 import type { Control } from '../interfaces/fault.ts'
-import type { ClusterSettings, Reasons, Search, SimulatedRuntime } from '../interfaces/runtime.ts'
+import type { ClusterSettings, Reasons, SearchRanges, SimulatedRuntime } from '../interfaces/runtime.ts'
 import { allReports, type SystemKind } from '../interfaces/system-kind.ts'
 import { bugs } from '../raft-kv/bugs/index.ts'
 import { raftKvOptions, staleReplicaOptions } from '../raft-kv/node/options.ts'
@@ -120,7 +120,7 @@ interface BuiltIn extends Omit<SystemKind, 'runtimes' | 'operations' | 'isBlackB
   readonly links: 'peers' | 'clients'
   /** Why controls do not work, in both runtimes. */
   unsupported(cluster: ClusterSettings): Reasons
-  readonly search?: Search
+  readonly search?: SearchRanges
 }
 
 /** A system whose nodes run a program of this project, as processes or in simulation. */

@@ -7,7 +7,7 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { originOf } from './origin.ts'
-import type { Observed, Symptom } from './records/records.ts'
+import type { RunRecords, Symptom } from './records/records.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const node = 'n1'
@@ -29,7 +29,7 @@ const hold: FaultEvidence = {
   effect: 'one message was held',
 }
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<RunRecords>]>([
   ['was paused from 10.000 s to 19.000 s', { events: pause(10, 19) }],
   ['was paused from 19.000 s to 19.500 s (the last of 2 times)', { events: [...pause(18, 18.5), ...pause(19, 19.5)] }],
   [
@@ -68,7 +68,7 @@ test.each<[string, Partial<Observed>]>([
   expect(ruleCause(observed)).toBe(`Before n1 broke the invariant at 20.000 s, it ${text}.`)
 })
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<RunRecords>]>([
   ['other nodes', { events: [at(19, { ...killed, node: 'n2' })], sightings: [{ ...snapshot, node: 'n3' }] }],
   ['a pause long ago', { events: pause(10, 15) }],
   ['a fault in reaction to the failure', { events: pause(20, 21) }],
@@ -258,13 +258,13 @@ test('after a broken rule, the cause leaves the later incidents of other nodes t
   })
 })
 
-function explained(symptom: Symptom, { events = [], ...observed }: Partial<Observed>) {
+function explained(symptom: Symptom, { events = [], ...observed }: Partial<RunRecords>) {
   const started = nodes.map((each) => at(-1, { type: 'node-started', node: each }))
   const origin = originOf(symptom, { operations: [], faults: [hold], events: [...started, ...events], ...observed })
   return explain({ type: symptom.type, origin })
 }
 
-function ruleCause(observed: Partial<Observed>): string | undefined {
+function ruleCause(observed: Partial<RunRecords>): string | undefined {
   const invariant = { name: 'log-matching', node, timeUs: 20e6, term: 1, sentence: '' }
   return explained({ type: 'rule', timesUs: [20e6] }, { invariant, ...observed }).why
 }

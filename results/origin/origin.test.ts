@@ -7,7 +7,7 @@ import { anomalyTitle } from '../report/headline/headline.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { originOf } from './origin.ts'
-import type { Observed } from './records/records.ts'
+import type { RunRecords } from './records/records.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const started = nodes.map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
@@ -337,7 +337,12 @@ test('a stuck run says since when nothing succeeded, and what each node last rep
   ])
 })
 
-function explained(kind: string, operations: readonly Matched[], example: number[], observed: Partial<Observed> = {}) {
+function explained(
+  kind: string,
+  operations: readonly Matched[],
+  example: number[],
+  observed: Partial<RunRecords> = {},
+) {
   const core = operations.filter((_, place) => example.includes(place)).map(shownOperation)
   const { events = [], faults = [fault('kill', 0, 0.1)] } = observed
   const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: kind, core } } as const

@@ -13,7 +13,7 @@ import { quotesOf, seenIn } from './clues/clues.ts'
 import { lastInputOf } from './clues/last-input.ts'
 import { sourcesOf } from './clues/sources.ts'
 import { earlierIncidentsOf, nodeIncidentsOf } from './node-incidents.ts'
-import { type Observed, type Records, recordsOf, responsesOf, type Symptom } from './records/records.ts'
+import { type Records, type RunRecords, recordsOf, responsesOf, type Symptom } from './records/records.ts'
 import { fateOf, otherKeyOf } from './records/values.ts'
 import {
   activeFault,
@@ -29,7 +29,7 @@ import {
 import { changesBefore, recoveryFacts, stalledSince } from './stuck.ts'
 import { suspectsIn, suspectsOf } from './suspects.ts'
 
-export function originOf(symptom: Symptom, observed: Observed): Origin {
+export function originOf(symptom: Symptom, observed: RunRecords): Origin {
   const records = recordsOf(symptom, observed)
   const facts = factsOf(records).filter((fact) => fact !== undefined)
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'

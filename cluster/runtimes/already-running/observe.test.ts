@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { CommandedFault } from '../../interfaces/system.ts'
-import { type Observed, type Outage, observe, type Signal, silentNodes } from './observe.ts'
+import { type FaultObservations, type Outage, observe, type Signal, silentNodes } from './observe.ts'
 
 const us = (seconds: number): number => Math.round(seconds * 1_000_000)
 
@@ -17,7 +17,7 @@ function outage(control: Outage['control'], node: string, from: number, until: n
 }
 
 /** Observes a fault of the node `a` from 10 s to 13 s. */
-function observed(control: Outage['control'], { outages = [], ...given }: Partial<Observed>) {
+function observed(control: Outage['control'], { outages = [], ...given }: Partial<FaultObservations>) {
   const links = [{ from: 'b', to: 'a' }]
   const fault: CommandedFault = { control, nodes: ['a'], links, fromUs: us(10), untilUs: us(13) }
   const all = [...outages, outage(control, 'a', 10, 13)].sort((a, b) => a.beganUs - b.beganUs)
@@ -29,7 +29,7 @@ const steady = signal('write', 'c')
 const stopped = signal('write', 'a', [10, 13])
 const election = (time: number) => ({ node: 'c', timeUs: us(time) })
 
-test.each<[string, Partial<Observed>, string]>([
+test.each<[string, Partial<FaultObservations>, string]>([
   ['writes stop at one node', { signals: [stopped, steady] }, 'no write at a succeeded for 3.0 s'],
   ['writes stop everywhere', { signals: [stopped, signal('write', 'c', [10, 13])] }, 'no write at a'],
   ['writes stop when a lease ends', { signals: [signal('write', 'a', [11.5, 13]), steady] }, 'no write at a'],
@@ -50,7 +50,7 @@ test.each<[string, Partial<Observed>, string]>([
   expect(observed('links', given)).toMatch(new RegExp(`^confirmed: commands cut 1 of 1 links, and ${text}`))
 })
 
-test.each<[string, Partial<Observed>]>([
+test.each<[string, Partial<FaultObservations>]>([
   ['nothing changes', { signals: [signal('write', 'a'), steady] }],
   ['the node also stalls without faults', { signals: [signal('write', 'a', [2, 4], [10, 13]), steady] }],
   ['the tester itself stalls', { signals: [stopped], delays: [{ fromUs: us(10.1), untilUs: us(13) }] }],

@@ -39,7 +39,7 @@ export interface Signal {
   readonly timesUs: number[]
 }
 
-export interface Observed {
+export interface FaultObservations {
   readonly outages: readonly Outage[]
   readonly signals: readonly Signal[]
   /** The changes of the leader. */
@@ -71,7 +71,7 @@ const aftermathUs = 3_000_000
 
 const never = Number.POSITIVE_INFINITY
 
-export function observe(fault: CommandedFault, observed: Observed): Observation | undefined {
+export function observe(fault: CommandedFault, observed: FaultObservations): Observation | undefined {
   const own = observed.outages.filter((outage) => isPartOf(outage, fault))
   if (own.length === 0) return undefined
   if (fault.control === 'links') return observeCut(fault, own, observed)
@@ -96,7 +96,7 @@ function isPartOf({ control, node, from, brokenUs = never, repairUs = never }: O
   return from === undefined ? fault.nodes.includes(node) : fault.links.some((l) => l.from === from && l.to === node)
 }
 
-function observeNode(outage: Outage, fault: Period, observed: Observed): Observation {
+function observeNode(outage: Outage, fault: Period, observed: FaultObservations): Observation {
   const { control, node, brokenUs = 0, repairUs = never } = outage
   const signal = observed.signals.find((each) => each.kind === 'response' && each.node === node)
   const responseUs = signal?.timesUs[signal.sentUs.findIndex((sentUs) => sentUs >= brokenUs + settleUs)] ?? never
@@ -117,7 +117,7 @@ function observeNode(outage: Outage, fault: Period, observed: Observed): Observa
   return { result: 'unconfirmed', text: `${node} did not respond after ${command}, ${why}` }
 }
 
-function observeCut(fault: CommandedFault, own: readonly Outage[], observed: Observed): Observation {
+function observeCut(fault: CommandedFault, own: readonly Outage[], observed: FaultObservations): Observation {
   const cut = `commands cut ${new Set(own.map(({ from, node }) => `${from} ${node}`)).size} of ${fault.links.length} links`
   const stopped = (['write', 'read', 'copy', 'apply'] as const).map((kind) =>
     observed.signals
@@ -137,7 +137,12 @@ function observeCut(fault: CommandedFault, own: readonly Outage[], observed: Obs
 }
 
 /** Returns for how long a signal stopped because of a fault, or `undefined` if it did not, or may have another cause. */
-function silenceOf(signal: Signal, control: Outage['control'], fault: Period, observed: Observed): number | undefined {
+function silenceOf(
+  signal: Signal,
+  control: Outage['control'],
+  fault: Period,
+  observed: FaultObservations,
+): number | undefined {
   const times = signal.timesUs
   const usualUs = longestCalmGap(times, observed)
   if (usualUs === undefined) return undefined
@@ -167,7 +172,12 @@ function silenceOf(signal: Signal, control: Outage['control'], fault: Period, ob
 }
 
 /** Whether a signal was already missing, in calm time, when the commands of a fault started. */
-function hadStoppedBefore(times: readonly number[], fault: Period, usualUs: number, observed: Observed): boolean {
+function hadStoppedBefore(
+  times: readonly number[],
+  fault: Period,
+  usualUs: number,
+  observed: FaultObservations,
+): boolean {
   const lastUs = times.findLast((timeUs) => timeUs < fault.fromUs) ?? Number.NEGATIVE_INFINITY
   const disturbed = observed.outages
     .map(periodOf)
@@ -176,7 +186,7 @@ function hadStoppedBefore(times: readonly number[], fault: Period, usualUs: numb
   return calm.some((period) => isUnusual(period, usualUs, observed))
 }
 
-function isUnusual(silence: Period, usualUs: number, { delays }: Observed): boolean {
+function isUnusual(silence: Period, usualUs: number, { delays }: FaultObservations): boolean {
   return watchedUs(silence, delays) >= Math.max(leastSilenceUs, silenceFactor * usualUs)
 }
 
@@ -186,7 +196,7 @@ function watchedUs(period: Period, delays: readonly Period[]): number {
 }
 
 /** A change of the leader confirms a cut, unless another fault explains it or leaders also change without faults. */
-function electionsIn(fault: Period, observed: Observed): string[] {
+function electionsIn(fault: Period, observed: FaultObservations): string[] {
   const isAfter = (timeUs: number, outage: Outage): boolean =>
     timeUs >= outage.beganUs && timeUs <= periodOf(outage).untilUs + aftermathUs
   const { elections, outages } = observed
@@ -199,14 +209,14 @@ function electionsIn(fault: Period, observed: Observed): string[] {
 }
 
 /** The outages that began before a fault ended, without those of the same kind at the same time. */
-function othersThan(control: Outage['control'], fault: Period, { outages }: Observed): Outage[] {
+function othersThan(control: Outage['control'], fault: Period, { outages }: FaultObservations): Outage[] {
   return outages
     .filter(({ beganUs }) => beganUs < fault.untilUs)
     .filter((other) => other.control !== control || (other.repairUs ?? never) <= fault.fromUs)
 }
 
 /** The longest time between two successes without an outage in between; `undefined` if there are no such two. */
-function longestCalmGap(times: readonly number[], { delays, outages }: Observed): number | undefined {
+function longestCalmGap(times: readonly number[], { delays, outages }: FaultObservations): number | undefined {
   let longestUs: number | undefined
   let next = 0
   let busyUntilUs = Number.NEGATIVE_INFINITY

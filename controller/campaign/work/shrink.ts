@@ -10,7 +10,7 @@ import { failsOften, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
-import { progressText, type Search } from '../../investigate/shrink/shrink.ts'
+import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
 import { keepingOnlyMisses, longestTimerMs, showing, tryPlans, withSeed } from '../../investigate/try-plans.ts'
 import type { FailedRun } from './failed-runs.ts'
 import type { Part, Task, Turn } from './task.ts'
@@ -101,7 +101,7 @@ async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefin
   return simplest && realExample(simplest.stored, soughtFor(simplest.failure, finding, turn), searchIn(turn))
 }
 
-function searchIn({ trials, forMs, showProgress }: Turn): Search {
+function searchIn({ trials, forMs, showProgress }: Turn): ShrinkSearch {
   return { trials, forMs, onProgress: (progress) => showProgress(progressText(progress), 'shrinking') }
 }
 

@@ -22,7 +22,7 @@ import { defaultRoot, files, readWithoutHistory } from '../../../results/store/s
 import { findingMs } from '../../campaign/work/budget.ts'
 import { realExample, simulatedExample, soughtIn } from '../../investigate/shrink/example.ts'
 import { originalOf } from '../../investigate/shrink/original.ts'
-import { progressText, type Search } from '../../investigate/shrink/shrink.ts'
+import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
 import type { Trials } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { noteShrunk } from '../../investigate/verify/reproducer.ts'
@@ -88,7 +88,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
   const others = new OtherFindings(root, sought.finding, progress.print)
   const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept }
-  const search: Search = {
+  const search: ShrinkSearch = {
     trials,
     forMs: (options.for ?? findingMs(mode, plan.system.name)) - (performance.now() - startMs),
     onProgress: (now) => {
@@ -121,7 +121,7 @@ function changeSince({ plan, environment }: RunWithoutHistory): string {
   return `${changed} may have changed since the run${isSameVersion ? '' : `, which was made by faultline ${recorded}`}`
 }
 
-function exampleFrom(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example | undefined> {
+function exampleFrom(run: RunWithoutHistory, sought: Sought, search: ShrinkSearch): Promise<Example | undefined> {
   const { mode, repeat, repeatsPlanFile } = run.environment
   if (mode === 'real') return realExample(run, sought, search)
   return simulatedExample(

@@ -23,7 +23,7 @@ import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { nowOf } from '../try-plans.ts'
 import { originalOf, writeOriginal } from './original.ts'
-import { type Search, type Shrunk, shrink } from './shrink.ts'
+import { type ShrinkSearch, type Shrunk, shrink } from './shrink.ts'
 
 /** The time to write the report of a real reproducer again. */
 const reportMs = 3_000
@@ -69,7 +69,7 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
 export async function simulatedExample(
   { plan: given, original = given, repeat, oldCode, recorded, measured = { experiments: [] } }: FailedPlan,
   sought: Sought,
-  { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
+  { signal, ...search }: ShrinkSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
@@ -107,7 +107,7 @@ export async function simulatedExample(
 export async function realExample(
   run: RunWithoutHistory & Pick<FailedPlan, 'measured'>,
   sought: Sought,
-  search: Search,
+  search: ShrinkSearch,
 ): Promise<Example> {
   const forMs = search.forMs - reportMs
   const shrunk = forMs > 0 ? await shrink(run, sought, { ...search, forMs }) : (run.measured ?? { experiments: [] })

@@ -27,7 +27,7 @@ import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
 import { reduce } from './reduce.ts'
 
-export interface Search {
+export interface ShrinkSearch {
   readonly trials: Trials
   /** A hard limit for all phases together. With 0, the plan stays as it is. */
   readonly forMs: number
@@ -95,7 +95,7 @@ const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
 }
 const isKnownForProof: IsKnown = (rate) => rate.hits >= proofHits || isShortestProof(rate) || rate.tries >= rare.tries
 
-export async function shrink(failed: FailedRun, sought: Sought, search: Search): Promise<Shrunk> {
+export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSearch): Promise<Shrunk> {
   const { trials, forMs, onProgress, isForProof = false, runsToEnd, seedPrefix } = search
   const { mode } = trials
   // A plan that always hits the same node would pass after a fix for only that node. Real tries are too few to vary it.

@@ -13,7 +13,7 @@ import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { Reproducer } from './reproducer.ts'
 
 /** What a run has done, apart from its failures. */
-export interface Observed {
+export interface RunBehaviour {
   readonly situations?: RunCoveragePoints | undefined
   readonly responses?: ResponseCounts | undefined
 }
@@ -52,17 +52,17 @@ export function hidingFields(reproducer: Reproducer): string[] {
   return changedFields(reproducer).filter((field) => pattern.test(field) && !(revealing.test(field) && isAdded(field)))
 }
 
-export function observedIn({ plan, responses, run: { dir, situations } }: FinishedRun): Observed {
+export function observedIn({ plan, responses, run: { dir, situations } }: FinishedRun): RunBehaviour {
   return responses || dir === undefined ? { situations, responses } : (observedAt(dir, plan)[0] ?? {})
 }
 
 /** The stored run of a reproducer, if it has one. */
-export function observedBefore({ plan, planFile }: Reproducer): Observed[] {
+export function observedBefore({ plan, planFile }: Reproducer): RunBehaviour[] {
   return planFile === undefined ? [] : observedAt(dirname(planFile), plan)
 }
 
 /** The stored plan may name a definition that has moved since. */
-function observedAt(dir: string, plan: Plan): Observed[] {
+function observedAt(dir: string, plan: Plan): RunBehaviour[] {
   try {
     const run = readRun(dir)
     const situations = coveragePointsOf({
@@ -87,18 +87,18 @@ const ofNetwork = /^(?!status).*(time|conn|socket|closed|EPIPE)/i
 
 interface Compared {
   /** The runs with the named failure. */
-  readonly failed: readonly Observed[]
+  readonly failed: readonly RunBehaviour[]
   /** All runs of the old code. */
-  readonly old: readonly Observed[]
+  readonly old: readonly RunBehaviour[]
   /** The runs of the old code with the plan of the tries. The faults of a plan decide how many operations fail. */
-  readonly alike: readonly Observed[]
-  readonly now: readonly Observed[]
+  readonly alike: readonly RunBehaviour[]
+  readonly now: readonly RunBehaviour[]
 }
 
 /** Sentences about the coverage points of the failed runs that no try reaches now, and about operations that now fail. */
 export function differences({ failed, old, alike, now }: Compared): string[] {
   if (failed.length === 0 || now.length < fewestTries) return []
-  const reaches = (name: keyof RunCoveragePoints) => (each: Observed) => typeof each.situations?.[name] === 'number'
+  const reaches = (name: keyof RunCoveragePoints) => (each: RunBehaviour) => typeof each.situations?.[name] === 'number'
   const lost = coveragePointNames.filter((name) => failed.every(reaches(name)) && !now.some(reaches(name)))
   const runs = failed.length === 1 ? 'the failed run' : 'the failed runs'
   const titles = lost.map((name) => coveragePointTitles[name]).join(', and no ')
@@ -113,7 +113,7 @@ export function differences({ failed, old, alike, now }: Compared): string[] {
 /** How often an operation ended with each error, and in how many of the runs. */
 type Ends = ReadonlyMap<string, { readonly times: number; readonly share: number }>
 
-function endsOf(runs: readonly Observed[], f: string): Ends {
+function endsOf(runs: readonly RunBehaviour[], f: string): Ends {
   const all = runs.flatMap(({ responses }) => Object.entries(responses?.[f] ?? {}))
   const groups = [...Map.groupBy(all, ([error]) => error)]
   return new Map(

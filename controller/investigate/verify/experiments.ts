@@ -13,11 +13,18 @@ import { focusedPlans } from '../shrink/focus.ts'
 import { withoutLivenessChecks } from '../shrink/loop.ts'
 import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
 import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
-import { hidingFields, type Observed, observedIn } from './changes.ts'
+import { hidingFields, observedIn, type RunBehaviour } from './changes.ts'
 import { compare, isFailed, kindsIn, longestServedMs } from './comparison.ts'
 import { type Beside, isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
 import { isNearby, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
-import { type Evidence, type Experiment, type Refutation, type Runs, refutingTry, type Search } from './next.ts'
+import {
+  type Evidence,
+  type PlanSearch,
+  type Refutation,
+  type Runs,
+  refutingTry,
+  type VerifyExperiment,
+} from './next.ts'
 import { type Assignments, changesOf, currentSystem } from './options.ts'
 import { candidateOf, delayed, lastSeedOf, nearbyPlanOf, planOfTry, randomSeed } from './plans.ts'
 import { distinct, idOf, needsOf, type Reproducer, runOf, triesOfRate } from './reproducer.ts'
@@ -42,7 +49,7 @@ export interface ExperimentOptions {
 /** A try of this call, with its run. */
 export interface Made extends Try {
   readonly finished: FinishedRun
-  readonly observed: Observed
+  readonly observed: RunBehaviour
 }
 
 export class Experiments {
@@ -51,7 +58,7 @@ export class Experiments {
   readonly changes: Options
   readonly made: Made[] = []
   /** All runs of the old code, also those of a search. */
-  readonly observedOld: Observed[] = []
+  readonly observedOld: RunBehaviour[] = []
   /** The stored run now differs before its branch, so the rate of that branch is not used. */
   hasDiverged = false
   evidence: Evidence
@@ -110,7 +117,7 @@ export class Experiments {
   }
 
   /** Returns false if there was no time for it. `isOver` is asked before each further run. */
-  async run(experiment: Experiment, limits: { forMs: number; isOver: () => boolean }): Promise<boolean> {
+  async run(experiment: VerifyExperiment, limits: { forMs: number; isOver: () => boolean }): Promise<boolean> {
     try {
       if (experiment.reason === 'search') await this.#search(experiment)
       else if (experiment.code === 'old' && this.evidence.old === 'kept code' && !this.#keptCode) await this.#open()
@@ -306,7 +313,7 @@ export class Experiments {
     this.add(finished, { code: 'old', reproducer: idOf(this.given), isExact: true })
   }
 
-  async #search(search: Search): Promise<void> {
+  async #search(search: PlanSearch): Promise<void> {
     const { searches = [], tries } = this.evidence
     this.evidence = { ...this.evidence, searches: [...searches, search] }
     const { onExample = () => undefined, ...options } = this.#options.search ?? {}

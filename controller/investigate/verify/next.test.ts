@@ -1,7 +1,7 @@
 /** Feeds `next` with coin flips, in place of runs. */
 import { expect, test } from 'vitest'
 import { type Random, seededRandom } from '../../../cluster/base/random.ts'
-import { type Answer, type Candidate, type Evidence, type Experiment, next } from './next.ts'
+import { type Answer, type Candidate, type Evidence, next, type VerifyExperiment } from './next.ts'
 import type { Try } from './tries.ts'
 
 const named = 'kv/illegal/missing-write'
@@ -71,7 +71,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
   const [answers, reasons] = [[] as Answer[], new Set<string>()]
   for (const [at, time] of world.calls.entries()) {
     const call = `call ${at}`
-    const searches: Extract<Experiment, { reason: 'search' }>[] = []
+    const searches: Extract<VerifyExperiment, { reason: 'search' }>[] = []
     const evidence = {
       ...world,
       named,

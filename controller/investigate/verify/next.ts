@@ -36,7 +36,7 @@ export interface Evidence extends Question {
   /** What can run as the old code. */
   readonly old?: 'kept code' | 'options' | undefined
   /** The searches of this call. Absent if it may not search. */
-  readonly searches?: readonly Search[] | undefined
+  readonly searches?: readonly PlanSearch[] | undefined
   /** Present if the call tries to refute a fix with nearby plans. */
   readonly refutation?: Refutation | undefined
   /** An edit of the definition can hide the failure, or a leak may remain below its limit. */
@@ -81,7 +81,7 @@ export interface Runs extends Pick<Try, 'code' | 'reproducer' | 'isExact'> {
 }
 
 /** A search for a plan that fails more often. */
-export interface Search extends Pick<Try, 'code'> {
+export interface PlanSearch extends Pick<Try, 'code'> {
   readonly reason: 'search'
   readonly forMs: number
   /** The failures that occur now. The search must not take them for the named one. */
@@ -90,7 +90,7 @@ export interface Search extends Pick<Try, 'code'> {
   readonly isNarrowed: boolean
 }
 
-export type Experiment = Runs | Search
+export type VerifyExperiment = Runs | PlanSearch
 
 /** The comparison, and the standing of the reproducer that needs the fewest further passes. */
 export interface State extends Comparison, Omit<Evidence, 'tries'>, Standing {
@@ -118,7 +118,7 @@ const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16
 /** A real try need not fail again, so a nearby plan that has refuted an earlier edit gets so many. */
 const repetitions = { sim: 1, real: 4 }
 
-type Step = (state: State) => Experiment | 'answer' | undefined
+type Step = (state: State) => VerifyExperiment | 'answer' | undefined
 
 const steps: readonly Step[] = [
   storedRuns,
@@ -143,7 +143,7 @@ const savedSteps: readonly Step[] = [
   refutation,
 ]
 
-export function next(evidence: Evidence, leftMs: number): Experiment | Answer {
+export function next(evidence: Evidence, leftMs: number): VerifyExperiment | Answer {
   const state = stateOf(evidence, leftMs)
   for (const step of leftMs <= 0 ? [] : evidence.isFromFile ? savedSteps : steps) {
     const experiment = step(state)
@@ -204,13 +204,13 @@ function exactly({ id, storedSeed = '' }: Candidate, code: Try['code']): Runs {
 }
 
 /** The old code says nothing until it has shown that it has the bug. */
-function firstOnOldCode({ code }: Experiment, { before, call, candidates: [given] }: State): Runs | undefined {
+function firstOnOldCode({ code }: VerifyExperiment, { before, call, candidates: [given] }: State): Runs | undefined {
   const isFirst = code === 'old' && given.storedSeed !== undefined && !before.some((each) => each.call === call)
   return isFirst ? exactly(given, 'old') : undefined
 }
 
 /** The answer is known. Further tries give the rate that the next edit must rule out, which a partial fix has lowered. */
-function rateOfUnfixedCode(state: State): Experiment | 'answer' | undefined {
+function rateOfUnfixedCode(state: State): VerifyExperiment | 'answer' | undefined {
   const { mode, old, plan, rate } = state
   if (!state.now.some(isFailed)) return undefined
   const refuting = refutingTry(state.now)
@@ -277,7 +277,7 @@ function unrepeated({ before, candidates, count, mode, tries }: State, id: strin
   return mode === 'sim' ? seeds(before).filter(isOpen).reverse() : []
 }
 
-export function searchOfOldCode(state: State): Search | undefined {
+export function searchOfOldCode(state: State): PlanSearch | undefined {
   const { isLowered, mode, old, rate } = state
   // Real tries are too slow for a search before the plain rate, and a frequent failure needs only more tries.
   const waits = (mode === 'real' || !isRare(rate)) && rateOfOldCode(state) !== undefined
@@ -285,7 +285,7 @@ export function searchOfOldCode(state: State): Search | undefined {
 }
 
 /** Without old code, a search can still show that the bug is there. */
-function searchOfCurrentCode(state: State): Search | undefined {
+function searchOfCurrentCode(state: State): PlanSearch | undefined {
   const { mode, newer, now, searches } = state
   const isTried = now.filter(({ isExact, result }) => !isExact && result !== 'neither').length >= fewTries[mode]
   const isBlocked = newer.length > 0 && !now.some(isFailed)
@@ -293,7 +293,7 @@ function searchOfCurrentCode(state: State): Search | undefined {
 }
 
 /** A search is repeated only if another form of the bug has turned out to remain. */
-function search(state: State, code: Try['code']): Search | undefined {
+function search(state: State, code: Try['code']): PlanSearch | undefined {
   const { leftMs, named, now, passes, plan, searches } = state
   const { share, ...least } = searching[code]
   const others = kindsIn(now, ({ signature }) => signature !== named).map(({ signature }) => signature)

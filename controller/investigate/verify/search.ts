@@ -15,12 +15,12 @@ import type { OldCode } from '../../run/simulate/old-code.ts'
 import { realExample, simulatedExample, soughtIn } from '../shrink/example.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
-import type { Search } from '../shrink/shrink.ts'
+import type { ShrinkSearch } from '../shrink/shrink.ts'
 import { nowOf, showing, tryPlans, withSeed } from '../try-plans.ts'
 import { runnablePlan } from './options.ts'
 import { noteShrunk, type Reproducer, reproducerOfFinding, reproducerOfRun, runOf, shrunkFrom } from './reproducer.ts'
 
-export interface BetterSearch extends Search {
+export interface BetterSearch extends ShrinkSearch {
   readonly oldCode: OldCode | undefined
   /** A try of today's code that is known to fail. */
   readonly hit: FinishedRun | undefined
@@ -93,7 +93,11 @@ function isSameProgram({ system }: Plan, { system: other }: Plan): boolean {
   return system.name === other.name && system.bug === other.bug && chosen.every(isSame)
 }
 
-async function failingTry(run: RunWithoutHistory, sought: Sought, search: Search): Promise<FinishedRun | undefined> {
+async function failingTry(
+  run: RunWithoutHistory,
+  sought: Sought,
+  search: ShrinkSearch,
+): Promise<FinishedRun | undefined> {
   const plan = runnablePlan(run.plan, search.trials.mode, {})
   const focused = focusedPlans({ ...run, plan }, sought).map((each, at) => withSeed(each, `focused-${at + 1}`))
   const { hits } = await tryPlans([plan, ...focused.slice(0, mostPlans)], search.trials, {

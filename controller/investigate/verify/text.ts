@@ -14,13 +14,13 @@ import { isOfSystem, remainingGrowth } from './judged.ts'
 import { isNearby } from './nearby/nearby.ts'
 import {
   type Evidence,
-  type Experiment,
   missingNearby,
   refutingTry,
   type State,
   searchOfOldCode,
   skippedNearby,
   stateOf,
+  type VerifyExperiment,
 } from './next.ts'
 import { ignoredError, type Reproducer } from './reproducer.ts'
 import { stallAdvice } from './stall-advice.ts'
@@ -73,7 +73,7 @@ function roughly(ms: number): string {
   return seconds < 6000 ? `${Math.round(seconds / 60)} min` : `${count(Math.round(seconds / 3600))} h`
 }
 
-export function experimentText(experiment: Experiment): string {
+export function experimentText(experiment: VerifyExperiment): string {
   const code = `the ${experiment.code} code`
   const texts = {
     'stored run': `Repeating the stored run with ${code}.`,

@@ -11,7 +11,16 @@ import { nowOf } from '../try-plans.ts'
 import { differences, observedBefore } from './changes.ts'
 import { hasKind, isFailed, isOnlyAside, kindsIn } from './comparison.ts'
 import { type ExperimentOptions, Experiments, type Made } from './experiments.ts'
-import { type Answer, type Evidence, type Experiment, isGone, next, refutingTry, type State, stateOf } from './next.ts'
+import {
+  type Answer,
+  type Evidence,
+  isGone,
+  next,
+  refutingTry,
+  type State,
+  stateOf,
+  type VerifyExperiment,
+} from './next.ts'
 import type { Reproducer } from './reproducer.ts'
 
 export type { Answer }
@@ -22,7 +31,7 @@ export interface VerifyOptions extends ExperimentOptions {
   readonly forMs: number
   readonly onBegin?: (evidence: Evidence) => void
   /** Called before the first experiment of each kind. */
-  readonly onExperiment?: (experiment: Experiment) => void
+  readonly onExperiment?: (experiment: VerifyExperiment) => void
 }
 
 export interface Verification extends State {
@@ -62,7 +71,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   experiments.readCode()
   let hasTime = true
   const leftMs = (): number => (hasTime && !trials.signal.aborted ? endMs - nowOf(trials) : 0)
-  const decide = (): Experiment | Answer => next(experiments.evidence, leftMs())
+  const decide = (): VerifyExperiment | Answer => next(experiments.evidence, leftMs())
   onBegin?.(experiments.evidence)
   for (const announced = new Set<string>(); ; ) {
     const step = decide()
@@ -80,7 +89,7 @@ export function provedIn(verification: Pick<Verification, 'changes' | 'codeFinge
   return codeFingerprint === undefined || Object.keys(changes).length > 0 ? {} : { provedCode: codeFingerprint }
 }
 
-function nameOf(step: Experiment | Answer): string {
+function nameOf(step: VerifyExperiment | Answer): string {
   return typeof step === 'string' ? step : `${step.reason} ${step.code} ${'other' in step ? step.other?.signature : ''}`
 }
 

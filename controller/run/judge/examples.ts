@@ -5,7 +5,7 @@
  */
 import { causeOfProblem } from '../../../results/findings/origins.ts'
 import { originOf } from '../../../results/origin/origin.ts'
-import type { Observed } from '../../../results/origin/records/records.ts'
+import type { RunRecords } from '../../../results/origin/records/records.ts'
 import { suspectedFaults } from '../../../results/store/origin.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
 import { namedSentence, type Problem, withFaults } from '../../../results/store/problems.ts'
@@ -14,7 +14,7 @@ import type { Occurrence, Verdict } from './key-value.ts'
 /** The cause of so many of the earliest occurrences is looked for, and of as many that span the fewest faults. */
 const mostCompared = 4
 
-export function withClearestExamples({ occurrencesOf, ...verdict }: Verdict, observed: Observed): Verdict {
+export function withClearestExamples({ occurrencesOf, ...verdict }: Verdict, observed: RunRecords): Verdict {
   if (occurrencesOf === undefined || observed.events.length === 0) return verdict
   const problems = (verdict.problems ?? []).map((each) => withClearestExample(each, occurrencesOf(each), observed))
   const anomaly = problems[0]?.anomaly
@@ -29,7 +29,7 @@ interface Reading {
 }
 
 /** Stored findings and known issues depend on the name of the cause, so the new example must have the same one. */
-function withClearestExample(problem: Problem, others: readonly Occurrence[], observed: Observed): Problem {
+function withClearestExample(problem: Problem, others: readonly Occurrence[], observed: RunRecords): Problem {
   const { anomaly: given } = problem
   if (given === undefined || others.length === 0) return problem
   const read = (anomaly: Anomaly): Reading => readingOf({ ...problem, anomaly }, observed)
@@ -49,7 +49,7 @@ function clearestFirst(a: Reading, b: Reading): number {
   return a.suspects - b.suspects || a.timeUs - b.timeUs
 }
 
-function readingOf(problem: Problem, observed: Observed): Reading {
+function readingOf(problem: Problem, observed: RunRecords): Reading {
   const origin = originOf(problem, observed)
   const loss = origin.facts.find((fact) => fact.type === 'loss')
   const { core = [], mentioned } = problem.anomaly ?? {}
@@ -61,7 +61,7 @@ function readingOf(problem: Problem, observed: Observed): Reading {
   }
 }
 
-function worthComparing(all: readonly Occurrence[], { faults }: Observed): Occurrence[] {
+function worthComparing(all: readonly Occurrence[], { faults }: RunRecords): Occurrence[] {
   const spanned = ({ operations, timeUs }: Occurrence): number => {
     const fromUs = Math.min(...operations.map(({ callUs }) => callUs))
     return faults.filter(({ beganUs = Infinity }) => fromUs <= beganUs && beganUs <= timeUs).length

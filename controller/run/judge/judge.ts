@@ -5,7 +5,7 @@ import type { AuditResult } from '../../../cluster/interfaces/system.ts'
 import { effectsText } from '../../../nemesis/faults/node-faults.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { originOf } from '../../../results/origin/origin.ts'
-import type { Inside, Observed } from '../../../results/origin/records/records.ts'
+import type { Inside, RunRecords } from '../../../results/origin/records/records.ts'
 import { explain } from '../../../results/report/headline/why.ts'
 import { moment, plural } from '../../../results/report/wording/figures.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
@@ -60,7 +60,7 @@ export interface Conditions {
   /** What the events and messages show of the rules of Raft and of member lists. Default: no violation. */
   readonly rules?: RuleResult
   /** The errors that the nodes logged only after the first fault. */
-  readonly logErrors?: Observed['logErrors']
+  readonly logErrors?: RunRecords['logErrors']
   /** The messages, logs and stacks of the nodes, as far as the run has recorded them. */
   readonly inside?: Inside
   /** Where the files of the nodes are that `--fail-fast` has frozen. */
@@ -190,7 +190,7 @@ function observedOf(
   plan: Plan,
   workload: Workload,
   { result, recorded, audited }: { result: SessionResult; recorded: readonly Matched[]; audited: AuditResult },
-): Observed {
+): RunRecords {
   return {
     operations: recorded,
     events: result.events,

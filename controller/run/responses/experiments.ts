@@ -8,7 +8,7 @@ import type { Connection, NodeId, System } from '../../../cluster/interfaces/sys
 import { isSilent } from '../../../nemesis/recovery/baseline.ts'
 
 /** A change of a key that no other experiment uses. */
-export interface Experiment<Kind = string> {
+export interface KeyExperiment<Kind = string> {
   readonly kind: Kind
   readonly node: NodeId
   readonly change: Request
@@ -18,7 +18,7 @@ export interface Experiment<Kind = string> {
 }
 
 /** Of the reads, only those that succeeded are kept. */
-export interface Observed<Kind = string> extends Call {
+export interface ObservedCall<Kind = string> extends Call {
   readonly kind: Kind
   readonly before: readonly Call[]
   readonly after: readonly Call[]
@@ -33,7 +33,7 @@ export interface Laboratory {
 }
 
 export interface Series<Kind> {
-  readonly experiments: readonly Experiment<Kind>[]
+  readonly experiments: readonly KeyExperiment<Kind>[]
   readonly readers: readonly NodeId[]
   /** The node that gets the `setup` of each experiment. */
   readonly writer?: NodeId
@@ -47,7 +47,7 @@ const pollMs = 50
 export async function observe<Kind>(
   laboratory: Laboratory,
   { experiments, readers, writer }: Series<Kind>,
-): Promise<Observed<Kind>[]> {
+): Promise<ObservedCall<Kind>[]> {
   const nodes = new Nodes(laboratory)
   const readAll = async (read: Request): Promise<Call[]> =>
     (await Promise.all(readers.map((node) => nodes.call(node, read)))).filter(({ reply }) => reply.type === 'ok')
@@ -66,7 +66,7 @@ export async function observe<Kind>(
     }
     return results
   }
-  const isPrepared = ({ setup }: Experiment<Kind>, reads: readonly Call[]): boolean =>
+  const isPrepared = ({ setup }: KeyExperiment<Kind>, reads: readonly Call[]): boolean =>
     reads.length > 0 && reads.every((read) => setup === undefined || resultIn(read) === setup.value)
   try {
     for (const { setup } of experiments) if (setup && writer) await nodes.call(writer, setup)
@@ -96,12 +96,12 @@ export function claimsChange(call: Sent): boolean {
   return call.reply.type === 'ok' && !(call.request.f === 'cas' && resultIn(call) === false)
 }
 
-export function hasEffect(observed: Observed<unknown>): boolean {
+export function hasEffect(observed: ObservedCall<unknown>): boolean {
   return observed.after.some((read) => isNew(read, observed))
 }
 
 /** Whether no node had returned the result of this read before the change. */
-export function isNew(read: Call, { before }: Pick<Observed, 'before'>): boolean {
+export function isNew(read: Call, { before }: Pick<ObservedCall, 'before'>): boolean {
   return !before.some((earlier) => isDeepStrictEqual(resultIn(earlier), resultIn(read)))
 }
 

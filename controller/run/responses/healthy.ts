@@ -11,11 +11,11 @@ import type { Workload } from '../../../workloads/definition/workload.ts'
 import {
   claimsChange,
   cutMs,
-  type Experiment,
   hasEffect,
   isNew,
+  type KeyExperiment,
   type Laboratory,
-  type Observed,
+  type ObservedCall,
   observe,
 } from './experiments.ts'
 import { type Finding, firstMisread, judgeReads, judgeRegister, judgeWrites, type RegisterKind } from './verdicts.ts'
@@ -47,7 +47,7 @@ export function checkHealthy(system: System, { timeoutMs, ...subject }: Subject)
 /** Returns only the first finding of the type `misread`, if there is one. Finds nothing if the workload has no read that shows a change. */
 export async function checkResponses(options: ResponsesOptions): Promise<Finding[]> {
   const { nodes, operations, workload } = options
-  const changeAt = (node: NodeId, at: number): Experiment[] => {
+  const changeAt = (node: NodeId, at: number): KeyExperiment[] => {
     const place = { key: `faultline-check-${node}-${at}`, number: probeValue(firstNumber + at) }
     const { change, read } = scratchRequests(workload, operations, place)
     if (!change || !read || change.f === 'delete' || workload.operations[read.f]?.stream) return []
@@ -89,10 +89,10 @@ function untilMisread(findings: readonly Finding[]): Finding[] {
 }
 
 /** `served` is a write that took effect. */
-function registerExperiments(nodes: readonly NodeId[], served: Observed): Experiment<RegisterKind>[] {
+function registerExperiments(nodes: readonly NodeId[], served: ObservedCall): KeyExperiment<RegisterKind>[] {
   let number = firstNumber + nodes.length + moreSamples + 10
   const fresh = (): number => probeValue(number++)
-  const at = (node: NodeId, kind: RegisterKind, held: Json, f: string, value?: Json): Experiment<RegisterKind> => {
+  const at = (node: NodeId, kind: RegisterKind, held: Json, f: string, value?: Json): KeyExperiment<RegisterKind> => {
     const key = `faultline-check-${node}-${kind}`
     const change: Request = { f, key, ...(value !== undefined && { value }) }
     const setup = held === null ? undefined : { f: 'write', key, value: held }

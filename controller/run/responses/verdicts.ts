@@ -12,7 +12,7 @@ import {
   successCondition,
 } from '../../../cluster/definitions/clients/yaml-advice.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
-import { type CutCalls, claimsChange, hasEffect, isNew, type Observed } from './experiments.ts'
+import { type CutCalls, claimsChange, hasEffect, isNew, type ObservedCall } from './experiments.ts'
 
 export interface Finding {
   /** After `misread`, a run would be illegal even if the store is correct. A `warning` does not prevent a true verdict. */
@@ -44,7 +44,10 @@ export type RegisterKind = keyof typeof registerKinds
 const mustNotSwap: readonly string[] = ['mismatch', 'missing', 'exists'] satisfies RegisterKind[]
 
 /** `writes` are one change through each node. Without `hasOwnKeys`, the effect of one may show in the key of another. */
-export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { readonly hasOwnKeys: boolean }): Finding[] {
+export function judgeWrites(
+  writes: readonly ObservedCall[],
+  { hasOwnKeys }: { readonly hasOwnKeys: boolean },
+): Finding[] {
   const served = writes.filter((write) => claimsChange(write) && hasEffect(write))
   const f = writes[0]?.request.f ?? 'change'
   const wrong = writes
@@ -63,7 +66,10 @@ export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { reado
 }
 
 /** A register must be absent before its first write. In other workloads, a read may have any result then. */
-export function judgeReads(writes: readonly Observed[], { isRegister }: { readonly isRegister: boolean }): Finding[] {
+export function judgeReads(
+  writes: readonly ObservedCall[],
+  { isRegister }: { readonly isRegister: boolean },
+): Finding[] {
   const unwrittenReads = writes.flatMap(({ before }) => before)
   const present = unwrittenReads.find((read) => isRegister && (resultIn(read) ?? null) !== null)
   if (present) {
@@ -99,7 +105,10 @@ export function judgeReads(writes: readonly Observed[], { isRegister }: { readon
 }
 
 /** `writes` are those of `judgeWrites`. */
-export function judgeRegister(observed: readonly Observed<RegisterKind>[], writes: readonly Observed[]): Finding[] {
+export function judgeRegister(
+  observed: readonly ObservedCall<RegisterKind>[],
+  writes: readonly ObservedCall[],
+): Finding[] {
   const swap = observed.find((each) => each.kind === 'swap' && claimsChange(each) && hasEffect(each))
   const mismatch = observed.find(({ kind, node }) => kind === 'mismatch' && node === swap?.node)
   const all = [...writes, ...observed]
@@ -114,7 +123,7 @@ export function judgeRegister(observed: readonly Observed<RegisterKind>[], write
   return [...(mismatch ? [judgeMismatch(mismatch, all)] : []), ...(unread ? [unreadSuccess(unread)] : [])]
 }
 
-function judgeMismatch(mismatch: Observed, all: readonly Observed[]): Finding {
+function judgeMismatch(mismatch: ObservedCall, all: readonly ObservedCall[]): Finding {
   if (mismatch.reply.type === 'ok') return { type: 'passed', text: `${registerKinds.mismatch} returned false` }
   const lines = swapAdvice(mismatch, all)
   const remedy = lines && `If no other error has this response, the checker can learn from it. ${lines}`
@@ -127,7 +136,7 @@ function looksAcknowledged(call: Call): boolean {
 }
 
 /** `ok` is too narrow, as when it lacks the status 201 of a created key. */
-function unreadSuccess(observed: Observed<RegisterKind>): Finding {
+function unreadSuccess(observed: ObservedCall<RegisterKind>): Finding {
   const what = `${registerKinds[observed.kind]} took effect, but counts as indeterminate, which weakens a run`
   const remedy = `If this response always means a success, let operations.${observed.request.f}.ok match it too`
   return { type: 'warning', text: paragraph(what, [['its response', observed]], remedy) }
@@ -177,7 +186,7 @@ function refusedRead(
 }
 
 /** Compares a reply with the effect of its change. The advice fits `all` changes. */
-function wrongEffect(observed: Observed, title: string, all: readonly Observed[]): Finding | undefined {
+function wrongEffect(observed: ObservedCall, title: string, all: readonly ObservedCall[]): Finding | undefined {
   const { after, node, reply, request } = observed
   if (after.length === 0) return undefined
   if (reply.type === 'fail' && hasEffect(observed)) {
@@ -214,9 +223,9 @@ function wrongEffect(observed: Observed, title: string, all: readonly Observed[]
 
 /** `mismatch` went to a node at which another cas took effect. */
 function wrongSwap(
-  observed: Observed<RegisterKind>,
-  mismatch: Observed | undefined,
-  all: readonly Observed[],
+  observed: ObservedCall<RegisterKind>,
+  mismatch: ObservedCall | undefined,
+  all: readonly ObservedCall[],
 ): Finding | undefined {
   const { kind, node, reply } = observed
   const title = registerKinds[kind]
@@ -259,7 +268,7 @@ function wrongSwap(
   )
 }
 
-function swapAdvice(mismatch: Observed, all: readonly Observed[]): string | undefined {
+function swapAdvice(mismatch: ObservedCall, all: readonly ObservedCall[]): string | undefined {
   const tried = all.filter(({ after, request }) => request.f === 'cas' && after.length > 0)
   const [swaps, others] = [responsesOf(tried.filter(hasEffect)), tried.filter((each) => !hasEffect(each))]
   const refused = responsesOf(others.filter(({ kind, reply }) => kind === 'swap' && reply.type !== 'fail'))
@@ -273,7 +282,7 @@ function swapAdvice(mismatch: Observed, all: readonly Observed[]): string | unde
 }
 
 /** Indeterminate operations cause no false alarm, but they hide anomalies and slow the checker down. */
-function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
+function unclearRefusal(write: ObservedCall, all: readonly ObservedCall[]): Finding {
   const { status = 0 } = write.response?.last ?? {}
   const refusal = refusalCondition(responsesOf([write]), responsesOf(servedCalls(all)))
   // A client program says `info` after any error of which it is unsure.
@@ -308,7 +317,7 @@ function paragraph(what: string, quotes: readonly Quote[], remedy: string | unde
  * The changes that took effect, and the reads at the nodes that showed them. `surelyFailed` applies to all operations, so
  * it must not match any of these.
  */
-function servedCalls(all: readonly Observed[]): Call[] {
+function servedCalls(all: readonly ObservedCall[]): Call[] {
   const effective = all.filter(hasEffect)
   const reads = effective.flatMap((change) => {
     const shown = change.after.filter((read) => isNew(read, change))

@@ -13,7 +13,7 @@ import {
   frameReader,
   isLast,
   type Job,
-  type Observed,
+  type ObserverCall,
   type Request,
   type Response,
   watchdogFd,
@@ -65,12 +65,13 @@ async function perform(request: Request): Promise<Response> {
 }
 
 async function simulate({ plan, isObserved, knownLoops, ...options }: Job): Promise<Response> {
-  const observed: Observed[] = []
+  const observed: ObserverCall[] = []
   const before = process.cpuUsage()
   const responseWith = ({ responses, ...run }: SimulatedRun): Extract<Response, { run: unknown }> => {
     // Only this process knows the secrets that the steps of the run have read.
     const shown = observed.map(
-      (each): Observed => ('trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each),
+      (each): ObserverCall =>
+        'trace' in each ? { trace: [each.trace[0], each.trace[1], masked(each.trace[2])] } : each,
     )
     const { user, system } = process.cpuUsage(before)
     const isLast = residentBytes() > maxBytes

@@ -29,7 +29,7 @@ export const [channelFd, watchdogFd] = [3, 4]
 /** A run, or a test of what the responses of a plan's system mean. */
 export type Request = Job | { readonly responsesOf: Plan }
 
-export type Observed =
+export type ObserverCall =
   | { readonly trace: readonly [timeUs: number, node: string, what: string] }
   | { readonly event: SystemEvent }
 
@@ -37,7 +37,7 @@ export type Response =
   /** After the last run, the process exits to free its memory. */
   | {
       readonly run: SimulatedRun
-      readonly observed: readonly Observed[]
+      readonly observed: readonly ObserverCall[]
       readonly isLast: boolean
       readonly loop?: EndlessLoop | undefined
     }

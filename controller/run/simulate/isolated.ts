@@ -10,7 +10,7 @@ import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isFailure, type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import type { Finding } from '../responses/verdicts.ts'
-import type { Job, Observed } from './frames.ts'
+import type { Job, ObserverCall } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 import { Interrupted, type Simulated, Simulator, takeSimulator } from './simulator.ts'
 
@@ -145,7 +145,7 @@ function hashOf({ run: { digest, history, outcome } }: Simulated): string {
 }
 
 /** Shows the first event in which two runs differ, from shortly before the difference. */
-export function firstDifference(a: readonly Observed[], b: readonly Observed[]): string | undefined {
+export function firstDifference(a: readonly ObserverCall[], b: readonly ObserverCall[]): string | undefined {
   const [first = [], second = []] = [a, b].map((all) => all.flatMap((each) => ('trace' in each ? [each.trace] : [])))
   for (let at = 0; at < Math.max(first.length, second.length); at++) {
     const events = [first[at], second[at]]

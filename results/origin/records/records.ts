@@ -31,7 +31,7 @@ export interface Inside {
 }
 
 /** The records of a run. */
-export interface Observed extends Inside {
+export interface RunRecords extends Inside {
   readonly operations: readonly Matched[]
   readonly events: readonly SystemEvent[]
   readonly faults: readonly FaultEvidence[]
@@ -54,7 +54,7 @@ export interface Observed extends Inside {
   readonly logErrors?: readonly QuotedLine[] | undefined
 }
 
-export interface Records extends Omit<Symptom, 'anomaly'>, Observed, Timeline {
+export interface Records extends Omit<Symptom, 'anomaly'>, RunRecords, Timeline {
   /** The class of the anomaly, the operations that its sentence mentions, and their responses. Empty for other failures. */
   readonly kind: string
   readonly example: readonly ShownOperation[]
@@ -77,7 +77,7 @@ export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
   readonly only?: Incident['type']
 }
 
-export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: Observed): Records {
+export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunRecords): Records {
   const { events, faults, operations, reads } = observed
   const effective = events.filter((event) => !isIdleCut(event, faults))
   const timeline = timelineOf(effective, faults)

@@ -4,12 +4,12 @@ import type { MemberState } from '../../../cluster/interfaces/members.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
 import { originOf } from '../../origin/origin.ts'
-import type { Observed } from '../../origin/records/records.ts'
+import type { RunRecords } from '../../origin/records/records.ts'
 import type { ShownOperation } from '../../store/operations.ts'
 import type { Trait } from '../../store/traits.ts'
 import { type Explanation, explain } from './why.ts'
 
-interface CoveragePoint extends Omit<Observed, 'operations'> {
+interface CoveragePoint extends Omit<RunRecords, 'operations'> {
   readonly operations: readonly ShownOperation[]
   readonly kind?: string
 }

@@ -5,7 +5,7 @@
 
 import type { RunSettings, Variations } from '../../../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../../../cluster/base/usage.ts'
-import type { Search } from '../../../../cluster/interfaces/runtime.ts'
+import type { SearchRanges } from '../../../../cluster/interfaces/runtime.ts'
 import { changes, nameIn } from '../../../../nemesis/registry.ts'
 import type { Workload } from '../../../../workloads/definition/workload.ts'
 import { workloads } from '../../../../workloads/index.ts'
@@ -54,8 +54,8 @@ interface SettingRanges {
   /** Numbers of keys that replace the drawn one in some runs. */
   hotKeys(workload: Workload): readonly number[]
   /** Draws further options of a simulation. */
-  readonly search?: Search
-  readonly drawWorld?: Search['drawWorld']
+  readonly search?: SearchRanges
+  readonly drawWorld?: SearchRanges['drawWorld']
 }
 
 interface FaultRanges {
@@ -198,7 +198,7 @@ function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & Fau
 
 type VariedSettings = Omit<SettingRanges, 'isTimeoutPerAttempt' | 'sessionTtls'>
 
-function searchedSettings(subject: Subject, given: PlanOptions, search: Search): VariedSettings {
+function searchedSettings(subject: Subject, given: PlanOptions, search: SearchRanges): VariedSettings {
   const { nodes, durationsMs, clients, opTimeoutsMs } = search
   const searched = workloadsWithOptions(subject.kind, Object.keys(search.workloadOptions), given.workloadOptions)
   const { rare } = workloadCandidates(subject, given, { preset: {}, vary: {} })

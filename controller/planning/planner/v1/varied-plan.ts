@@ -3,7 +3,7 @@
 import { type Random, seededRandom } from '../../../../cluster/base/random.ts'
 import type { RunSettings, Variations } from '../../../../cluster/base/settings.ts'
 import { lookUp } from '../../../../cluster/base/usage.ts'
-import type { Search } from '../../../../cluster/interfaces/runtime.ts'
+import type { SearchRanges } from '../../../../cluster/interfaces/runtime.ts'
 import { reportsLeaders, type SystemKind } from '../../../../cluster/interfaces/system-kind.ts'
 import { nodeNames, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { changes, isMembership, nameIn, parseFault } from '../../../../nemesis/registry.ts'
@@ -166,7 +166,7 @@ function openWorkloads(kind: SystemPart, { workloadOptions }: PlanOptions): stri
 function searchedRanges(
   kind: SystemPart,
   { inline, workloadOptions }: PlanOptions,
-  { search, random }: { readonly search: Search; readonly random: Random },
+  { search, random }: { readonly search: SearchRanges; readonly random: Random },
 ): Ranges {
   return {
     ...search,
