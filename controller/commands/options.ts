@@ -1,7 +1,9 @@
 /** Options that several commands share, and the parsers of their values. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
+import { storedScenarioName } from '../../results/coverage/scenario-texts.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { defaults, type PlanOptions } from '../planning/inputs/options.ts'
 import { firstSeed, parseSeed, randomSeed } from '../planning/inputs/seed.ts'
@@ -286,7 +288,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.preferLeader && { prefersLeader: true }),
     ...(options.audit !== undefined && { isAudited: options.audit }),
     ...scenariosFrom(options),
-    ...(options.startWith && { startsWith: options.startWith }),
+    ...(options.startWith && { startsWith: options.startWith.map(storedScenarioName) }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
   }
@@ -299,7 +301,10 @@ function scenariosFrom({
 }: SetupOptions): Pick<PlanOptions, 'hasScenarios' | 'hasAllScenarios' | 'scenarios'> {
   if (scenario === 'all') return { hasScenarios: true, hasAllScenarios: true }
   if (scenario?.length === 0) return { hasScenarios: false }
-  return { ...(scenarios !== undefined && { hasScenarios: scenarios }), ...(scenario && { scenarios: scenario }) }
+  return {
+    ...(scenarios !== undefined && { hasScenarios: scenarios }),
+    ...(scenario && { scenarios: scenario.map(storedScenarioName) }),
+  }
 }
 
 /** The settings of a plan that cannot be combined with `--plan`. Only `--set` can change one. */

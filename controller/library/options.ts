@@ -1,4 +1,5 @@
 /** The options of `run`, and the check of a library call's options. Programs in JavaScript have no compiler that would find a misspelled one. */
+
 import * as v from 'valibot'
 import { isObject } from '../../cluster/base/schema.ts'
 import { nearest, type Setting, UsageError } from '../../cluster/base/usage.ts'
@@ -7,6 +8,7 @@ import type { Fault } from '../../cluster/interfaces/fault.ts'
 import type { ClusterDefinition } from '../../cluster/runtimes/already-running/definition.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
+import { storedScenarioName } from '../../results/coverage/scenario-texts.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../planning/inputs/options.ts'
 
@@ -111,7 +113,13 @@ export function checkedOptions(options: RunOptions): CheckedOptions {
       expected: 'an object with options',
       type: 'run({ system })',
     })
-  return checkedAgainst(schemas, options)
+  const checked: CheckedOptions = checkedAgainst(schemas, options)
+  const { scenarios, startsWith } = checked
+  return {
+    ...checked,
+    ...(scenarios && { scenarios: scenarios.map(storedScenarioName) }),
+    ...(startsWith && { startsWith: startsWith.map(storedScenarioName) }),
+  }
 }
 
 /** Returns the options that are not `undefined`. Throws a `UsageError` for an unknown one or a wrong value. */

@@ -121,10 +121,12 @@ export interface SetupError {
 /** A reason for an outcome other than `valid`. */
 export interface Reason {
   readonly outcome: OutcomeName
-  /** The reason in one sentence. Further lines are the output of a program. */
+  /** The summary: what happened, in one sentence. Further lines are the output of a program. */
   readonly cause: string
   /** A more exact title than that of its outcome. */
   readonly title?: string
+  /** It says only that a fault had no effect, or that none began. */
+  readonly isOfIdleFault?: true
   readonly setupError?: SetupError
 }
 
@@ -145,7 +147,7 @@ export interface Problem extends Reason {
   readonly isAfterFault?: boolean
   /** The example of an anomaly. It need not be the first occurrence. */
   readonly anomaly?: Anomaly
-  /** The cause of the example, or of the first occurrence. Absent if the run has no events. */
+  /** The facts from which `why` is worded, for the example or the first occurrence. Absent if the run has no events. */
   readonly origin?: Origin
 }
 
@@ -185,9 +187,11 @@ export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
   /** A more exact title than that of its outcome. An anomaly has its own. Reports get the title from `headlineOf`. */
   readonly title?: string
-  /** The reason in one sentence. */
+  /** As in its first reason. */
+  readonly isOfIdleFault?: true
+  /** The summary: what happened, in one sentence. */
   readonly cause: string
-  /** The cause in at most three sentences. Older releases may have more. Absent if nothing is known. */
+  /** The cause: what led to the failure, in at most three sentences. Older releases may have more. Absent if nothing is known. */
   readonly why?: string
   /** The sentences that did not fit into `why`. */
   readonly circumstances?: readonly string[]

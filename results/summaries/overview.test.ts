@@ -160,6 +160,6 @@ test('earlier campaigns are those of the same system and command, also of older 
 test('`summary.md` has the four answers in order, and describes each scenario that it names', () => {
   const rows = [...basic, { kind: 'scenario', name: 'laggard', times: 0 } as const]
   expect(campaignMarkdown(summaryOf({ earlier: [night(1)] }, { rows }))).toMatch(
-    /Tested:.*Survived:.*Not covered:.*1 of 1 scripted fault scenario.*Earlier:.*\| laggard \| followers miss writes/s,
+    /Tested:.*Survived:.*Not covered:.*1 of 1 scripted fault scenario.*Earlier:.*\| lagging-majority \| followers miss writes/s,
   )
 })

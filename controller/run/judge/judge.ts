@@ -29,7 +29,6 @@ import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortened
 import {
   absenceReasons,
   harnessReasons,
-  isAboutIdleFault,
   needlessFaults,
   reasonFor,
   recoveryProblems,
@@ -145,6 +144,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...withoutFlapping(audited),
     outcome,
     ...(worst?.title && { title: worst.title }),
+    ...(worst?.isOfIdleFault && { isOfIdleFault: true }),
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
     problems,
     ...(warnings.length > 0 && { warnings }),
@@ -173,7 +173,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
         .slice(1)
         .filter((each) => !isProblem(each))
         // A failure can end a run before its faults take effect. It is proved all the same.
-        .filter((each) => headline === undefined || !isAboutIdleFault(each))
+        .filter((each) => headline === undefined || !each.isOfIdleFault)
         // A run with a proven failure is not vacuous, so these notes do not say so.
         .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
       ...rules.notes,

@@ -258,7 +258,7 @@ export function vacuousReasons(
     return [reasonFor('vacuous', text, 'the system was down')]
   }
   if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin')))
-    return [reasonFor('vacuous', 'no scenario began in time', 'no fault began')]
+    return [{ ...reasonFor('vacuous', 'no scenario began in time', 'no fault began'), isOfIdleFault: true }]
   const effects = evidence.filter(({ effect }) => effect !== undefined).length
   if (plan.hasDrawnFaults && effects >= enoughEffects) return []
   const needless = needlessFaults(plan, result)
@@ -278,19 +278,15 @@ export function vacuousReasons(
     const why =
       ofKind.map(({ skipped }) => skipped).find((reason) => reason !== undefined) ??
       'there is no evidence that it took effect'
-    return [reasonFor('vacuous', `the fault ${kind} had no effect: ${why}`, `the fault ${kind} had no effect`)]
+    const idle = `the fault ${kind} had no effect`
+    return [{ ...reasonFor('vacuous', `${idle}: ${why}`, idle), isOfIdleFault: true }]
   })
 }
 
 /** Whether a run is vacuous for a reason that a longer main phase could have removed. */
 export function mayLackOnlyTime(outcome: Outcome): boolean {
   const hasDoneLittle = outcome.counts.ok < fewOks || outcome.faults.tookEffect < enoughEffects
-  return outcome.outcome === 'vacuous' && (hasDoneLittle || isAboutIdleFault(outcome))
-}
-
-/** Whether a reason says only that a fault had no effect, or that none began. */
-export function isAboutIdleFault({ outcome, title = '' }: Reason): boolean {
-  return outcome === 'vacuous' && /: (no fault began|the fault \S+ had no effect)$/.test(title)
+  return outcome.outcome === 'vacuous' && (hasDoneLittle || outcome.isOfIdleFault === true)
 }
 
 /**

@@ -45,7 +45,9 @@ export interface SessionResult {
   /** The waits ended before the whole bound. Default: false. */
   readonly isHurried?: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
-  readonly shortened?: { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean } | undefined
+  readonly shortened?:
+    | { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean; readonly isOutOfTime?: boolean }
+    | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
   /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */

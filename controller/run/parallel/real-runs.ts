@@ -13,7 +13,6 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
 import { runReal } from '../run.ts'
-import { outOfTime } from '../session/session.ts'
 import { type FinishedRun, finishedRun, storedCounts, withFaults } from './finished-run.ts'
 import { Load } from './load.ts'
 import type { PlannedRun } from './planned-run.ts'
@@ -91,7 +90,7 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
     ...(codeFingerprint && { codeFingerprint }),
     ...storedCounts(dir),
   })
-  const hadNoTime = signal.aborted || (shortened?.reason === outOfTime && mayLackOnlyTime(outcome))
+  const hadNoTime = signal.aborted || (shortened?.isOutOfTime === true && mayLackOnlyTime(outcome))
   const isCutShort = hadNoTime && !planned.isTry && outcomes[outcome.outcome].exitCode !== 1
   if (isCutShort && removesInterrupted) rmSync(dir, { recursive: true, force: true })
   return { ...withFaults(finished, { evidence, shortened }), ...(isCutShort && { isCutShort }) }

@@ -24,9 +24,6 @@ import { recoveryMsOf } from './slow-operations.ts'
 import type { Phase, SessionOptions, SessionState } from './state.ts'
 import { Violations } from './violations.ts'
 
-/** Why `windDown` has ended a main phase, as a clause. */
-export const outOfTime = 'the time of the campaign was over'
-
 export class Session {
   readonly leaders = new LeaderTracker()
   readonly #options: SessionOptions
@@ -130,11 +127,16 @@ export class Session {
   }
 
   /** Ends the main phase before its time. The recovery and the final reads follow as usual. */
-  shorten(reason: string, { isPlanned = false } = {}): void {
+  shorten(reason: string, { isPlanned = false, isOutOfTime = false } = {}): void {
     const state = this.#state
     if (state.phase !== 'main' || state.isInterrupted || this.#shortened !== undefined) return
     const { clock } = this.#options
-    this.#shortened = { reason, timeUs: clock.monotonicUs() - state.startUs, ...(isPlanned && { isPlanned }) }
+    this.#shortened = {
+      reason,
+      timeUs: clock.monotonicUs() - state.startUs,
+      ...(isPlanned && { isPlanned }),
+      ...(isOutOfTime && { isOutOfTime }),
+    }
     state.cancelWait()
     // Not synchronously, because this may have been called by a client.
     state.cancelWait = clock.after(0, () => this.#endMain())
@@ -145,7 +147,7 @@ export class Session {
     this.#state.isOutOfTime = true
     if (this.phase === 'start' || (this.phase === 'main' && this.isCheckingLiveness))
       this.#options.clock.after(pollMs * 1000, () => this.windDown())
-    else this.shorten(outOfTime, { isPlanned: true })
+    else this.shorten('the time of the campaign was over', { isPlanned: true, isOutOfTime: true })
   }
 
   /** Ends the run early, in any phase: heals all faults and waits for open ops. */

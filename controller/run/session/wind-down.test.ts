@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { runModel } from './model-cluster.fixture.ts'
-import { outOfTime } from './session.ts'
 
 const pause = { id: 'f1', fault: 'pause', target: { pick: 'these', draw: 0, nodes: ['n1'] }, begin: { atMs: 2000 } }
 const long: Partial<Plan> = { durationMs: 60_000, faults: [{ ...pause, forMs: 2000 }], sweep: true }
@@ -11,7 +10,7 @@ test('a run that is out of time ends its faults, skips the sweep, and still gets
   const cut = runModel({ plan: long, windDownAtUs: 10e6 })
   expect(whole.system.actions).toContainEqual(expect.stringContaining('kill'))
   expect(cut.system.actions).toEqual(['pause n1', 'resume n1'])
-  expect([cut.outcome.outcome, cut.shortened?.reason, cut.seconds < 15]).toEqual(['valid', outOfTime, true])
+  expect([cut.outcome.outcome, cut.shortened?.isOutOfTime, cut.seconds < 15]).toEqual(['valid', true, true])
 })
 
 test('it does not heal a stall that a liveness check is waiting for', () => {

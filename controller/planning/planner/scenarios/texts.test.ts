@@ -1,7 +1,17 @@
 import { expect, test } from 'vitest'
-import { scenarioText } from '../../../../results/coverage/scenario-texts.ts'
+import { scenarioText, shownScenarioName } from '../../../../results/coverage/scenario-texts.ts'
+import { planOptionsFrom } from '../../../commands/options.ts'
+import { checkedOptions } from '../../../library/options.ts'
 import { allScenarios } from './scenarios.ts'
 
 test('each scenario has a description for the page of a campaign', () => {
   expect(Object.keys(allScenarios).filter((name) => scenarioText(name) === '')).toEqual([])
+})
+
+test('an alias names the same scenario in a flag and in the library, and pages show it', () => {
+  const [stored, alias] = ['dwindle', 'shrink-to-one-voter']
+  const names = { scenarios: [stored], startsWith: [stored] }
+  expect(planOptionsFrom({ root: '', set: {}, with: {}, scenario: [alias], startWith: [alias] })).toMatchObject(names)
+  expect(checkedOptions({ scenarios: [alias], startsWith: [stored] })).toMatchObject(names)
+  expect(Object.keys(allScenarios).map(shownScenarioName)).toContain(alias)
 })
