@@ -26,6 +26,12 @@ const guests = '**/*.guest.test.ts'
 /** These need no other program, so CI runs them while it installs packages. */
 const checker = 'checker/**/!(*.real).test.ts'
 
+/** The only real tests of `npm test`: the command line, one cluster of each runtime, and the data of all releases. */
+const quickReal = [
+  'controller/commands/{cli,released}.real.test.ts',
+  'controller/tests/conformance/runtimes.real.test.ts',
+]
+
 const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
 /** Without a cache of durations, vitest starts the smallest files last. These take longest, in this order. */
@@ -46,7 +52,7 @@ const common = {
   // the guests' tests get the instances that Node.js has preloaded.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   tags: [
-    { name: 'slow', description: 'Its parts have quicker tests, so `npm test` skips it.' },
+    { name: 'slow', description: '`npm test` skips it, and `.ci/run` runs it.' },
     { name: 'long', description: '`npm test` skips it, and `.ci/run` runs it only in its share.' },
     ...shares.map((name) => ({ name, description: 'The runner gives it to some of the long tests.' })),
   ],
@@ -72,42 +78,45 @@ const common = {
 /** CI runs these tests at a low priority beside the clusters, where they can take several times as long. */
 const computing = { ...common, sequence: { groupOrder: 0 }, testTimeout: 600_000, hookTimeout: 600_000 }
 
-export default defineConfig({
+const guestProject = {
+  ...computing,
+  name: 'guests',
+  include: [guests],
+  exclude: ignored,
+  execArgv: [...guestFlags, '--no-warnings'],
+}
+
+const quickProjects = [
+  { ...computing, name: 'quick', include: ['**/!(*.real).test.ts', ...quickReal], exclude: [...ignored, guests] },
+  guestProject,
+]
+
+const allProjects = [
+  { ...computing, name: 'checker', include: [checker], exclude: ignored },
+  {
+    ...computing,
+    name: 'others',
+    include: ['**/!(*.real).test.ts', ...withoutNodes],
+    exclude: [...ignored, checker, guests],
+  },
+  guestProject,
+  {
+    ...common,
+    name: 'clusters',
+    // These tests mostly wait, so more of them run at once than there are cores.
+    maxWorkers: 3,
+    maxConcurrency: 3,
+    sequence: { groupOrder: 1 },
+    include: ['**/*.real.test.ts'],
+    exclude: [...ignored, ...withoutNodes],
+  },
+]
+
+export default defineConfig(({ mode }) => ({
   test: {
     reporters: [summaryReporter, 'default'],
     silent: 'passed-only',
     sequence: { sequencer: LongestFirst },
-    projects: [
-      { test: { ...computing, name: 'checker', include: [checker], exclude: ignored } },
-      {
-        test: {
-          ...computing,
-          name: 'others',
-          include: ['**/!(*.real).test.ts', ...withoutNodes],
-          exclude: [...ignored, checker, guests],
-        },
-      },
-      {
-        test: {
-          ...computing,
-          name: 'guests',
-          include: [guests],
-          exclude: ignored,
-          execArgv: [...guestFlags, '--no-warnings'],
-        },
-      },
-      {
-        test: {
-          ...common,
-          name: 'clusters',
-          // These tests mostly wait, so more of them run at once than there are cores.
-          maxWorkers: 3,
-          maxConcurrency: 3,
-          sequence: { groupOrder: 1 },
-          include: ['**/*.real.test.ts'],
-          exclude: [...ignored, ...withoutNodes],
-        },
-      },
-    ],
+    projects: (mode === 'quick' ? quickProjects : allProjects).map((test) => ({ test })),
   },
-})
+}))

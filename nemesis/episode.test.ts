@@ -122,7 +122,7 @@ const effective = (evidence: readonly FaultEvidence[]) =>
 const effects = (evidence: readonly FaultEvidence[]) => evidence.filter(({ effect }) => effect !== undefined).length
 
 describe.each(names)('%s', (workload) => {
-  test('a correct cluster passes under all faults, and recovers', () => {
+  test('a correct cluster passes under all faults, and recovers', { tags: ['slow'] }, () => {
     for (const seed of seeds) {
       const { verdict, evidence, recovery, events, crashes } = play({
         program: programs['raft-kv'],

@@ -119,7 +119,9 @@ test('without concurrency, exactly the wrong reads are found', () => {
   )
 })
 
-test('each key with an anomaly is illegal by brute force at the time of the anomaly, and no illegal key is missed', () => {
+test('each key with an anomaly is illegal by brute force at the time of the anomaly, and no illegal key is missed', {
+  tags: ['slow'],
+}, () => {
   const seconds = fc.integer({ min: 0, max: 3 })
   const row = fc.oneof(
     fc.tuple(fc.constantFrom('write', 'read'), fc.constant('a'), value, seconds),

@@ -370,7 +370,7 @@ test.each(Object.entries(more))('%s is explained in a sentence', (_, { model, li
   expect([found.kind, found.text]).toEqual([kind, text])
 })
 
-test('a legal history shows no anomaly', () => {
+test('a legal history shows no anomaly', { tags: ['slow'] }, () => {
   const files = readdirSync(join(import.meta.dirname, '../tests/fixtures')).filter((name) =>
     /^valid-.*jsonl$/.test(name),
   )

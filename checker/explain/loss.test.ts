@@ -91,19 +91,23 @@ const writes = [1, 2, 3].map((value): KvInput => ({ f: 'write', value }))
 test.each<[string, KvInput[]]>([
   ['register', [...writes, { f: 'delete' }, { f: 'cas', value: [1, 2] }]],
   ['string', [{ f: 'append', value: 'a' }, { f: 'append', value: 'b' }, { f: 'delete' }]],
-])('stale reads of a %s are no lost write if any order of the changes explains the last read', (_name, inputs) => {
-  const reads = fc.array(fc.tuple(fc.nat(35), fc.nat(11)), { minLength: 2, maxLength: 5 })
-  const property = fc.property(changesOf(inputs), reads, (changes, draws) => {
-    for (const states of executions(changes, start)) {
-      const stale = draws.map(([call, draw]) => {
-        const past = states.filter(({ since }) => since <= call)
-        return read(past[draw % past.length]!.value, call)
-      })
-      expect(explained([...changes, ...stale, read(states.at(-1)!.value, 40)]).kind).not.toBe(lost)
-    }
-  })
-  fc.assert(property, { numRuns: caseCount(1200) })
-})
+])(
+  'stale reads of a %s are no lost write if any order of the changes explains the last read',
+  { tags: ['slow'] },
+  (_name, inputs) => {
+    const reads = fc.array(fc.tuple(fc.nat(35), fc.nat(11)), { minLength: 2, maxLength: 5 })
+    const property = fc.property(changesOf(inputs), reads, (changes, draws) => {
+      for (const states of executions(changes, start)) {
+        const stale = draws.map(([call, draw]) => {
+          const past = states.filter(({ since }) => since <= call)
+          return read(past[draw % past.length]!.value, call)
+        })
+        expect(explained([...changes, ...stale, read(states.at(-1)!.value, 40)]).kind).not.toBe(lost)
+      }
+    })
+    fc.assert(property, { numRuns: caseCount(1200) })
+  },
+)
 
 test('two final reads that no order of the writes explains are a lost write', () => {
   const property = fc.property(changesOf([...writes, { f: 'delete' }]), (changes) => {

@@ -45,7 +45,7 @@ const texts = fc.tuple(fc.array(operation, { maxLength: 6 }), style).map(([drawn
 
 const inLines = (text: string) => text.split(/(?<=\n)/)
 
-test('a plain history is read, and gives what the general reader gives', () => {
+test('a plain history is read, and gives what the general reader gives', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(texts, (text) => {
       const options = { separateOperations: true }

@@ -160,7 +160,7 @@ describe('an answer without a time of return came after all other events', () =>
     expect(verdictOf(`${failed}\n${line(1, read, [20, 30], '{"value":1}')}`)).toBe('illegal')
   })
 
-  test('a time of return after the last call does not change the verdict', () => {
+  test('a time of return after the last call does not change the verdict', { tags: ['slow'] }, () => {
     const call = fc.record({ client: fc.nat(2), at: fc.nat(6), seen: fc.nat(2), isRead: fc.boolean() })
     fc.assert(
       fc.property(fc.array(call, { minLength: 1, maxLength: 6 }), fc.nat(5), (calls, last) => {

@@ -55,7 +55,7 @@ function history(below: Chance, shape: Shape): Operation<BankInput, BankOutput>[
 test.each<[string, Model<unknown, BankInput, BankOutput>]>([
   ['bank', bank],
   ['bank-total', bankTotal],
-])('%s: procedures and hints change no verdict', (_, model) => {
+])('%s: procedures and hints change no verdict', { tags: ['slow'] }, (_, model) => {
   const below = chances(7)
   const seen = { valid: 0, illegal: 0 }
   for (let round = 0; round < caseCount(2400); round++) {
@@ -68,7 +68,7 @@ test.each<[string, Model<unknown, BankInput, BankOutput>]>([
   expect(Math.min(seen.valid, seen.illegal)).toBeGreaterThan(caseCount(200))
 })
 
-test('5,000 operations with timeouts are decided without the general search', () => {
+test('5,000 operations with timeouts are decided without the general search', { tags: ['slow'] }, () => {
   const operations = history(chances(1), { size: 5000, accounts: 8, timeouts: 50, wrongReads: 0 })
   expect(check(bank, operations).partitions).toMatchObject([{ verdict: 'valid', engine: 'bank order' }])
   const read = operations.findLastIndex(({ input }) => input.f === 'read')

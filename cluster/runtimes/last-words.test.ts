@@ -138,7 +138,7 @@ test('an error is not blamed for a clean exit, a kill, or the exit of a later st
   expect(deathWith('bye\n', undefined, log)).toEqual({ how: 'exit 1', exitCode: 1, logEnd: 'bye' })
 })
 
-test('a long dump keeps its error and its end, without secrets', () => {
+test('a long dump keeps its error and its end, without secrets', { tags: ['slow'] }, () => {
   addSecret('hunter2-secret', '{env.TOKEN}')
   const death = deathWith(`${'noise\n'.repeat(300_000)}${go('panic: bad hunter2-secret')}${'more\n'.repeat(500)}last`)
   expect(death.frame).toBe(`${learner} (cluster.go:819)`)

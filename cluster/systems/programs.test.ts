@@ -64,19 +64,23 @@ test.each([{ w: '0' }, { w: 'all' }, { w: '3', arbiter: true }, { read: 'snapsho
   },
 )
 
-test.skipIf(!findProgram('cc'))('dqlite loads the chosen library from library-path (needs cc)', () => {
-  const [file, options] = [join(root, 'libcowsql.so.0'), { library: 'cowsql', 'library-path': root }]
-  writeFileSync(file, 'no library')
-  expect(() => versionOf('dqlite', options)).toThrow(
-    /cannot be loaded .*libcowsql.so.0.* apt-get install libcowsql-dev/,
-  )
-  const input = 'int cowsql_version_number(void) { return 11509; }'
-  execFileSync('cc', ['-shared', '-fPIC', '-o', file, '-x', 'c', '-'], { input })
-  expect(versionOf('dqlite', options)).toBe('cowsql 1.15.9')
-  // Unpacked packages may bring their own dynamic linker.
-  install('sid/ld-linux-x86-64.so.2')
-  expect(versionOf('cowsql', { 'library-path': `${root}:${root}/sid` })).toBe('sid/ld-linux-x86-64.so.2')
-})
+test.skipIf(!findProgram('cc'))(
+  'dqlite loads the chosen library from library-path (needs cc)',
+  { tags: ['slow'] },
+  () => {
+    const [file, options] = [join(root, 'libcowsql.so.0'), { library: 'cowsql', 'library-path': root }]
+    writeFileSync(file, 'no library')
+    expect(() => versionOf('dqlite', options)).toThrow(
+      /cannot be loaded .*libcowsql.so.0.* apt-get install libcowsql-dev/,
+    )
+    const input = 'int cowsql_version_number(void) { return 11509; }'
+    execFileSync('cc', ['-shared', '-fPIC', '-o', file, '-x', 'c', '-'], { input })
+    expect(versionOf('dqlite', options)).toBe('cowsql 1.15.9')
+    // Unpacked packages may bring their own dynamic linker.
+    install('sid/ld-linux-x86-64.so.2')
+    expect(versionOf('cowsql', { 'library-path': `${root}:${root}/sid` })).toBe('sid/ld-linux-x86-64.so.2')
+  },
+)
 
 test.each([
   [{ library: 'sqlite' }, "library is 'sqlite'; expected dqlite or cowsql"],

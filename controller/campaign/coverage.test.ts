@@ -97,7 +97,7 @@ test('a resumed campaign keeps its counts, and does not ask again for what it ha
   expect(summary.coverage?.operations).toBe(1500)
 })
 
-test('with --scenario, later runs get no other scenario or fault', () => {
+test('with --scenario, later runs get no other scenario or fault', { tags: ['slow'] }, () => {
   const { runs, table } = imagined({ scenario: ['sleeper'] }, 4)
   expect(runs.filter(({ repeat }) => repeat?.includes('--start-with'))).toEqual([])
   expect(table).toContainEqual(expect.stringMatching(/^never: kill, power.*did not use it/))
@@ -131,7 +131,9 @@ test('a fault that a failure has cut off is no reason of its own, unless the cam
   expect(textOf({ planned, beganUs: 0, endedUs: 1 }, 1)).toBe('the fault kill never took effect')
 })
 
-test('a campaign passes if a fault that was only drawn never took effect, and soon stops asking for it', () => {
+test('a campaign passes if a fault that was only drawn never took effect, and soon stops asking for it', {
+  tags: ['slow'],
+}, () => {
   const { runs, summary, table } = imagined({}, 20, { idle: 'clock' })
   expect(summary.exitCode).toBe(0)
   expect(table).toContainEqual(expect.stringMatching(/^never: clock \| No effect/))
@@ -168,7 +170,7 @@ test('a combination with default faults that there was no time for does not fail
   expect(imagined({ seeds: 1, faults: [['kill'], ['pause']] }, 1).summary.exitCode).toBe(2)
 })
 
-test('the table names what a definition excludes, and what goes beyond its defaults', () => {
+test('the table names what a definition excludes, and what goes beyond its defaults', { tags: ['slow'] }, () => {
   const system = join(root, 'store.yaml')
   writeFileSync(
     system,

@@ -52,7 +52,7 @@ test('a campaign that passes gives no such reason', async () => {
   expect([exitCode, out]).toEqual([0, expect.not.stringMatching(/not passed|vacuous|not stored/)])
 })
 
-test('the failed runs that are not stored are counted, and each has its command', async () => {
+test('the failed runs that are not stored are counted, and each has its command', { tags: ['slow'] }, async () => {
   const { out, read, root, summary } = await simulated({ system: 'stale-replica' }, 3)
   const stored = listRuns(root).map((name) => readRun(join(root, name)).plan)
   expect([summary.outcomes, stored.length]).toEqual([{ illegal: 3 }, 1])

@@ -35,7 +35,7 @@ test('control characters in a text of others are shown and not sent to the termi
 })
 
 describe('--help', () => {
-  test('names the commands and the exit codes', async () => {
+  test('names the commands and the exit codes', { tags: ['slow'] }, async () => {
     const { code, out } = await typed(['--help'])
     expect(code).toBe(0)
     for (const command of ['run', 'simulate', 'replay', 'campaign', 'check', 'report', 'list', 'node']) {
@@ -361,7 +361,9 @@ describe('check', () => {
 describe('report', () => {
   const root = join(cwd, 'stored')
 
-  test('writes the report of a stored run again, and exits with the code of its outcome', async () => {
+  test('writes the report of a stored run again, and exits with the code of its outcome', {
+    tags: ['slow'],
+  }, async () => {
     const dir = stored('illegal', illegalRun())
     const { code, out } = await typed(['report', 'illegal', '--root', root])
     expect(code).toBe(1)
@@ -375,7 +377,7 @@ describe('report', () => {
     expect((await typed(['report', '--root', root])).code).toBe(0)
   })
 
-  test('of an interrupted run judges the history up to then', async () => {
+  test('of an interrupted run judges the history up to then', { tags: ['slow'] }, async () => {
     const dir = stored('cut-short', validRun())
     rmSync(join(dir, 'outcome.json'))
     const { code, out } = await typed(['report', dir])
@@ -426,7 +428,9 @@ describe('on a Node.js version that cannot run TypeScript', () => {
     expect(await launch(['run', '--nodes', '99'], { cwd, node })).toMatchObject({ exitCode: 254 })
   })
 
-  test('the launcher explains what is missing if npm has installed no newer Node.js', async ({ skip }) => {
+  test('the launcher explains what is missing if npm has installed no newer Node.js', { tags: ['slow'] }, async ({
+    skip,
+  }) => {
     const node = olderNode() ?? skip(noOlder)
     const bare = join(cwd, 'bare')
     const launcher = join(bare, 'controller', 'launch.js')

@@ -42,7 +42,7 @@ test('a built-in store has the revision of faultline, and an installed server ha
 })
 
 describe.skipIf(spawnSync('git', ['--version']).status !== 0)('the revision of a definition (needs git)', () => {
-  test('is dirty after an edit of the store, but not after results were written', () => {
+  test('is dirty after an edit of the store, but not after results were written', { tags: ['slow'] }, () => {
     const results = ['results/runs/findings.json', 'results/campaigns/a/summary.md']
     const commit = commitAll('my tests/store.yaml', 'results/runs.js', ...results)
     for (const file of [...results, 'night.log']) write(file, 'new')
@@ -57,7 +57,7 @@ describe.skipIf(spawnSync('git', ['--version']).status !== 0)('the revision of a
     expect([revision('store.yaml'), revision('node_modules/store.yaml')]).toEqual([{ commit, dirty: true }, undefined])
   })
 
-  test('is known in a shallow clone, also in a hook of another repository', () => {
+  test('is known in a shallow clone, also in a hook of another repository', { tags: ['slow'] }, () => {
     commitAll('first')
     const commit = commitAll('store.yaml')
     git('clone', '--depth=1', `file://${top}`, 'clone')

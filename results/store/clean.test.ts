@@ -24,7 +24,9 @@ const secret = 'made-up-for-cleaning'
 const stars = '*'.repeat(secret.length)
 addSecret(secret, '{env.CLEAN}')
 
-test('secrets are overwritten in place, also between two chunks, and files outside of the run stay as they are', () => {
+test('secrets are overwritten in place, also between two chunks, and files outside of the run stay as they are', {
+  tags: ['slow'],
+}, () => {
   const [outside, node] = [join(root, 'outside'), join(root, 'run/nodes/n1')]
   mkdirSync(node, { recursive: true })
   mkdirSync(outside)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isLocked, lockDirectory } from './disk.ts'
 
-test('a directory has one lock, which is free again when its process is killed', async () => {
+test('a directory has one lock, which is free again when its process is killed', { tags: ['slow'] }, async () => {
   const dir = mkdtempSync(join(tmpdir(), 'faultline-lock-'))
   const lock = JSON.stringify(join(import.meta.dirname, 'disk.ts'))
   const script = `const { lockDirectory } = await import(${lock}); globalThis.unlock = lockDirectory(${JSON.stringify(dir)}); console.log('locked'); setInterval(() => {}, 1000)`

@@ -48,7 +48,7 @@ test('no part of a secret remains at a cut', () => {
   expect(readFileSync(log, 'utf8').match(/[QZ*]+/g)).toEqual(['********', '********'])
 })
 
-test('a growing log takes little disk space, and loses nothing of its end', async ({ skip }) => {
+test('a growing log takes little disk space, and loses nothing of its end', { tags: ['slow'] }, async ({ skip }) => {
   writeFileSync(log, lines)
   skip(spawnSync('fallocate', ['-p', '-o', '1000000', '-l', '1', log]).status !== 0, 'needs fallocate')
   const stop = limitLogs(dir, limit)

@@ -63,7 +63,9 @@ function hasOrder(state: number[], open: readonly Op[]): boolean {
   })
 }
 
-test('the verdict is that of brute force, also with choices, refusals, and failed and indeterminate ops', () => {
+test('the verdict is that of brute force, also with choices, refusals, and failed and indeterminate ops', {
+  tags: ['slow'],
+}, () => {
   const seen = { valid: 0, illegal: 0 }
   const specification = { model: bag as unknown as SequentialModel, operations, options: {} }
   fc.assert(

@@ -36,7 +36,7 @@ test.each<[string, unknown]>([
   expect(() => checked({ [field]: value })).toThrow(`own.ts returned a violation whose \`${field}\` is `)
 })
 
-test('a conversion that hangs is stopped, and blocks its run only once', () => {
+test('a conversion that hangs is stopped, and blocks its run only once', { tags: ['slow'] }, () => {
   const usual = { ...timeLimitsMs }
   onTestFinished(() => void Object.assign(timeLimitsMs, usual))
   const calls: unknown[] = []

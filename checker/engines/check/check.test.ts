@@ -93,7 +93,7 @@ describe('a budget that runs out', () => {
   })
 })
 
-test('keys that are hard to decide get about as much work as the illegal key', () => {
+test('keys that are hard to decide get about as much work as the illegal key', { tags: ['slow'] }, () => {
   const sum: Model<number, { key: string; amount: number }, number> = {
     init: () => 0,
     key: ({ key }) => key,

@@ -8,7 +8,7 @@ import { isLegalByBruteForce, operationsIn, randomStore } from './random-stores.
 
 const stores = caseCount(2400)
 
-test('the procedure, the general search and brute force agree on small random stores', () => {
+test('the procedure, the general search and brute force agree on small random stores', { tags: ['slow'] }, () => {
   const counts = { valid: 0, illegal: 0, unknown: 0 }
   for (let seed = 0; seed < stores; seed++) {
     const before = seed % 4 === 0 ? 1 + (seed % 7) : 0

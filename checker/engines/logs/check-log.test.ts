@@ -40,7 +40,7 @@ test.each(plantedKinds)('a planted %s is found and named', (kind) => {
   expect(planted.length).toBeGreaterThan(caseCount(48))
 })
 
-test('the checker agrees with the naive rules on arbitrary histories', () => {
+test('the checker agrees with the naive rules on arbitrary histories', { tags: ['slow'] }, () => {
   const found = seeds(8000).map((seed) => {
     const chance = chances(seed)
     const rules = { realTimeOrder: chance(2) === 0, allowDuplicates: chance(4) === 0 }

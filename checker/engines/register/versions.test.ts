@@ -73,7 +73,7 @@ describe('histories with versions', () => {
     expect(seen.undecided + seen.unknown).toBeLessThan(caseCount(8000) / 50)
   })
 
-  test('get the verdict of the general search if they are longer', () => {
+  test('get the verdict of the general search if they are longer', { tags: ['slow'] }, () => {
     const seen = compare(caseCount(3000), 25, verdictBySearch)
     expect(seen.valid).toBeGreaterThan(caseCount(1500))
     expect(seen.illegal).toBeGreaterThan(caseCount(400))

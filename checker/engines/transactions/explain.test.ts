@@ -66,29 +66,33 @@ function explained(history: TxnHistory, promised: IsolationLevel = 'strict-seria
   return found
 }
 
-test.each(Object.entries(shapes))('%s: each statement is true', { timeout: 3_600_000 }, (_name, shape) => {
-  const below = chances(11)
-  const kinds = new Set<string | undefined>()
-  for (let round = 0; round < rounds; round++) {
-    const history = randomHistory(below, shape)
-    const promised = isolationLevels[below(isolationLevels.length)]!
-    const found = explained(history, promised)
-    kinds.add(found?.kind)
-    if (isAllowed('read-uncommitted', history) === undefined) continue
-    const { kept, broken, text } = found!
-    expect(kept, text).toEqual(isolationLevels.filter((level) => isAllowed(level, history)))
-    const [, verb, names = ''] = /(keeps only|keeps is|keeps are|not even keep) ([^.]*)/.exec(text)!
-    const named = verb === 'not even keep' ? [] : names.split(' and ').map((name) => name.replaceAll(' ', '-'))
-    const implied = isolationLevels.filter((level) => named.some((each) => implies(each as IsolationLevel, level)))
-    expect(implied, text).toEqual(kept)
-    expect(text.includes(' was expected, but '), text).toBe(!kept.includes(promised))
-    if (broken === undefined) continue
-    const weaker = isolationLevels.filter((level) => implies(broken, level) && !implies(level, broken))
-    expect(kept, text).toEqual(expect.arrayContaining(weaker))
-    expect(kept.includes(promised) || implies(promised, broken), text).toBe(true)
-  }
-  expect(kinds.size).toBeGreaterThan(6)
-})
+test.each(Object.entries(shapes))(
+  '%s: each statement is true',
+  { tags: ['slow'], timeout: 3_600_000 },
+  (_name, shape) => {
+    const below = chances(11)
+    const kinds = new Set<string | undefined>()
+    for (let round = 0; round < rounds; round++) {
+      const history = randomHistory(below, shape)
+      const promised = isolationLevels[below(isolationLevels.length)]!
+      const found = explained(history, promised)
+      kinds.add(found?.kind)
+      if (isAllowed('read-uncommitted', history) === undefined) continue
+      const { kept, broken, text } = found!
+      expect(kept, text).toEqual(isolationLevels.filter((level) => isAllowed(level, history)))
+      const [, verb, names = ''] = /(keeps only|keeps is|keeps are|not even keep) ([^.]*)/.exec(text)!
+      const named = verb === 'not even keep' ? [] : names.split(' and ').map((name) => name.replaceAll(' ', '-'))
+      const implied = isolationLevels.filter((level) => named.some((each) => implies(each as IsolationLevel, level)))
+      expect(implied, text).toEqual(kept)
+      expect(text.includes(' was expected, but '), text).toBe(!kept.includes(promised))
+      if (broken === undefined) continue
+      const weaker = isolationLevels.filter((level) => implies(broken, level) && !implies(level, broken))
+      expect(kept, text).toEqual(expect.arrayContaining(weaker))
+      expect(kept.includes(promised) || implies(promised, broken), text).toBe(true)
+    }
+    expect(kinds.size).toBeGreaterThan(6)
+  },
+)
 
 const failed = [{ id: 9, input: { parts: [{ f: 'append', key: 'x', value: 7 }] } }] as const
 const longList = Array.from({ length: 12 }, (_, item) => item + 11)

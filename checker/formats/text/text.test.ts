@@ -57,7 +57,9 @@ const overSeveralLines = [
   'starting\n0 :invoke :write 1\nnothing\n\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1e999\n',
 ]
 
-test('a history that is read line by line gives the same events or the same error, also with a character missing', () => {
+test('a history that is read line by line gives the same events or the same error, also with a character missing', {
+  tags: ['slow'],
+}, () => {
   const damaged = overSeveralLines.flatMap((text) =>
     Array.from(text, (_, at) => text.slice(0, at) + text.slice(at + 1)),
   )

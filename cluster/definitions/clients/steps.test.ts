@@ -55,7 +55,7 @@ test('a later start repeats only the steps without once', async () => {
   expect(seen).toEqual(['n3 /unseal token-0815 key-4711 n1!,n2! of 3'])
 })
 
-test('a node whose step fails is not ready', async () => {
+test('a node whose step fails is not ready', { tags: ['slow'] }, async () => {
   let status = 200
   const { node, options } = await cluster(vaultLike, () => status)
   await performSteps(options, node.all)
@@ -63,13 +63,15 @@ test('a node whose step fails is not ready', async () => {
   expect(await performStepsAgain(options, node)).toBe(false)
 })
 
-test('a step with once goes to the next node after a refusal', async () => {
+test('a step with once goes to the next node after a refusal', { tags: ['slow'] }, async () => {
   const { node, options, seen } = await cluster(vaultLike, (id, url) => (url === '/mount' && id === 'n1' ? 503 : 200))
   await performSteps(options, node.all)
   expect(seen.slice(4)).toEqual(['n1 /mount token-0815', 'n2 /mount token-0815'])
 })
 
-test('a step with once stays with a node that has dropped the connection, also after a later refusal', async () => {
+test('a step with once stays with a node that has dropped the connection, also after a later refusal', {
+  tags: ['slow'],
+}, async () => {
   const statuses = [0, 503]
   const { node, options, seen } = await cluster(vaultLike, () => statuses.shift() ?? 200)
   await performSteps(options, node.all)

@@ -40,7 +40,7 @@ test.each<[string, number | null, Response, Response, unknown[]]>([
   ['an error of the read has no effect', 5, [500], [200], ['fail']],
   ['a timeout of the read has no effect', 5, 'silence', [200], ['fail']],
   ['a read without a version sends no write', 5, [200, { value: 5 }], [200], ['fail']],
-])('%s', async (_title, from, read, write, expected) => {
+])('%s', { tags: ['slow'] }, async (_title, from, read, write, expected) => {
   expect(await cas(operations, from, read, write)).toEqual(expected)
 })
 
@@ -96,7 +96,11 @@ test.each([
   ['$headers.ETag', 'W/"1"', /version W\/"1", .*\(status 409\)\. .*If-Match never matches a weak tag[^\n]*$/],
   ['index', '17', /version 17, .*\(status 409\)\. Check operations.read.version[^\n]*$/],
   ['index', '1.5', /operations.read.version is 'index', but no string or whole number[^\n]*$/],
-])('the trial explains a failure with the version %s of %s, and gives no other advice', async (path, version, end) => {
-  const found = await trial(operations.replace('version: index', `version: ${path}`), version, 409)
-  expect(found.end.replace(/\n {2}The last request to n1 was:\n.*\n.*$/, '')).toMatch(end)
-})
+])(
+  'the trial explains a failure with the version %s of %s, and gives no other advice',
+  { tags: ['slow'] },
+  async (path, version, end) => {
+    const found = await trial(operations.replace('version: index', `version: ${path}`), version, 409)
+    expect(found.end.replace(/\n {2}The last request to n1 was:\n.*\n.*$/, '')).toMatch(end)
+  },
+)

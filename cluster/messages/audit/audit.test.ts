@@ -445,7 +445,7 @@ test('old terms are forgotten, and their late messages blame no node', () => {
   expect(brokenBy(() => s.append('n3', 'n1', { term: 299, prev: '12/1' }), s)).toEqual(['two-leaders'])
 })
 
-test('no message makes the audit throw', () => {
+test('no message makes the audit throw', { tags: ['slow'] }, () => {
   const names =
     'term prevIndex prevTerm entries commit lastIndex lastTerm granted success match snapshotIndex type pre'.split(' ')
   const values = fc.oneof(

@@ -64,7 +64,9 @@ test('a follower may acknowledge a prefix that it shares with the leader, also i
   expect(s.audit.result().broken).toEqual([])
 })
 
-test('a correct follower is never accused, in whichever order it gets and handles the requests of two leaders', () => {
+test('a correct follower is never accused, in whichever order it gets and handles the requests of two leaders', {
+  tags: ['slow'],
+}, () => {
   const logs = { 1: Array<number>(20).fill(1), 2: [...Array<number>(12).fill(1), ...Array<number>(18).fill(2)] }
   for (let seed = 0; seed < 300; seed++) {
     const random = seededRandom(String(seed))

@@ -48,18 +48,22 @@ async function overWebSocket(perMessageDeflate: object | false, talk: (socket: S
   return messages.slice(2)
 }
 
-test.each([false, { threshold: 0 }] as const)('WebSocket, with the compression %j', async (compression) => {
-  const bodies = [{ term: 1, text: 'repeated text' }, { term: 2, text: 'repeated text' }, ['x'.repeat(66_000)]]
-  const messages = await overWebSocket(compression, async (socket) => {
-    for (const text of bodies.map((body) => JSON.stringify(body))) {
-      socket.send(text.slice(0, 5), { fin: false })
-      socket.ping()
-      socket.send(text.slice(5), { fin: true })
-      await once(socket, 'message')
-    }
-  })
-  expect(messages).toEqual(bodies.flatMap((body) => ['n1', 'n2'].map((from) => ({ from, body }))))
-})
+test.each([false, { threshold: 0 }] as const)(
+  'WebSocket, with the compression %j',
+  { tags: ['slow'] },
+  async (compression) => {
+    const bodies = [{ term: 1, text: 'repeated text' }, { term: 2, text: 'repeated text' }, ['x'.repeat(66_000)]]
+    const messages = await overWebSocket(compression, async (socket) => {
+      for (const text of bodies.map((body) => JSON.stringify(body))) {
+        socket.send(text.slice(0, 5), { fin: false })
+        socket.ping()
+        socket.send(text.slice(5), { fin: true })
+        await once(socket, 'message')
+      }
+    })
+    expect(messages).toEqual(bodies.flatMap((body) => ['n1', 'n2'].map((from) => ({ from, body }))))
+  },
+)
 
 test('events of Socket.IO have their name as the path, and acknowledgements have their request', async () => {
   const messages = await overWebSocket(false, async (socket) => {

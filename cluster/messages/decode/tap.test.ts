@@ -110,7 +110,7 @@ test.each<[string, (json: Buffer) => Buffer | string]>([
   ['after 8 bytes in little-endian', withLength(8, (prefix, length) => prefix.writeBigUInt64LE(BigInt(length)))],
   ['as netstrings', (json) => `${json.length}:${json},`],
   ['after a line with the length', (json) => `${json.length}\n${json}`],
-])('JSON values %s are decoded, however the stream is split', (_name, encode) => {
+])('JSON values %s are decoded, however the stream is split', { tags: ['slow'] }, (_name, encode) => {
   const isExact = (value: unknown): boolean => !/\d{16}/.test(JSON.stringify(value))
   const bodies = fc.array(fc.record({ text: fc.string({ unit: 'binary' }), value: fc.jsonValue().filter(isExact) }))
   const sizes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })

@@ -40,7 +40,9 @@ function run(seed: number): string[] {
   return trace
 }
 
-test('the same seed gives the same run, event by event, and different seeds give different runs', () => {
+test('the same seed gives the same run, event by event, and different seeds give different runs', {
+  tags: ['slow'],
+}, () => {
   const traces = Array.from({ length: caseCount(50) }, (_none, seed) => run(seed))
   for (const [seed, trace] of traces.entries()) {
     const again = run(seed)

@@ -64,6 +64,7 @@ describe('no acknowledged write is lost', { tags: ['slow'] }, () => {
 describe('a broken disk', () => {
   test.each(['eio', 'enospc'] as const)(
     'that fails with %s ends its node, which runs again once the disk is healed',
+    { tags: ['slow'] },
     (kind) => {
       const cluster = new TestCluster(1).run(1000)
       const { crash, disk } = cluster.system.controls
@@ -140,7 +141,7 @@ describe('a crash point', () => {
     'after-snapshot',
   ]
 
-  test.each(points)('kills an armed node at %s, once', (point) => {
+  test.each(points)('kills an armed node at %s, once', { tags: ['slow'] }, (point) => {
     const cluster = new TestCluster(1, { options: { snapshotEvery: 20 } }).run(1000)
     cluster.system.controls.crash.arm?.('n1', point)
     cluster.run(1000)

@@ -41,7 +41,7 @@ test.each([false, true])(
   },
 )
 
-test('every message is reported with its fate', () => {
+test('every message is reported with its fate', { tags: ['slow'] }, () => {
   const { seen, events } = run(1, true)
   for (const { sentUs, receivedUs, lost, from, to, message } of seen) {
     expect([message.from, message.to]).toEqual([from, to])

@@ -8,7 +8,7 @@ import { runSimulated } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { packRun, receiveRun } from './queue.ts'
 
-test('a run arrives with its files', async () => {
+test('a run arrives with its files', { tags: ['slow'] }, async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-packed-'))
   try {
     const plan = planOf({ system: 'stale-replica', faults: [], durationMs: 2_000, seed: '1' })

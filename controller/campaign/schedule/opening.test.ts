@@ -10,13 +10,17 @@ const seedsFrom = (firstSeed: string, count: number): string[] => {
   return Array.from({ length: count }, (_none, index) => idAt(index).replace('run ', ''))
 }
 
-test.each([1, 1001])('from v4-%i, a real campaign begins with four general runs, and takes each seed once', (first) => {
-  const seeds = seedsFrom(`v4-${first}`, 60)
-  const isGeneral = seeds.map((seed) => !hasOwnScenarios({ system, seed }))
-  expect(isGeneral.slice(0, 5)).toEqual([true, true, true, true, false])
-  expect(seeds.map(numberOf).sort((a, b) => a - b)).toEqual(seeds.map((_seed, at) => first + at))
-  expect(campaignFrom(`v4-${first}`).at(1, undefined).plan.seed).toBe(seeds[1])
-})
+test.each([1, 1001])(
+  'from v4-%i, a real campaign begins with four general runs, and takes each seed once',
+  { tags: ['slow'] },
+  (first) => {
+    const seeds = seedsFrom(`v4-${first}`, 60)
+    const isGeneral = seeds.map((seed) => !hasOwnScenarios({ system, seed }))
+    expect(isGeneral.slice(0, 5)).toEqual([true, true, true, true, false])
+    expect(seeds.map(numberOf).sort((a, b) => a - b)).toEqual(seeds.map((_seed, at) => first + at))
+    expect(campaignFrom(`v4-${first}`).at(1, undefined).plan.seed).toBe(seeds[1])
+  },
+)
 
 test.each(['v4-1', 'v4-1001'])('from %s, the first runs are also general with named faults', (firstSeed) => {
   const faults = ['partition', 'kill']

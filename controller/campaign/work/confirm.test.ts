@@ -122,12 +122,16 @@ describe('a refusal of the simulation', () => {
   test.each([
     ['a later seed', { simulation: (runs) => simulateAll(runs).then(refuse) }],
     ['a smaller plan', { simMs: 1000, simulatedTries: refuse }],
-  ] satisfies [string, Night][])('with %s keeps the finding and its reproducer', async (_what, options) => {
-    const { exitCode, summary } = await night(options)
-    expect(exitCode).toBe(1)
-    expect(summary).toMatchObject({
-      notSimulated: expect.any(String),
-      findings: [{ dir: expect.any(String), confirmation: { tries: 2 } }],
-    })
-  })
+  ] satisfies [string, Night][])(
+    'with %s keeps the finding and its reproducer',
+    { tags: ['slow'] },
+    async (_what, options) => {
+      const { exitCode, summary } = await night(options)
+      expect(exitCode).toBe(1)
+      expect(summary).toMatchObject({
+        notSimulated: expect.any(String),
+        findings: [{ dir: expect.any(String), confirmation: { tries: 2 } }],
+      })
+    },
+  )
 })

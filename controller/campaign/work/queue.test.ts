@@ -98,7 +98,7 @@ test('an issue excuses its finding only while the reproducer still fails', { tag
   expect(stored().example.run).not.toBe(run)
 })
 
-test('a finding that is not shrunk says so, and can be deleted by its name', async () => {
+test('a finding that is not shrunk says so, and can be deleted by its name', { tags: ['slow'] }, async () => {
   expect((await simulate()).markdown).toContain('not shrunk')
   expect(() => issue('latest', '--delete')).toThrow(`one of ${stored().signature}`)
   issue(stored().signature, '--delete')

@@ -63,11 +63,13 @@ test('without findings, the runs get all the time and end within it', { tags: ['
   expect((await night(65, () => ({}))).order).toBe('rrrrrr')
 })
 
-test('a campaign that is too short for a run still does one', async () => {
+test('a campaign that is too short for a run still does one', { tags: ['slow'] }, async () => {
   expect(await night(0, () => ({}))).toMatchObject({ order: 'r', exitCode: 0 })
 })
 
-test('retests use the options of the campaign, and their passes add up until the finding is gone', async () => {
+test('retests use the options of the campaign, and their passes add up until the finding is gone', {
+  tags: ['slow'],
+}, async () => {
   storeFinding()
   const [first, second, third] = [await night(65, rarely), await night(65, rarely), await night(65, rarely)]
   expect(first).toMatchObject({ order: 'rrrttt', last: { status: 'not seen', retest: { passes: 3, needed: 5 } } })
@@ -97,7 +99,9 @@ test('a reproducer that cannot run does not end the campaign', async () => {
   expect(await night(45, rarely)).toMatchObject({ exitCode: 0, last: { status: 'not seen' } })
 })
 
-test('a cause that was joined to a fixed finding is new, and its issue does not excuse it', async () => {
+test('a cause that was joined to a fixed finding is new, and its issue does not excuse it', {
+  tags: ['slow'],
+}, async () => {
   storeFinding()
   const [first] = readFindings(root)
   const hidden = `${system}/illegal/stale-read`
@@ -136,12 +140,16 @@ test.each([
 test.each<[string, FakeOutcome, string]>([
   ['another anomaly', illegalRun().outcome!, 'new'],
   ['a crash', { outcome: 'node-crash' }, 'known'],
-])('the status of a failure if the old reproducer now shows only %s', async (_what, other, status) => {
-  storeFinding()
-  const whole = { ...other, counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
-  await night(200, (each) => (each.seed === 'v2-1' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
-  expect(findingNamed(readFindings(root), `${system}/stuck`)?.sightings.at(-1)?.status).toBe(status)
-})
+])(
+  'the status of a failure if the old reproducer now shows only %s',
+  { tags: ['slow'] },
+  async (_what, other, status) => {
+    storeFinding()
+    const whole = { ...other, counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
+    await night(200, (each) => (each.seed === 'v2-1' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
+    expect(findingNamed(readFindings(root), `${system}/stuck`)?.sightings.at(-1)?.status).toBe(status)
+  },
+)
 
 test('a new finding reserves time for shrinking, but at most half of it', () => {
   let nowMs = 0

@@ -10,13 +10,17 @@ const raft = { protocol: 'raft' } as const
 test.each([
   { forwards: false, expected: ['n2', 'n3', 'n2'] },
   { forwards: true, expected: ['n1', 'n2', 'n3'] },
-])('without leads, the leader is found and paused (nodes forward: $forwards)', async ({ expected, forwards }) => {
-  const { removed, testbed } = testbedWith({ electionMs: 50, forwards }, {}, { adviceMs: 100_000 })
-  const failover = await measureFailover(testbed)
-  expect(removed).toEqual(expected)
-  expect(failover?.ms).toBeGreaterThanOrEqual(50)
-  expect(failover?.hasOneWriter).toBe(!forwards)
-})
+])(
+  'without leads, the leader is found and paused (nodes forward: $forwards)',
+  { tags: ['slow'] },
+  async ({ expected, forwards }) => {
+    const { removed, testbed } = testbedWith({ electionMs: 50, forwards }, {}, { adviceMs: 100_000 })
+    const failover = await measureFailover(testbed)
+    expect(removed).toEqual(expected)
+    expect(failover?.ms).toBeGreaterThanOrEqual(50)
+    expect(failover?.hasOneWriter).toBe(!forwards)
+  },
+)
 
 test.concurrent.each<[TestbedOptions['kind']]>([
   [{}],
@@ -79,7 +83,7 @@ test('two nodes need not fail over', async () => {
   expect([checklist.exitCode, removed]).toEqual([0, []])
 })
 
-test('if elections wait for a paused node, the failover is measured with kills', async () => {
+test('if elections wait for a paused node, the failover is measured with kills', { tags: ['slow'] }, async () => {
   const { checklist, lines, removed, testbed } = testbedWith({ waitsForPaused: true }, {}, { adviceMs: 300 })
   expect(await measureFailover(testbed)).toBeDefined()
   expect(removed).toEqual(['n2', 'n2', 'n3', 'n2', 'n3'])

@@ -88,7 +88,7 @@ test('a window of timed faults begins at once, and repeats on other nodes', () =
   expect(plans.map(planProblem).filter(Boolean)).toEqual([])
 })
 
-test('every smaller loop of every scenario is a valid plan', () => {
+test('every smaller loop of every scenario is a valid plan', { tags: ['slow'] }, () => {
   const { scenarios } = scripted
   const loops = scenarios!.list.map((scenario) => ({
     plan: { ...scripted, scenarios: { ...scenarios!, list: [scenario] } },

@@ -132,7 +132,9 @@ test.each([
   expect(hit?.plan.durationMs).toBe(durationMs)
 })
 
-test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', async () => {
+test('the tries of a simulated reproducer hit each node, and those of an older one keep theirs', {
+  tags: ['slow'],
+}, async () => {
   const kill = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }
   const older: Plan = { ...plan, system: { ...plan.system, nodes: 3 }, durationMs: 500, faults: [kill] }
   const { hit } = await shrink({ plan: older }, stuck, { forMs, trials: stuckIf((tried) => has(tried, 'kill')) })

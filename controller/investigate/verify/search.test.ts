@@ -84,7 +84,9 @@ test('an interrupted search stores its best try, with the rate so far', { tags: 
   expect([stored.plan.seed, stored.rate]).toEqual([expect.stringMatching(/^try-/), { hits: 4, tries: 4 }])
 })
 
-test('a run without a rate is verified with a newer reproducer of its finding, but not with an older one', async () => {
+test('a run without a rate is verified with a newer reproducer of its finding, but not with an older one', {
+  tags: ['slow'],
+}, async () => {
   const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
   const given = reproducerGiven(root, basename(dir))
   const answerWith = async (run: string): Promise<unknown[]> => {

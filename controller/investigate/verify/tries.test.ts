@@ -91,27 +91,34 @@ test('whatever the true rate, the first count calls an unfixed bug fixed in at m
   expect(worst).toBeLessThanOrEqual(0.025)
 })
 
-test.each([0.1, 0.3, 0.6])('in 60 nights of two tries, a bug with the rate %d is rarely called fixed', (rate) => {
-  const random = seededRandom(String(rate))
-  const cases = 400
-  let wrong = 0
-  for (let each = 0; each < cases; each++) {
-    const measured = { hits: Array.from({ length: 6 }).filter(() => random.chance(rate)).length, tries: 6 }
-    const tries: Try[] = []
-    for (let night = 0; night < 60 && measured.hits > 0; night++) {
-      tries.push(...triesOf([1, 2].map(() => (random.chance(rate) ? 'F' : 'p')).join(''), { call: String(night) }))
-      const tally = tallyOf(tries)
-      if (
-        tally.passes <
-        passesNeeded({ hits: measured.hits + tally.rate.hits, tries: measured.tries + tally.rate.tries }, tally.attempt)
-      )
-        continue
-      wrong++
-      break
+test.each([0.1, 0.3, 0.6])(
+  'in 60 nights of two tries, a bug with the rate %d is rarely called fixed',
+  { tags: ['slow'] },
+  (rate) => {
+    const random = seededRandom(String(rate))
+    const cases = 400
+    let wrong = 0
+    for (let each = 0; each < cases; each++) {
+      const measured = { hits: Array.from({ length: 6 }).filter(() => random.chance(rate)).length, tries: 6 }
+      const tries: Try[] = []
+      for (let night = 0; night < 60 && measured.hits > 0; night++) {
+        tries.push(...triesOf([1, 2].map(() => (random.chance(rate) ? 'F' : 'p')).join(''), { call: String(night) }))
+        const tally = tallyOf(tries)
+        if (
+          tally.passes <
+          passesNeeded(
+            { hits: measured.hits + tally.rate.hits, tries: measured.tries + tally.rate.tries },
+            tally.attempt,
+          )
+        )
+          continue
+        wrong++
+        break
+      }
     }
-  }
-  expect(wrong / cases).toBeLessThanOrEqual(0.05)
-})
+    expect(wrong / cases).toBeLessThanOrEqual(0.05)
+  },
+)
 
 test.each([
   ['passes add up over calls', 'pp p pp', { hits: 0, tries: 0 }, 5, 1],

@@ -87,12 +87,16 @@ test.each<[string, FakeOutcome, string]>([
   ['passes', {}, 'fixed'],
   ['still fails', stuck, 'still failing'],
   ['now crashes', { outcome: 'node-crash' }, 'undecided'],
-])('beside a branch that passes, another seed that had failed counts if it %s', async (_title, outcome, answer) => {
-  const outcomeOf = ({ seed }: Plan) => ({ ...(seed === 'try-9' && outcome), branchFingerprint: 'same' })
-  const verification = await verified(outcomeOf, { reproducer: branched })
-  expect(verification.answer).toBe(answer)
-  expect(verification.plans.slice(1, 3).map(({ seed }) => seed)).toEqual(['try-4', 'try-9'])
-})
+])(
+  'beside a branch that passes, another seed that had failed counts if it %s',
+  { tags: ['slow'] },
+  async (_title, outcome, answer) => {
+    const outcomeOf = ({ seed }: Plan) => ({ ...(seed === 'try-9' && outcome), branchFingerprint: 'same' })
+    const verification = await verified(outcomeOf, { reproducer: branched })
+    expect(verification.answer).toBe(answer)
+    expect(verification.plans.slice(1, 3).map(({ seed }) => seed)).toEqual(['try-4', 'try-9'])
+  },
+)
 
 test.each([
   ['the stored run', () => 'other', { hasDiverged: true, used: { rate: { hits: 2 } } }],
@@ -106,7 +110,9 @@ test.each([
   expect(await verified(outcomeOf, { reproducer: branched })).toMatchObject({ answer: 'undecided', ...expected })
 })
 
-test('a rare simulated failure is also tried with delayed liveness checks, which count only if they fail', async () => {
+test('a rare simulated failure is also tried with delayed liveness checks, which count only if they fail', {
+  tags: ['slow'],
+}, async () => {
   const examined: Plan = { ...plan, examination: [{ task: 'catch-up' }] }
   const reproducer: Reproducer = { ...unmeasured, mode: 'sim', plan: examined, rate: { hits: 6, tries: 40 } }
   const fixed = await verified(() => ({}), { reproducer, tries: 200 })

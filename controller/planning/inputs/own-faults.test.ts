@@ -91,7 +91,9 @@ test('campaigns draw the faults of a definition, and scenarios begin them during
   expect(faultsOf(planOf({ seed: '1', system })).map(({ fault }) => fault)).not.toContain('flush')
 })
 
-test('an anomaly in a run whose fault threw is listed, and does not decide the outcome', async () => {
+test('an anomaly in a run whose fault threw is listed, and does not decide the outcome', {
+  tags: ['slow'],
+}, async () => {
   const plan = planOf({ seed: '1', system: 'stale-replica', isSimulated: true, durationMs: 4000, faults: ['pause'] })
   const result = await runSimulated(plan)
   expect(result.outcome.outcome).toBe('illegal')

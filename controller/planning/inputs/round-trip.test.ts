@@ -82,7 +82,7 @@ test.each([{ system: example }, { system: example, isSimulated: true }, { system
   },
 )
 
-test('the commands of a campaign name the faults that its machine lacks', () => {
+test('the commands of a campaign name the faults that its machine lacks', { tags: ['slow'] }, () => {
   const [run] = onMachine(noStrace, () => runsOfCommand(wordsOf('campaign --for 1h --system etcd --first-seed v2-1')))
   expect(run?.repeat).toBe('npx faultline run --system etcd --without crash-point,disk,power --seed v2-1')
 })

@@ -37,7 +37,7 @@ test.each([
   'simulate --no-scenarios --world 3 --bug double-vote,commit-minority',
   'simulate --first-seed 5 --scenarios --changes',
   'simulate --first-seed 5 --plain',
-])('the printed command repeats each run of `%s`', (command) => {
+])('the printed command repeats each run of `%s`', { tags: ['slow'] }, (command) => {
   for (const { plan, repeat } of runsOf(command, 12))
     expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
 })
@@ -51,7 +51,7 @@ test('a run is marked as steered if its campaign has added to the seed', () => {
   expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
 })
 
-test('the switches of a campaign change nothing for its seeds', () => {
+test('the switches of a campaign change nothing for its seeds', { tags: ['slow'] }, () => {
   for (const { plan } of runsOf('campaign --for 1h', 12))
     expect(runsOf(`run --vary --scenarios --changes --seed ${plan.seed}`)[0]?.plan).toEqual(plan)
 })

@@ -24,7 +24,7 @@ test('in a swarm, each seed draws other values for all options that are not give
   expect(distinct(({ world }) => world)).toBeGreaterThan(3)
 })
 
-test('the same seed gives the same plan, which can be stored as JSON', () => {
+test('the same seed gives the same plan, which can be stored as JSON', { tags: ['slow'] }, () => {
   const plans = plansOf(swarm)
   expect(plansOf({ ...swarm })).toEqual(plans)
   expect(JSON.parse(JSON.stringify(plans))).toEqual(plans)

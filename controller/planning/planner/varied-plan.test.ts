@@ -44,7 +44,7 @@ const plansOf = (options: Omit<PlanOptions, 'seed'>): Plan[] =>
 const valuesOf = (plans: readonly Plan[], of: (plan: Plan) => unknown) => [...new Set(plans.flatMap(of))].sort()
 const kindsOf = (plan: Plan) => faultsOf(plan).map(({ fault }) => fault)
 
-test('each run draws what the definition leaves open, and some runs have no scenarios', () => {
+test('each run draws what the definition leaves open, and some runs have no scenarios', { tags: ['slow'] }, () => {
   const plans = plansOf({ system: yaml('vary: { options: { snapshots: [10, 1000] } }') })
   expect(valuesOf(plans, ({ system }) => system.nodes)).toEqual([3, 4, 5])
   expect(valuesOf(plans, ({ system }) => system.options.snapshots)).toEqual([10, 1000])
@@ -75,7 +75,7 @@ test('the runs of a third-party system that change its members have five nodes',
   expect(valuesOf(changing, ({ system }) => system.nodes)).toEqual([5])
 })
 
-test('the defaults of a single run do not limit a campaign, but `vary.exclude` does', () => {
+test('the defaults of a single run do not limit a campaign, but `vary.exclude` does', { tags: ['slow'] }, () => {
   const defaults = 'workload: append\ndefaults: { faults: [pause] }'
   const plans = plansOf({ system: yaml(defaults) })
   expect(valuesOf(plans, ({ workload }) => workload.name)).toEqual(['append', 'register'])
@@ -173,7 +173,7 @@ test('a wrong flag is not blamed on `vary`', () => {
 
 const typed = { root, set: {}, with: {}, firstSeed: 'v2-7' }
 
-test('a campaign for a time has no end, and draws more than the default faults', () => {
+test('a campaign for a time has no end, and draws more than the default faults', { tags: ['slow'] }, () => {
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
   const planned = Array.from({ length: 30 }, (_none, at) => runs.at(at))
   expect(runs.count).toBe(Infinity)
@@ -195,7 +195,7 @@ test.each<[Partial<PlanOptions>, number]>([
   expect(plansOf(options).filter(({ workload }) => workload.name === 'watch')).toHaveLength(count)
 })
 
-test('a campaign for a time stores that time, so that it also ends when it is resumed', () => {
+test('a campaign for a time stores that time, so that it also ends when it is resumed', { tags: ['slow'] }, () => {
   expect(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }).open?.forMs).toBe(1000)
 })
 

@@ -49,7 +49,7 @@ test('no profile overrides the limits of a definition', () => {
   expect(['power', 'clock'].filter((fault) => excluding.has(fault))).toEqual([])
 })
 
-test('clients differ in each run, and writes are repeated only after a promise', () => {
+test('clients differ in each run, and writes are repeated only after a promise', { tags: ['slow'] }, () => {
   const plans = plansOf({})
   expect(plans.filter(({ patienceMs, readBackShare }) => !patienceMs || !readBackShare)).toEqual([])
   expect(plans.some(({ repeatShare }) => repeatShare)).toBe(false)
@@ -61,7 +61,7 @@ test('a campaign leaves a run with its own scenarios as it is', () => {
   expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
 })
 
-test('a campaign never moves a scenario or fault out of its profile', () => {
+test('a campaign never moves a scenario or fault out of its profile', { tags: ['slow'] }, () => {
   const asked = seeds
     .map((seed) => ({ system, seed }))
     .find((each) => !hasOwnScenarios(each) && planOf(each).scenarios)!
@@ -76,7 +76,7 @@ test('a run with hiccup ends with a restart, also if a flag names the scenario',
   expect(faults).toMatchObject([{ fault: 'kill', target: { pick: 'all' }, begin: { atMs: durationMs - 1 } }])
 })
 
-test('from version 4 on, each campaign on real processes begins with the telling scenarios', () => {
+test('from version 4 on, each campaign on real processes begins with the telling scenarios', { tags: ['slow'] }, () => {
   for (const seed of seeds.map((each) => each.replace('v3', 'v4'))) {
     const steering = new Steering()
     const firstOf = (more = {}) => steering.steered({ system, seed, ...more }, emptyTally).startsWith

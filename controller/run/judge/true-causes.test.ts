@@ -101,7 +101,7 @@ function withoutClues({ origin }: Problem): Pick<Problem, 'origin'> {
   return { origin: facts }
 }
 
-test('the check refuses a cause with another node, time, term or fault', async () => {
+test('the check refuses a cause with another node, time, term or fault', { tags: ['slow'] }, async () => {
   const run = await runSimulated(planFor('unconditional-truncate', 'plan'))
   const { why = '', problems: [problem] = [] } = run.outcome
   expect(why).toMatch(/^The value was last read on n1 .* n1 died .* n3 became leader of term 2 .* lossy links/)

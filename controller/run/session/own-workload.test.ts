@@ -177,7 +177,7 @@ describe('the run ends as harness, with its history, if', () => {
       { model: { init: () => 0, step: (state) => ({ state }) } },
       /expected \{ state, result \}/,
     ],
-  ])('%s', (title, changes, message) => {
+  ])('%s', { tags: ['slow'] }, (title, changes, message) => {
     const usual = { ...timeLimitsMs }
     onTestFinished(() => void Object.assign(timeLimitsMs, usual))
     if (title.endsWith('hangs')) timeLimitsMs[title.includes('client') ? 'client' : 'check'] = 500

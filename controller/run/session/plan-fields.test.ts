@@ -50,19 +50,28 @@ test.each<[string, Failure, boolean]>([
   ['a kill, even if its plan hurries', { hurriesAfterCrash: true, wanted: true }, false],
   ['a broken rule', { isProven: true }, true],
   ['a suspicion', { isProven: false }, false],
-])('a run waits only briefly for a failover after a certain failure: %s', (_what, failure, isBrief) => {
-  const { hurriesAfterCrash = false, wanted = false, isProven } = failure
-  const listeners: ((violation: object) => void)[] = []
-  const audit = { subscribe: listeners.push.bind(listeners), observe() {}, electorate() {} } as unknown as MessageAudit
-  const { seconds } = runModel({
-    audit,
-    model: { electionMs: () => Infinity },
-    plan: { durationMs: 2000, hasOpenRecovery: true, hurriesAfterCrash },
-    onStart: (system, clock) =>
-      clock.after(1e6, () => {
-        system.emit({ type: 'node-dead', node: 'n1', wanted, how: 'exit 1' })
-        if (isProven !== undefined) for (const each of listeners) each({ isProven, rule: 'log-matching', timeUs: 1e6 })
-      }),
-  })
-  expect(seconds < 120).toBe(isBrief)
-})
+])(
+  'a run waits only briefly for a failover after a certain failure: %s',
+  { tags: ['slow'] },
+  (_what, failure, isBrief) => {
+    const { hurriesAfterCrash = false, wanted = false, isProven } = failure
+    const listeners: ((violation: object) => void)[] = []
+    const audit = {
+      subscribe: listeners.push.bind(listeners),
+      observe() {},
+      electorate() {},
+    } as unknown as MessageAudit
+    const { seconds } = runModel({
+      audit,
+      model: { electionMs: () => Infinity },
+      plan: { durationMs: 2000, hasOpenRecovery: true, hurriesAfterCrash },
+      onStart: (system, clock) =>
+        clock.after(1e6, () => {
+          system.emit({ type: 'node-dead', node: 'n1', wanted, how: 'exit 1' })
+          if (isProven !== undefined)
+            for (const each of listeners) each({ isProven, rule: 'log-matching', timeUs: 1e6 })
+        }),
+    })
+    expect(seconds < 120).toBe(isBrief)
+  },
+)

@@ -31,7 +31,7 @@ const fault = (id: string, name: string, pick: string, atMs: number, forMs: numb
   forMs,
 })
 
-test('a shortened run heals its faults, recovers, reads all keys and is valid', () => {
+test('a shortened run heals its faults, recovers, reads all keys and is valid', { tags: ['slow'] }, () => {
   const faults = [fault('f1', 'partition', 'halves', 1_000, 10_000), fault('f2', 'partition', 'halves', 50_000, 1_000)]
   const run = began({ durationMs: 60_000, faults: [] }, { faults })
   run.until(() => run.clock.monotonicUs() >= 4_000_000)

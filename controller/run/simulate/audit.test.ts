@@ -15,7 +15,9 @@ const options: PlanOptions = {
 }
 const buggy = planOf({ ...options, systemOptions: { bug: 'heartbeat-stale-prev-term' } })
 
-test('a bug that clients do not see is named from the messages, and the audit does not change the run', async () => {
+test('a bug that clients do not see is named from the messages, and the audit does not change the run', {
+  tags: ['slow'],
+}, async () => {
   const [audited, blind] = [await runSimulated(buggy), await runSimulated({ ...buggy, isAudited: false })]
   const { outcome } = audited
   expect(blind.outcome.outcome).toBe('valid')
@@ -51,7 +53,7 @@ test('a run with an open pace ends two failovers after the violation', { tags: [
   expect(shortened!.timeUs - outcome.invariant!.timeUs).toSatisfy((us: number) => us >= 2e6 && us < 3e6)
 })
 
-test('correct nodes break no rule, and all their messages are understood', async () => {
+test('correct nodes break no rule, and all their messages are understood', { tags: ['slow'] }, async () => {
   const { outcome } = await runSimulated(planOf(options))
   expect(outcome).toMatchObject({ outcome: 'valid', audited: { uncheckedRules: [] } })
   expect(outcome.audited?.understood).toBe(outcome.audited?.messages)

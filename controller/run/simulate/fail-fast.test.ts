@@ -7,7 +7,9 @@ import { runSimulated } from './simulate.ts'
 
 const buggy = planOf({ bug: 'leader-local-read', isVaried: false, durationMs: 20_000, seed: '1', isSimulated: true })
 
-test('a run of nodes with a bug is frozen within a second after the first violation, and is illegal', async () => {
+test('a run of nodes with a bug is frozen within a second after the first violation, and is illegal', {
+  tags: ['slow'],
+}, async () => {
   const whole = await runSimulated(buggy)
   const { outcome, history, events, frozen } = await runSimulated(buggy, { failFast: true })
   expect([whole.outcome.outcome, outcome.outcome]).toEqual(['illegal', 'illegal'])

@@ -226,7 +226,7 @@ async function cutRandomProgram(seed: number): Promise<number> {
   return losses
 }
 
-test('after random operations, each file is in a state that a disk could hold', async () => {
+test('after random operations, each file is in a state that a disk could hold', { tags: ['slow'] }, async () => {
   const seeds = Array.from({ length: caseCount(120) }, (_, seed) => seed)
   const losses = await Promise.allSettled(seeds.map(cutRandomProgram))
   expect(losses.filter(({ status }) => status === 'rejected')).toEqual([])

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Attachment } from './attachment.ts'
 import { TracedDisk, whyNoTracing } from './traced-disk.ts'
 
-test('an strace without the options of a run is refused before the run', async () => {
+test('an strace without the options of a run is refused before the run', { tags: ['slow'] }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-strace-'))
   const refusal = `case "$*" in *' -y '*) echo "strace: invalid option -- 'y'" >&2; exit 1; esac`
   writeFileSync(join(directory, 'strace'), `#!/bin/sh\n${refusal}\n`)

@@ -20,7 +20,9 @@ function tasksOf(plan: Plan) {
 
 beforeAll(() => assumeMachine({}))
 
-test('each run takes a minority from the calm cluster, and checks its liveness after each scenario', () => {
+test('each run takes a minority from the calm cluster, and checks its liveness after each scenario', {
+  tags: ['slow'],
+}, () => {
   for (const plan of plansOf({})) {
     expect(planProblem(plan)).toBeUndefined()
     expect(plan.examination?.map(({ task }) => task).slice(-3)).toEqual(['leader-away', 'followers-away', 'catch-up'])

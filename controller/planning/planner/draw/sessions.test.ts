@@ -9,7 +9,7 @@ const campaigns = (common: { readonly system?: string; readonly sessionTtl?: num
 ]
 const firstRuns = (runs: ReturnType<typeof realRuns>) => Array.from({ length: 20 }, (_none, at) => runs.at(at))
 
-test.each(['raft-kv', 'raft-kv-blind'])('some runs of %s draw sessions', (system) => {
+test.each(['raft-kv', 'raft-kv-blind'])('some runs of %s draw sessions', { tags: ['slow'] }, (system) => {
   for (const runs of campaigns({ system }).map(firstRuns)) {
     const ttls = runs.map(({ plan }) => plan.sessionTtl)
     expect(new Set(ttls.map((ttl) => ttl === undefined)).size).toBe(2)
@@ -26,7 +26,7 @@ test('a system without sessions refuses them', () => {
   expect(() => planOf({ seed: '1', system: 'single-copy', sessionTtl: 5 })).toThrow(/--sessions 5 with --system/)
 })
 
-test('an append that is retried at another node is one op, and is applied once', async () => {
+test('an append that is retried at another node is one op, and is applied once', { tags: ['slow'] }, async () => {
   const options = { isVaried: false, workload: 'append', nodes: 3, durationMs: 6000, opTimeoutMs: 2000 }
   const faults = ['crash-point:after-send', 'pause:leader']
   const { history, outcome } = await runSimulated(

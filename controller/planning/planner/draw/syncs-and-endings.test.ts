@@ -15,7 +15,9 @@ const plansOf = (options: Partial<PlanOptions>, prefix = 'v5-'): Plan[] =>
 const scenariosOf = (plans: readonly Plan[]) => plans.flatMap(({ scenarios }) => scenarios?.list ?? [])
 const hasSlowSyncs = (plan: Plan): boolean => faultsOf(plan).some(({ target }) => target.isOfSyncs)
 
-test('some runs have slow syncs in all their scenarios, and some scenarios end in a restart of bare majorities', () => {
+test('some runs have slow syncs in all their scenarios, and some scenarios end in a restart of bare majorities', {
+  tags: ['slow'],
+}, () => {
   const plans = plansOf({})
   expect(plans.map(planProblem).filter(Boolean)).toEqual([])
   const slow = plans.filter(hasSlowSyncs)

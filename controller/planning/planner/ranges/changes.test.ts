@@ -82,7 +82,9 @@ test.each(withCommands)('%s with a command in %j needs real processes', (fault, 
   )
 })
 
-test('simulations draw these faults by themselves, but not without their fields or with commands', () => {
+test('simulations draw these faults by themselves, but not without their fields or with commands', {
+  tags: ['slow'],
+}, () => {
   const faults = ['membership', 'move-leader', 'wipe', 'compact']
   const drawn = (changed: Changed) => {
     const planned = plannedFaults('simulate', changed, 40)

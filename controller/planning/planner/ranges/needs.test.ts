@@ -32,18 +32,22 @@ test.each(['run --seed v2-plain-1', 'run --seed 1', 'simulate --seed v2-plain-1 
   },
 )
 
-test.each(['run', 'simulate'])('%s --scenario all draws every scenario, and its command repeats it', (command) => {
-  const flags = `${command} --system calibration/library/members.yaml --nodes 5 --time 200 --scenario all`.split(' ')
-  const runs = Array.from({ length: 40 }, (_none, at) =>
-    runsOfCommand([...flags, '--seed', `v5${command === 'simulate' ? '' : '-plain'}-${at}`]),
-  ).flat()
-  const drawn = new Set(runs.flatMap(({ plan }) => namesIn(plan)))
-  // A machine may lack the tools for the faults of disks and clocks.
-  const isPortable = (name: string) =>
-    command === 'simulate' || !/disk|crash-point|power|clock/.test(allScenarios[name]!.needs.join())
-  expect(Object.keys(allScenarios).filter((name) => isPortable(name) && !drawn.has(name))).toEqual([])
-  for (const { plan, repeat } of runs.slice(0, 4)) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
-})
+test.each(['run', 'simulate'])(
+  '%s --scenario all draws every scenario, and its command repeats it',
+  { tags: ['slow'] },
+  (command) => {
+    const flags = `${command} --system calibration/library/members.yaml --nodes 5 --time 200 --scenario all`.split(' ')
+    const runs = Array.from({ length: 40 }, (_none, at) =>
+      runsOfCommand([...flags, '--seed', `v5${command === 'simulate' ? '' : '-plain'}-${at}`]),
+    ).flat()
+    const drawn = new Set(runs.flatMap(({ plan }) => namesIn(plan)))
+    // A machine may lack the tools for the faults of disks and clocks.
+    const isPortable = (name: string) =>
+      command === 'simulate' || !/disk|crash-point|power|clock/.test(allScenarios[name]!.needs.join())
+    expect(Object.keys(allScenarios).filter((name) => isPortable(name) && !drawn.has(name))).toEqual([])
+    for (const { plan, repeat } of runs.slice(0, 4)) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
+  },
+)
 
 test('--scenario all keeps to a list of faults, and --scenarios only turns the general ones on', () => {
   const [all, general] = ['--scenario all', '--scenarios'].map((flag) => {
@@ -81,7 +85,7 @@ test('with fixed times, --start-with keeps its faults in the random subset', () 
     expect(faultsOf(plan).map(({ fault }) => fault)).toContain('disk')
 })
 
-test('a simulation that is given a fault of links draws no single node', () => {
+test('a simulation that is given a fault of links draws no single node', { tags: ['slow'] }, () => {
   expect(plansOf('simulate --faults partition', 100).filter(({ system }) => system.nodes === 1)).toEqual([])
 })
 
