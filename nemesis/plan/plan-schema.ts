@@ -1,7 +1,16 @@
 /** Checks plans that were stored or written by hand. The names of systems, workloads and faults are looked up later. */
 
 import * as v from 'valibot'
-import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../../cluster/base/schema.ts'
+import {
+  isObject,
+  object,
+  oneOf,
+  problemOf,
+  record,
+  type UnknownField,
+  unknownFields,
+  wholeAbove0,
+} from '../../cluster/base/schema.ts'
 import { directions, places } from '../../cluster/interfaces/fault-target.ts'
 import { holdExtents } from '../../cluster/interfaces/hold.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
@@ -18,6 +27,11 @@ export function isPlan(value: unknown): value is Plan {
 /** Returns why a plan cannot be run, or `undefined` if it can. */
 export function planProblem(value: unknown): string | undefined {
   return problemOf(plan, value, 'the plan') ?? (isPlan(value) ? contradictionsOf(value).next().value : undefined)
+}
+
+/** The fields that no run reads, which are probably misspelled. */
+export function unknownPlanFields(value: unknown): UnknownField[] {
+  return unknownFields(plan, value, 'the plan')
 }
 
 const atLeast0 = v.pipe(v.number(), v.minValue(0, 'a number of at least 0'))
@@ -68,6 +82,7 @@ const examination = v.optional(
 
 const fault = object({
   id: v.string(),
+  composite: v.optional(v.unknown()),
   fault: v.string(),
   target,
   forMs: v.pipe(atLeast0, withinWeek),
@@ -147,6 +162,7 @@ const plan = object({
     }),
   ),
   hasDrawnFaults: v.optional(v.boolean()),
+  leftOut: v.optional(v.unknown()),
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { collectingWarnings } from '../../../cluster/base/warnings.ts'
 import { isPlan } from '../../../nemesis/plan/plan-schema.ts'
 import { planOf } from '../planner/planner.ts'
 import { checkedPlan, readPlan } from './read-plan.ts'
@@ -21,6 +22,15 @@ function readBack(text: string): ReturnType<typeof readPlan> {
 
 test('a plan is also read from the format of the files in regressions/', () => {
   expect(readBack(JSON.stringify({ note: 'why', expect: { outcome: 'illegal' }, plan }))).toEqual(plan)
+})
+
+test('a misspelled field gets a warning, and a drawn plan gets none', () => {
+  const warnings: string[] = []
+  collectingWarnings(warnings, () => readBack(JSON.stringify(plan)))
+  expect(warnings).toEqual([])
+  const faults = [{ ...fault, target: { ...fault.target, isLosy: true } }]
+  collectingWarnings(warnings, () => readBack(JSON.stringify({ ...plan, faults })))
+  expect(warnings).toEqual([expect.stringMatching(/faults\[0\]\.target has no field 'isLosy', so it .* 'isLossy'\?$/)])
 })
 
 test('the pick `these` needs known nodes and a fault that supports it', () => {

@@ -1,9 +1,11 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
+
 import { readFileSync } from 'node:fs'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
+import { warn } from '../../../cluster/base/warnings.ts'
 import { type Plan, planVersion } from '../../../nemesis/plan/plan.ts'
-import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
+import { planProblem, unknownPlanFields } from '../../../nemesis/plan/plan-schema.ts'
 import { isFields } from '../../../results/store/fields.ts'
 import { type Inline, inlineSystem, requireObjects, systemNamed } from './parts.ts'
 import { type PlanUse, UnsupportedPlan, validPlan } from './validate.ts'
@@ -16,14 +18,22 @@ export function readPlan(file: string, use: PlanUse): Plan {
   } catch (cause) {
     throw wrongPlan(file, cause instanceof Error ? cause.message : String(cause), cause)
   }
-  return checkedPlan(plan, { ...use, file })
+  const checked = checkedPlan(plan, { ...use, file })
+  // Released versions have accepted such plans, so this is no error.
+  for (const { field, owner, similar } of unknownPlanFields(planIn(plan)))
+    warn(`In ${file}, ${owner} has no field '${field}', so it is ignored. Did you mean '${similar}'?`)
+  return checked
+}
+
+/** The files in `regressions/` contain a plan in the field `plan`. */
+function planIn(given: unknown): unknown {
+  return isFields(given) && isFields(given.plan) ? given.plan : given
 }
 
 /** The same for a plan in memory. */
 export function checkedPlan(given: unknown, use: PlanUse): Plan {
   const { inline = {}, file, set = {} } = use
-  // The files in `regressions/` contain a plan in the field `plan`.
-  const value = isFields(given) && isFields(given.plan) ? given.plan : given
+  const value = planIn(given)
   const problem = planProblem(value)
   if (problem) throw wrongPlan(file, problem)
   const plan = value as Plan // `planProblem` has checked all fields.

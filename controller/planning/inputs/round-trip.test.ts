@@ -1,4 +1,5 @@
 /** Each plan that faultline draws is accepted again, and its printed command draws it on a better equipped machine. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { assumeMachine, type FailedTrials, onMachine } from '../../../cluster/interfaces/runtime.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { unknownPlanFields } from '../../../nemesis/plan/plan-schema.ts'
 import { canRun } from '../../investigate/shrink/loop.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { readReproducer, reproducerText } from '../../investigate/verify/reproducer-file.ts'
@@ -53,6 +55,7 @@ for (const system of [...usersSystems, ...Object.keys(systems)]) {
       const { plan, repeat } = onMachine(machines[at % machines.length]!, () => {
         const drawn = repeatablePlan({ ...switches, system, seed, isSimulated: mode === 'sim' })
         expect(checkedPlan(JSON.parse(JSON.stringify(drawn.plan)), { mode })).toEqual(drawn.plan)
+        expect(unknownPlanFields(drawn.plan)).toEqual([])
         expect(runnablePlan(drawn.plan, mode, {})).toEqual(drawn.plan)
         expect(canRun(drawn, mode)).toBe(true)
         return drawn
