@@ -1,4 +1,5 @@
 /** `faultline list`: prints all registries, for example of systems, workloads and faults. */
+
 import { Command } from 'commander'
 import { formats } from 'porcupine-ts/formats'
 import { models, objects } from 'porcupine-ts/models'
@@ -7,12 +8,16 @@ import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
+import { scenarioText, shownScenarioName } from '../../../results/coverage/scenario-texts.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
+import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 
 export function listCommand(): Command {
   return new Command('list')
-    .description('List systems, workloads, faults, known bugs, models and history formats, with their options.')
+    .description(
+      'List systems, workloads, faults, scenarios, known bugs, models and history formats, with their options.',
+    )
     .argument('[system]', 'name or definition file of one system, to list only its options, faults and workloads')
     .action((name: string | undefined) => console.log(name === undefined ? listText() : systemText(name)))
 }
@@ -32,11 +37,20 @@ function listText(): string {
   section(lines, 'systems (--system NAME, options with --set)', systems)
   section(lines, 'workloads (--workload NAME, options with --with)', workloads)
   section(lines, 'faults (--faults NAME,NAME)', builtInFaults)
+  section(lines, 'scenarios (--scenario NAME,NAME)', scenarioEntries())
   section(lines, 'bugs (--bug NAME)', Object.assign({}, ...Object.values<SystemKind>(systems).map(({ bugs }) => bugs)))
   lines.push('models (--model NAME)', ...Object.keys(models).map((name) => `  ${name}`), '')
   section(lines, 'objects (--model NAME, for histories that are not from a key-value store)', objects)
   lines.push('history formats (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`))
   return lines.join('\n')
+}
+
+function scenarioEntries(): Record<string, Listed> {
+  const entries = Object.entries(allScenarios).map(([name, { minNodes = 3 }]) => {
+    const size = minNodes > 3 ? `; needs ${minNodes} nodes` : ''
+    return [shownScenarioName(name), { summary: scenarioText(name) + size }]
+  })
+  return Object.fromEntries(entries)
 }
 
 interface Listed {
