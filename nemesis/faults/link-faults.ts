@@ -10,7 +10,7 @@ import type { RequestCounts } from '../../cluster/interfaces/system-event.ts'
 import type { ResolvedTarget } from '../plan/plan.ts'
 
 /**
- * Most bugs need one of two coverage points: an isolated leader that does not know that it was replaced and serves stale
+ * Most bugs need one of two states: an isolated leader that does not know that it was replaced and serves stale
  * reads, or an isolated follower that comes back with an old log and a new term.
  */
 const cutPicks = {

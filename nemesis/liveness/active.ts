@@ -34,7 +34,7 @@ export interface Context {
   readonly health: Health
   /** Whether any majority of the nodes should serve. If not, no minority is taken away. */
   readonly hasMajorities: boolean
-  /** Why a correct system might not serve in this coverage point. */
+  /** Why a correct system might not serve in this state. */
   exemptionFor(absence: Absence): Exemption | undefined
   /** Called if the system has failed, or does not recover. `reason` is a clause. */
   endMain(reason: string): void

@@ -1,6 +1,6 @@
 /**
  * Liveness checks as data: what a plan asks for, and what a run has seen. A liveness check silences the clients and arranges a
- * coverage point in which a correct system certainly serves. The time of the plan stands still meanwhile.
+ * state in which a correct system certainly serves. The time of the plan stands still meanwhile.
  */
 import type { NodeId, Refusal } from '../../cluster/interfaces/operation.ts'
 

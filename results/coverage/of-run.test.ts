@@ -5,8 +5,8 @@ import { systems } from '../../cluster/systems/index.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import type { CoveragePointName } from './count.ts'
 import { diskCoverage } from './coverage.ts'
-import { type RunCoveragePoints, coveragePointsOf } from './of-run.ts'
-import { noCoveragePoints, coveragePointRows, withRun } from './rows.ts'
+import { coveragePointsOf, type RunCoveragePoints } from './of-run.ts'
+import { coveragePointRows, noCoveragePoints, withRun } from './rows.ts'
 import { tableRows } from './table.ts'
 import { emptyTally, withTally } from './tally.ts'
 
@@ -26,7 +26,14 @@ function quiet(
 ): RunCoveragePoints {
   const evidence = faults.map((fault) => ({ planned: { ...plan.faults[0]!, fault }, beganUs: 1 }))
   const system = { name, nodes, options }
-  return coveragePointsOf({ mode: 'real', kind, plan: { ...plan, system, faults: [] }, evidence, events: [], history: [] })
+  return coveragePointsOf({
+    mode: 'real',
+    kind,
+    plan: { ...plan, system, faults: [] },
+    evidence,
+    events: [],
+    history: [],
+  })
 }
 
 function rowOf(name: CoveragePointName, ...runs: RunCoveragePoints[]): string {
@@ -67,7 +74,9 @@ test('power cuts that had to spare files get no advice about the rate', () => {
 
 test('a coverage point whose fault never took effect has the advice of that fault', () => {
   const totals = withRun(noCoveragePoints, quiet(full))
-  const rows = coveragePointRows(totals, [{ kind: 'fault', name: 'crash-point', times: 0, advice: 'No run got to it.' }])
+  const rows = coveragePointRows(totals, [
+    { kind: 'fault', name: 'crash-point', times: 0, advice: 'No run got to it.' },
+  ])
   expect(rows.find(({ name }) => name === 'crash-point')?.advice).toBe('No run got to it.')
 })
 

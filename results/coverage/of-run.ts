@@ -8,13 +8,13 @@ import { whyNotInjected } from '../../nemesis/registry.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { pollLagUs } from '../timeline/reigns.ts'
 import {
+  type CoveragePointName,
   countCoveragePoints,
+  coveragePointNames,
   type GeneralCoveragePoint,
   isOfRaft,
   type RaftCoveragePoint,
   type Recording,
-  type CoveragePointName,
-  coveragePointNames,
 } from './count.ts'
 
 /** The number of times that a run has reached each coverage point, or why it has not. */

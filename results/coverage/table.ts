@@ -1,7 +1,7 @@
 /** The tables of what a campaign has tested, in `summary.md` and on its page. */
 import { count, plural } from '../report/wording/figures.ts'
 import { outcomes } from '../store/outcome.ts'
-import { isOfRaft, coveragePointTitles } from './count.ts'
+import { coveragePointTitles, isOfRaft } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { CoveragePointRow } from './rows.ts'
 import { scenarioText, shownScenarioName } from './scenario-texts.ts'

@@ -67,8 +67,8 @@ export const tables = {
     },
   ],
   fixes: [
-    proofs('20 bugs that `verify` was tuned on', 'tuned'),
-    proofs('20 other bugs', 'others'),
+    proofs('the first 20 bugs', 'tuned'),
+    proofs('20 further bugs', 'others'),
     {
       title: '8 stores with three to five bugs at once',
       command: 'scripts/bench/verify.ts --only many',

@@ -10,6 +10,7 @@ import { killAll, launch } from '../../tests/fixtures/launch.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const readme = readFileSync(join(root, 'README.md'), 'utf8')
+const ownStore = readme.slice(readme.indexOf('## Find a bug in your own store'))
 const guide = readFileSync(join(root, 'docs/reproducing.md'), 'utf8')
 
 /** Small runs with the one fault that the bug needs, so that the search takes seconds instead of minutes. */
@@ -29,7 +30,7 @@ test('README: simulate finds the bug, shrink reduces it, replay repeats it, and 
   cpSync(join(root, 'docs/example/raft.mjs'), join(cwd, 'raft.mjs'))
   writeFileSync(join(cwd, 'my-store.yaml'), `${/```yaml\n(.*?)```/s.exec(readme)?.[1]}${narrowed}\n`)
   const expectOutput = async (name: string, more: readonly string[], code: number, output: RegExp): Promise<void> => {
-    const words = commandOf(readme, `npx faultline ${name} `).split(' ').slice(2)
+    const words = commandOf(ownStore, `npx faultline ${name} `).split(' ').slice(2)
     const { exitCode, stderr, stdout } = await launch([...words, ...more], { cwd })
     expect([exitCode, stdout], stderr).toEqual([code, expect.stringMatching(output)])
   }

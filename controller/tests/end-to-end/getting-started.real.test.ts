@@ -21,13 +21,19 @@ const tags = ['long']
 const passes: readonly OutcomeName[] = ['valid', 'vacuous']
 
 // `controller/run/simulate/readme-loop.real.test.ts` runs the loop on the user's own store.
-const [install, withBug = '', start = '', ownTests, ...moreInReadme] = commandsOf('README.md').filter(
-  (command) => !/ my-store\/| \.\/my-store\.yaml| serve$/.test(command),
-)
+const [install, campaign = '', replay = '', withBug = '', start = '', ownTests, ...moreInReadme] = commandsOf(
+  'README.md',
+).filter((command) => !/ my-store\/| \.\/my-store\.yaml| serve$/.test(command))
 const [check = '', broken = '', fixed = '', init = '', ...moreInTutorial] = commandsOf('docs/your-system.md')
 
 test('the pages have no other commands than those below, and the two that CI runs itself', () => {
   expect([install, ownTests, ...moreInReadme, ...moreInTutorial]).toEqual(['npm ci', 'npm test'])
+})
+
+test.concurrent('README: the first campaign finds the bug, and its failure repeats', { timeout }, async () => {
+  const finding = /^new +raft-kv\/illegal\/stale-read-from-deposed-leader .*^identical: .*\nillegal: Stale read/ms
+  const { all, exitCode } = await typed(`${campaign}; ${replay}`)
+  expect([exitCode, all]).toEqual([outcomes.illegal.exitCode, expect.stringMatching(finding)])
 })
 
 test.concurrent('README: the correct store passes', { timeout, tags }, async () => {

@@ -1,5 +1,5 @@
 /**
- * All scenarios by name. Each one leads a replicated system into a coverage point that independent faults rarely reach. They
+ * All scenarios by name. Each one leads a replicated system into a state that independent faults rarely reach. They
  * know nothing about a particular system or bug. `script.ts` has their language, and `../draw/scenario-list.ts` deals them.
  *
  * - basic: partitions, kills, pauses and power cuts, mostly of the leader
