@@ -15,7 +15,11 @@ test.each([
 ] as const)('the speed of a run that is %s gives the time of a pass: %s', (name, isUsed) => {
   const environment = { ...run.environment, mode: 'sim', speed: 0.5 } as const
   const problems = run.outcome!.problems.map((each) => ({ ...each, outcome: name }))
-  const { passMs = 0 } = reproducerOfRun(root, { ...run, environment, outcome: { ...run.outcome!, outcome: name, problems } })
+  const { passMs = 0 } = reproducerOfRun(root, {
+    ...run,
+    environment,
+    outcome: { ...run.outcome!, outcome: name, problems },
+  })
   expect(passMs > 2 * run.plan.durationMs).toBe(isUsed)
 })
 
