@@ -179,7 +179,15 @@ function symptomOf({ name, type }: Problem): string[] {
 
 function withHeadline(judged: Outcome, problem: Problem, root: Problem): Outcome {
   const { anomaly: _anomaly, explained: _explained, invariant: _invariant, invariants, ...facts } = judged
-  const { setupError: _setupError, title: _title, why: _why, circumstances: _rest, clues: _clues, ...others } = facts
+  const {
+    setupError: _setupError,
+    title: _title,
+    why: _why,
+    isCircumstantial: _weak,
+    circumstances: _rest,
+    clues: _clues,
+    ...others
+  } = facts
   const { anomaly, cause, outcome, title } = problem
   const broken = [judged.invariant ?? [], invariants ?? []].flat()
   const invariant = root.type === 'rule' ? broken.find(({ name }) => name === root.name) : undefined

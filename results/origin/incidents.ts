@@ -67,8 +67,13 @@ function machineFaults(node: NodeId, { clocks, dead, disks, down, events, nodes,
       ...(wasStarting && { wasStarting }),
     }
   }
+  // A power cut changes nothing on a node that has had no power since the last one.
+  const isFelt = (span: Death): boolean =>
+    !ofNode(dead, node).some(
+      ({ cause, fromUs, toUs }) => cause === 'power-cut' && fromUs < span.fromUs && span.fromUs < toUs,
+    )
   return [
-    ...ofNode(dead, node).map(died),
+    ...ofNode(dead, node).filter(isFelt).map(died),
     ...ofNode(paused, node).map((span): Incident => ({ type: 'paused', ...timesOf(span) })),
     ...ofNode(disks, node)
       .filter(hasHitDisk)

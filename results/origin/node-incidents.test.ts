@@ -4,6 +4,8 @@ import type { EventWithoutTime } from '../../cluster/interfaces/events.ts'
 import type { ReportedEvent, SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Sighting } from '../../cluster/messages/audit/sightings.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { headlineOf } from '../report/headline/headline.ts'
+import { leadOf } from '../report/headline/lead.ts'
 import { explain } from '../report/headline/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { originOf } from './origin.ts'
@@ -31,7 +33,10 @@ const hold: FaultEvidence = {
 
 test.each<[string, Partial<RunRecords>]>([
   ['was paused from 10.000 s to 19.000 s', { events: pause(10, 19) }],
-  ['was paused from 19.000 s to 19.500 s (the last of 2 times)', { events: [...pause(18, 18.5), ...pause(19, 19.5)] }],
+  [
+    'was paused from 19.000 s to 19.500 s (and at least 1 time before)',
+    { events: [...pause(18, 18.5), ...pause(19, 19.5)] },
+  ],
   [
     'had its clock set back by 3 s from 5.000 s on',
     {
@@ -100,7 +105,7 @@ test.each([
 
 test.each([
   ['n1 was isolated just as it responded.', []],
-  ['n1 had been isolated for 2 s.', [at(3, { type: 'message-held', id: 1, link, message: 'any' })]],
+  ['n1 had been isolated for at least 2 s.', [at(3, { type: 'message-held', id: 1, link, message: 'any' })]],
 ])('a partition begins with the response: %s', (why, held) => {
   const operations = [op(5, 'read', node)]
   const events = [...held, ...links.map((each) => at(5, { type: 'link-cut', link: each }))]
@@ -221,7 +226,7 @@ test('the cause names the damage and the latest incident, counts repetitions, an
   const invariant = { name: 'log-matching', node, timeUs: 20e6, term: 1, sentence: '' }
   const events = [...cuts, ...pause(18.2, 18.5), role(19, 'leader')]
   expect(explained({ type: 'rule', timesUs: [20e6] }, { invariant, events })).toMatchObject({
-    why: 'Before n1 broke the invariant at 20.000 s, it lost power at 13.000 s and lost 9 unsynced bytes (the last of 3 times), and then became leader of term 3 at 19.000 s.',
+    why: 'Before n1 broke the invariant at 20.000 s, it lost power at 13.000 s and lost 9 unsynced bytes (after at least 2 other deaths), and then became leader of term 3 at 19.000 s.',
     circumstances: ['n1 was paused from 18.200 s to 18.500 s.'],
   })
 })
@@ -232,7 +237,7 @@ test('a death during a start does not hide the death that ended the work before 
   const events = [at(2, point('first')), start(2.1), at(2.2, point('second')), start(2.3), at(2.4, point('third'))]
   const crash = [start(2.5), at(3, { ...killed, wanted: false })]
   expect(explained({ type: 'crash', timesUs: [3e6] }, { events: [...events, ...crash] }).why).toBe(
-    'Before n1 crashed at 3.000 s, it died (first) at 2.000 s, and then died (third) at 2.400 s (the last of 2 times).',
+    'Before n1 crashed at 3.000 s, it died (first) at 2.000 s, and then died (third) at 2.400 s (after at least 1 other death).',
   )
 })
 
@@ -256,6 +261,35 @@ test('after a broken rule, the cause leaves the later incidents of other nodes t
     why: 'The first Raft invariant broke at 5.000 s: n1 forgot. Before n1 broke the invariant at 5.000 s, it died (SIGKILL) at 4.000 s, and restarted at 4.500 s.',
     circumstances: ['Before n2 served the read at 20.000 s, it lost all its data at 19.000 s.'],
   })
+})
+
+test('a power cut of a node that has had no power since the last one is no incident', () => {
+  const cut = { ...killed, how: 'power cut', cause: 'power-cut' } as const
+  const events = [at(15, cut), at(16, cut), at(17, { type: 'node-started', node })]
+  expect(ruleCause({ events })).toMatch(/it lost power at 15.000 s, and restarted at 17.000 s\.$/)
+})
+
+test.each([
+  ['stale read', { why: expect.stringContaining('n1 was not the leader') }, undefined],
+  ['double apply', { why: expect.not.stringContaining('not the leader') }, true],
+])('that a follower served a %s is a cause only if its lag can explain it', (kind, expected, isCircumstantial) => {
+  const leads = at(1, { type: 'trace', node: 'n2', event: { type: 'role', role: 'leader', term: 3 } })
+  const events = [leads, at(18, killed), at(19, { type: 'node-started', node })]
+  const symptom = anomaly(kind, [op(20, 'read', node)])
+  const origin = originOf(symptom, { operations: [op(20, 'read', node)], faults: [], events })
+  const explanation = explain({
+    type: 'anomaly',
+    origin,
+    anomaly: { class: kind, core: [], key: 'k', sentence: '', confirmed: true },
+  })
+  expect([explanation, explanation.isCircumstantial]).toMatchObject([expected, isCircumstantial])
+})
+
+test('what merely came before a broken rule is not called its cause', () => {
+  const invariant = { name: 'log-matching', node, timeUs: 20e6, term: 1, sentence: '' }
+  const explanation = explained({ type: 'rule', timesUs: [20e6] }, { invariant, events: pause(19, 19.5) })
+  const lead = leadOf(headlineOf({ outcome: 'invariant', cause: 'broken', ...explanation }), undefined)
+  expect(lead.markup).toContain('<b>Clues, but no proven cause.</b> Before n1 broke the invariant')
 })
 
 function explained(symptom: Symptom, { events = [], ...observed }: Partial<RunRecords>) {

@@ -27,6 +27,7 @@ test('a loss is explained between the last read with the value and the first one
   ]
   expect(explained(lost, register, [1, 5], { events, faults })).toEqual({
     kind: 'election',
+    isCircumstantial: true,
     why: `${period} In that time, n2 became leader of term 2 at 4.000 s.`,
     traits: [],
     explained: { timeUs: 4e6, what: 'n2 became leader', period: { fromUs: 2_999_000, toUs: 6e6 } },

@@ -114,7 +114,7 @@ test('an op of the core that never returned fades out with a question mark', () 
   )
   const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly: { ...anomaly, core } } })
   expect(page.match(/class="bar open"[^>]*>\?</g)).toHaveLength(1)
-  expect(textOf(page)).toContain('on n3, no response')
+  expect(textOf(page)).toContain('on n3, may take effect at any later time')
 })
 
 test('an anomaly without a core is still explained', () => {

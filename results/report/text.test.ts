@@ -104,7 +104,7 @@ test('lanes are drawn to scale, and an op without an answer has an open end', ()
   expect(`\n${lanes.join('\n')}\n`).toMatchInlineSnapshot(`
     "
       c1   write 1: ok                        │├───────────────────┤                   │ 0.000 s, took 50 ms
-      c2   write 2: no answer                 │        ├───────────────┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄?│ 0.020 s, no response
+      c2   write 2: no answer                 │        ├───────────────┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄?│ 0.020 s, no result
       c12  read: absent                       │                           ├───────────┤│ 0.070 s, took 30 ms
                                                0.000 s                          0.100 s
     "

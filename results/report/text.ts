@@ -135,7 +135,7 @@ function bar({ callUs, returnUs }: ShownOperation, column: (us: number) => numbe
 }
 
 function timesOf({ callUs, returnUs }: ShownOperation, at: (us: number) => string): string {
-  return returnUs === undefined ? `${at(callUs)}, no response` : `${at(callUs)}, took ${duration(returnUs - callUs)}`
+  return returnUs === undefined ? `${at(callUs)}, no result` : `${at(callUs)}, took ${duration(returnUs - callUs)}`
 }
 
 /** The figures of a run, each with its name. */

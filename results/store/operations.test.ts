@@ -20,7 +20,7 @@ const texts: [request: Fields, end: Partial<HistoryEvent> | undefined, text: str
   [read, undefined, 'read: no response'],
   [{ f: 'write', value: 3 }, { type: 'ok', output: { version: 4 } }, 'write 3: ok (version 4)'],
   [{ f: 'write', value: 3 }, { type: 'fail', error: 'connection refused' }, 'write 3: failed, connection refused'],
-  [{ f: 'write', value: 3 }, { type: 'info', error: 'time-out' }, 'write 3: no response (time-out)'],
+  [{ f: 'write', value: 3 }, { type: 'info', error: 'time-out' }, 'write 3: indeterminate (time-out)'],
   [
     txn,
     {
@@ -81,7 +81,7 @@ test('an op that timed out is shown without a return time', () => {
   expect(shownOperation({ invocation, completion: event('info', 3, 99, { error: 'time-out' }) })).toEqual({
     process: 3,
     f: 'read',
-    text: 'read: no response (time-out)',
+    text: 'read: indeterminate (time-out)',
     callUs: 10,
   })
   expect(shownOperation({ invocation, completion: event('ok', 3, 99) }).returnUs).toBe(99)

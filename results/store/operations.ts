@@ -78,7 +78,7 @@ export function describeOp({ invocation, completion: end }: Matched): string {
     case 'fail':
       return `${request}: failed${end.error === undefined ? '' : `, ${end.error}`}`
     case 'info':
-      return `${request}: no response${end.error === undefined ? '' : ` (${end.error})`}`
+      return end.error === undefined ? `${request}: no response` : `${request}: indeterminate (${end.error})`
     case 'invoke':
       throw new Error('an op cannot end with an invoke event')
     default:

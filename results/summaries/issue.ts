@@ -114,7 +114,7 @@ function requestsOf(core: readonly ShownOperation[], { evidence, operations }: L
   const requests = [...deletedBy(first, sorted, operations), ...sorted].map((operation) => {
     const { node, key, text, callUs, returnUs } = operation
     const to = node === undefined ? '' : ` to ${node}`
-    const end = returnUs === undefined ? 'no response' : `response at ${moment(returnUs)}`
+    const end = returnUs === undefined ? 'no result' : `response at ${moment(returnUs)}`
     const on = key === undefined ? '' : ` on key ${inlineCode(key)}`
     return { timeUs: callUs, text: `client ${actorOf(operation)}${to}${on}: ${inlineCode(text)}, ${end}` }
   })

@@ -125,7 +125,7 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
   ],
   [
     'accepted-without-previous-entry',
-    'n2 accepted entries that follow entry 13 of term 1, which it never received',
+    'n2 accepted entries that follow entry 13 of term 1, which it never received at that index',
     (s, isBroken) => {
       s.append('n1', isBroken ? 'n3' : 'n2', entry13)
       s.answer(s.append('n1', 'n2', { ...entry13, prev: '13/1' }))
@@ -133,7 +133,7 @@ const stories: readonly (readonly [MessageRule, string, Story])[] = [
   ],
   [
     'invented-entry',
-    'n2 asked for votes with a log that ends at entry 20 of term 1, which it never received',
+    'n2 asked for votes with a log that ends at entry 20 of term 1, which it never received at that index',
     (s, isBroken) => {
       if (!isBroken) s.deliver(s.send('n1', 'n2', { term: 1, lastIncludedIndex: 20, lastIncludedTerm: 1 }))
       s.ask('n2', 'n3', 2, '20/1')

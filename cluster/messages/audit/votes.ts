@@ -84,7 +84,7 @@ function checkLastPosition(cluster: Cluster, request: RaftMessage, term: number)
   const { from } = request.wire
   const node = cluster.node(from)
   if (!mayHold(cluster, from, last)) {
-    const sentence = `${from} asked for votes with a log that ends at ${entryText(last)}, which it never received`
+    const sentence = `${from} asked for votes with a log that ends at ${entryText(last)}, which it never received at that index`
     cluster.suspect({ rule: 'invented-entry', term, index: last.index, sentence }, [request])
   }
   // A pre-vote does not raise the term, so the node may follow an older leader afterwards.

@@ -27,7 +27,7 @@ export function crashProblems(deaths: readonly Death[]): Problem[] {
 /** The node that has exceeded the budget of a simulated run, which has ended the run. */
 export function runawayProblems(deaths: readonly Death[], faults: readonly FaultEvidence[]): Problem[] {
   const active = faults.filter(isStillActive).map(faultText)
-  const coveragePoint =
+  const circumstances =
     active.length === 0 ? 'No fault was active' : `Active faults: ${[...new Set(active)].join('; ')}`
   return deaths
     .filter(({ cause }) => cause === 'runaway')
@@ -40,7 +40,7 @@ export function runawayProblems(deaths: readonly Death[], faults: readonly Fault
         type: 'crash',
         name,
         title: `${outcomeTitles.runaway}: ${node} with ${shortenedAtWord(name, 80)}`,
-        cause: `${node} ${what} ${coveragePoint}${log}`,
+        cause: `${node} ${what} ${circumstances}${log}`,
         ...occurrences([timeUs]),
       }
     })

@@ -129,7 +129,7 @@ const forms: readonly (readonly [string, Check])[] = [
       usOf(bTime) <= failedUs + pollUs,
   ],
   [
-    'SUBJECT had been CUT for SPAN( and still acted as leader)?',
+    'SUBJECT had been CUT for (?:at least )?SPAN( and still acted as leader)?',
     ([node, cut, span, leads], r) =>
       about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, span) && (!leads || isSoleLeader(r.run, at))),
   ],

@@ -142,13 +142,15 @@ function followerSentences({ response, leader }: Extract<Fact, { type: 'follower
 function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
   const { response, isLeader, wasLeader, successor, cutWithHolds: cut = fact.cut } = fact
   const before = (us: number): string => duration(response.timeUs - us)
+  // A hold is seen only from its first message on.
+  const atLeast = cut?.sinceUs === fact.cut?.sinceUs ? '' : 'at least '
   const cutText = ({ sinceUs, healedUs, ...each }: Cut): string => {
     const isInstant = response.timeUs - (healedUs ?? sinceUs) < 1000
     if (healedUs !== undefined)
       return `was ${cutState(each)} until ${isInstant ? 'just before' : `${before(healedUs)} earlier`}`
     return isInstant
       ? `was ${cutState(each)} just as it responded`
-      : `had been ${cutState(each)} for ${before(sinceUs)}`
+      : `had been ${cutState(each)} for ${atLeast}${before(sinceUs)}`
   }
   const role = isLeader
     ? ['still acted as leader']

@@ -15,6 +15,8 @@ export interface Headline {
   readonly example: string
   /** What had happened to the nodes. Empty if nothing is known. */
   readonly cause: string
+  /** As in the outcome. */
+  readonly isCircumstantial?: true
   /** The messages, the log line and the places in the user's code that the cause is about. */
   readonly clues: readonly ClueLine[]
   /** Lines that a program printed, such as the end of a crashed node's log. They may be many, so they come last. */
@@ -26,7 +28,16 @@ export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
   Partial<
     Pick<
       Outcome,
-      'title' | 'why' | 'clues' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings' | 'problems'
+      | 'title'
+      | 'why'
+      | 'isCircumstantial'
+      | 'clues'
+      | 'anomaly'
+      | 'invariant'
+      | 'counts'
+      | 'setupError'
+      | 'warnings'
+      | 'problems'
     >
   >
 
@@ -47,6 +58,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
     example: asSentence(first),
     cause: why,
+    ...(judged.isCircumstantial && { isCircumstantial: true }),
     clues: clueLines(judged.clues),
     output,
   }

@@ -4,7 +4,7 @@ import type { DiskFault } from '../../../cluster/interfaces/controls.ts'
 import { heldMessages } from '../../../cluster/interfaces/hold.ts'
 import type { MemberState } from '../../../cluster/interfaces/members.ts'
 import { type Deaths, type Incident, lateUs, type NodeIncidents } from '../../store/origin.ts'
-import { count, duration, moment, shortened } from '../wording/figures.ts'
+import { count, duration, moment, plural, shortened } from '../wording/figures.ts'
 
 /** One sentence has room for two incidents. */
 const namedAtMost = 2
@@ -71,7 +71,12 @@ function predicateOf(incident: Incident, { node, incidents }: NodeIncidents, { i
     isBrief && incident.type === 'died'
       ? `${deathText(incident.deaths)} at ${moment(incident.timeUs)}${lostText(incident.deaths)}`
       : incidentText(incident, node, incidents[incidents.indexOf(incident) + 1])
-  return incident.times === undefined ? text : `${text} (the last of ${count(incident.times)} times)`
+  if (incident.times === undefined) return text
+  // Only recent incidents of the same kind are counted, and a kind of death has many forms.
+  const others = incident.times - 1
+  return incident.type === 'died'
+    ? `${text} (after at least ${plural(others, 'other death')})`
+    : `${text} (and at least ${plural(others, 'time')} before)`
 }
 
 function incidentText(incident: Incident, node: string, next: Incident | undefined): string {

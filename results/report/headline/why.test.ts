@@ -9,7 +9,7 @@ import type { ShownOperation } from '../../store/operations.ts'
 import type { Trait } from '../../store/traits.ts'
 import { type Explanation, explain } from './why.ts'
 
-interface CoveragePoint extends Omit<RunRecords, 'operations'> {
+interface Case extends Omit<RunRecords, 'operations'> {
   readonly operations: readonly ShownOperation[]
   readonly kind?: string
 }
@@ -22,7 +22,7 @@ const read = op('read', 'n1', 10)
 const write = op('write', 'n1', 10)
 const invariant = { name: 'election-safety', node: 'n2', term: 3, timeUs: 2e6, sentence: 'n2 voted twice' }
 
-test.each<[string, Partial<CoveragePoint>, string]>([
+test.each<[string, Partial<Case>, string]>([
   [
     'an isolated leader answers a read although another node leads',
     { events: [...role('n1', 1, 5), ...cut('n1', 7.2), ...role('n2', 2, 7.6), ...role('n1', 2, 11, 'follower')] },
@@ -258,28 +258,28 @@ test.each<[string, Partial<CoveragePoint>, string]>([
   ],
   ['a removal was refused', { events: [...member('n3', 'leaving', 9), ...member('n3', 'member', 9.1)] }, unknown],
   ['no operation was answered', { operations: [{ process: 1, f: 'read', text: '', callUs: 1 }], faults: [] }, unknown],
-])('%s', (_title, { events = [], ...coveragePoint }, sentence) => {
+])('%s', (_title, { events = [], ...given }, sentence) => {
   const { why = '' } = whyOf({
     operations: [read],
     faults: [before],
-    ...coveragePoint,
+    ...given,
     events: [...started, ...events],
   })
   expect(why).toBe(sentence)
 })
 
-test.each<[string, Partial<CoveragePoint>, Trait[]]>([
+test.each<[string, Partial<Case>, Trait[]]>([
   ['an isolated node', { events: cut('n1', 7.2) }, ['partitioned']],
   ['a follower in a run without faults', { events: role('n2', 1, 5), faults: [] }, ['not-leader', 'no-faults']],
   ['a new leader', { events: role('n1', 1, 9.9) }, ['new-leader']],
   ['a read before the first fault', { faults: [fault('kill', 'n2', 11, 12)] }, ['before-faults']],
   ['a fault whose evidence reads like a cause', { faults: [{ ...before, isOwn: true, effect: 'did not lead' }] }, []],
-])('the traits of %s', (_title, { events = [], ...coveragePoint }, traits) => {
-  const explanation = whyOf({ operations: [read], faults: [before], ...coveragePoint, events: [...started, ...events] })
+])('the traits of %s', (_title, { events = [], ...given }, traits) => {
+  const explanation = whyOf({ operations: [read], faults: [before], ...given, events: [...started, ...events] })
   expect(explanation.traits).toEqual(traits)
 })
 
-function whyOf({ operations: core, kind, ...observed }: CoveragePoint): Explanation {
+function whyOf({ operations: core, kind, ...observed }: Case): Explanation {
   const anomaly = { core, ...(kind && { class: kind }) }
   const origin = originOf({ type: 'anomaly', timesUs: [], anomaly }, { ...observed, operations: [] })
   return explain({ type: 'anomaly', origin })

@@ -28,7 +28,7 @@ import { asSentence } from './headline.ts'
 import { minorSentences, storySentences } from './incidents.ts'
 
 /** The sentences, their traits and evidence, and the moment that they explain. */
-export type Explanation = Pick<Outcome, 'why' | 'circumstances' | 'clues' | 'traits' | 'explained'>
+export type Explanation = Pick<Outcome, 'why' | 'isCircumstantial' | 'circumstances' | 'clues' | 'traits' | 'explained'>
 
 const sentencesAtMost = 3
 
@@ -38,7 +38,11 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   const { kind, facts, stories = [], clues } = origin
   const needsCause = type === 'anomaly' && stories.length === 0 && !isAboutLiveness(anomaly?.class)
   const isUnknown = needsCause && kind === 'unknown' && !facts.some((fact) => fact.type === 'invariant')
-  const told = stories.length === 0 ? facts : facts.flatMap((fact) => beside(fact, origin))
+  // A follower lags, which cannot explain a value that it should never have had.
+  const relevant = ['double apply', 'phantom'].includes(anomaly?.class ?? '')
+    ? facts.filter((fact) => fact.type !== 'follower')
+    : facts
+  const told = stories.length === 0 ? relevant : relevant.flatMap((fact) => beside(fact, origin))
   const untold = stories.map((story) => ({
     ...story,
     incidents: story.incidents
@@ -62,12 +66,28 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
   const explained = openingOf(clues) ?? explainedIn(facts)
   return {
     ...(all.length > 0 && { why: all.slice(0, length).join(' ') }),
+    ...(all.length > 0 && !isUnknown && !hasDirectEvidence(told, clues) && { isCircumstantial: true }),
     ...(all.length > length && { circumstances: all.slice(length) }),
     ...(clues && { clues }),
     traits: traitsOf(origin),
     ...(explained && { explained }),
   }
 }
+
+/**
+ * Whether something shows how the failure came about, and not only what came before it. A kill that precedes a lost value
+ * may only have exposed a log that diverged long before. A power cut that removed data, or the death of all nodes, is enough.
+ */
+function hasDirectEvidence(facts: readonly Fact[], { handling, standstill, votes }: Partial<Clues> = {}): boolean {
+  const isDirect = (fact: Fact): boolean => {
+    if (fact.type !== 'loss') return isAtWrongNode(fact) || directFacts.includes(fact.type)
+    const { deaths } = namedInLoss(fact)
+    return deaths !== undefined && (deaths.hadUnsyncedData || deaths.areAll)
+  }
+  return (handling ?? standstill ?? votes) !== undefined || facts.some(isDirect)
+}
+
+const directFacts: readonly Fact['type'][] = ['two-leaders', 'deposed', 'other-key', 'isolation-level']
 
 /**
  * Whether the past of a responding node would only suggest a culprit. If several faults may have lost a value, no fault is

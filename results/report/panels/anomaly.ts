@@ -101,7 +101,7 @@ function formatOf(core: readonly ShownOperation[]): (us: number) => string {
 
 function operationStep(operation: ShownOperation, at: (us: number) => string): Step {
   const { text, node, callUs: start, returnUs } = operation
-  const took = returnUs === undefined ? 'no response' : `took ${duration(returnUs - start)}`
+  const took = returnUs === undefined ? 'may take effect at any later time' : `took ${duration(returnUs - start)}`
   const detail = `${node === undefined ? '' : `on ${node}, `}${took}`
   const bars = [{ start, end: returnUs ?? Number.POSITIVE_INFINITY, title: text }]
   const row = { kind: 'core', when: at(start), name: actorOf(operation), text, detail, bars } as const

@@ -1,5 +1,7 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
+
 import type { Row } from 'porcupine-ts/visualize'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { hasTerms, lagOf, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
 import { endedAt, overlap, type Period } from '../../timeline/timeline.ts'
@@ -85,7 +87,11 @@ export function withContext(
   const rows = all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row)
   const caption = [
     ...(leaders.length > 0 && context.isPolled
-      ? ['Roles are polled, so each change may have come up to 250 ms earlier.']
+      ? [
+          hasOnlyLoggedRoles(events)
+            ? loggedRolesText
+            : 'Roles are polled, so each change may have come up to 250 ms earlier.',
+        ]
       : []),
     ...(omitted > 0
       ? [`This period has ${plural(omitted, 'more fault')} without a row, but the lanes have all deaths.`]
@@ -147,4 +153,10 @@ function replaces(later: Reign, earlier: Reign): boolean {
 
 function until(toUs: number, endUs: number): string {
   return toUs < endUs ? `until ${moment(toUs)}` : 'until the end'
+}
+
+const loggedRolesText = 'Roles come from the logs, so a node is drawn as leader until it logs a step-down or dies.'
+
+function hasOnlyLoggedRoles(events: readonly SystemEvent[]): boolean {
+  return events.every((each) => each.type !== 'trace' || each.event.type !== 'role' || each.event.isLogged)
 }

@@ -54,8 +54,8 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
   ['to transactions', {}, writes('fail', { f: 'txn' }), 'locks'],
   ['to hasty clients', { leader: 'n2' }, writes('info'), 'n2 may only have been slower'],
   ['to patient clients', { leader: 'n2' }, writes('info', { takes: 5 }), 'no exemption'],
-])('a majority acknowledges no write %s', (_name, coveragePoint, facts, expected) => {
-  expect(exemptionFor({ ...absence, ...coveragePoint }, { ...known, ...facts })?.text ?? 'no exemption').toContain(
+])('a majority acknowledges no write %s', (_name, circumstances, facts, expected) => {
+  expect(exemptionFor({ ...absence, ...circumstances }, { ...known, ...facts })?.text ?? 'no exemption').toContain(
     expected,
   )
 })
