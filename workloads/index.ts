@@ -19,7 +19,18 @@ import type { Workload } from './definition/workload.ts'
 /** The workloads for key-value stores, which are checked for linearizability. */
 export const kvWorkloads = { register, append } satisfies Record<string, Workload>
 
-/** These test what is built on a store. A campaign runs them only on request, or if no other workload suits. */
+const basicWorkloads = {
+  ...kvWorkloads,
+  'g-set': gSet,
+  counter,
+  queue,
+  broadcast,
+  'pn-counter': pnCounter,
+  transactions,
+  echo,
+} satisfies Record<string, Workload>
+
+/** These test what is built on a store. */
 const applications = { bank, lock, 'unique-ids': uniqueIds, log } satisfies Record<string, Workload>
 
 /** Maelstrom's variants of other workloads. A campaign runs them only on request. */
@@ -30,19 +41,15 @@ const variants = { 'lin-kv': linKv, 'g-counter': gCounter, kafka, 'txn-list-appe
 
 /** The first one that suits a system is its default, so a new workload goes to the end. */
 export const workloads = {
-  ...kvWorkloads,
-  'g-set': gSet,
-  counter,
-  queue,
-  broadcast,
-  'pn-counter': pnCounter,
-  transactions,
-  echo,
+  ...basicWorkloads,
   ...applications,
   ...variants,
   'txn-rw-register': txnRwRegister,
   watch,
 } satisfies Record<string, Workload>
+
+/** A campaign that names no workload runs these. Released seeds draw from them, so none may be added. */
+const usualNames = [...Object.keys(basicWorkloads), txnRwRegister.name, watch.name]
 
 /** Returns the workload of this name. Throws a `UsageError` if there is no such workload. */
 export function workloadNamed(name: string): Workload {
@@ -54,11 +61,11 @@ export function workloadsFor(operations: readonly string[]): string[] {
   return Object.values<Workload>(workloads).flatMap((workload) => (suits(workload, operations) ? workload.name : []))
 }
 
-/** Returns the workloads of a campaign that names none. */
+/** Returns the workloads of a campaign that names none. It runs the others only if no usual one suits. */
 export function usualWorkloadsFor(operations: readonly string[]): string[] {
   const all = workloadsFor(operations).filter((name) => !Object.hasOwn(variants, name))
-  const basic = all.filter((name) => !Object.hasOwn(applications, name))
-  return basic.length > 0 ? basic : all
+  const usual = all.filter((name) => usualNames.includes(name))
+  return usual.length > 0 ? usual : all
 }
 
 /** Returns the workloads that an open-ended campaign draws in addition to those of its planner. */

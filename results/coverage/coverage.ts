@@ -66,7 +66,7 @@ export interface Coverage {
 
 const unreadable =
   'No message between the nodes could be read as Raft, so none can be held. The notes of a run say why.'
-const cutOff = 'No run got to it. A failure can end a run early, so fix the findings first.'
+const cutOff = 'It never took full effect. A failure can cut it short, so fix the findings first.'
 const neverCaught =
   'No such message was ever caught. Either the store sends none with these settings, or `audit.fields` must describe it.'
 

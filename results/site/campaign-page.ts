@@ -54,6 +54,7 @@ ${others.map((finding) => briefCard(finding, links))}
 <h2 class="group" id="details">Details</h2>
 ${inconclusivePanel(summary, links)}
 ${overview.gaps.length > gapsAtMost ? folded('Further gaps', gapList(overview.gaps.slice(gapsAtMost)), false) : undefined}
+${summary.notSimulated && folded('Not simulated', noticeOf(notSimulatedText(summary.notSimulated)), false)}
 ${hintsPanel(summary, links)}
 ${passedPanel(summary, links)}
 ${coveragePanel(summary)}
@@ -93,7 +94,7 @@ function head(
 ${named.length === 0 ? undefined : html`<ul class="named">${named}</ul>`}
 <p id="tested"><b>Tested</b> ${overview.subject && `${overview.subject}: `}${overview.amounts.join(', and ')}.</p>
 <p class="figures">${figures}</p>
-${notices(campaign).map((notice) => html`<p class="notice">${notice.split('\n').map((line) => html`${line}\n`)}</p>`)}
+${notices(campaign).map(noticeOf)}
 </section>`
 }
 
@@ -129,9 +130,13 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
   return summary.passed ? text : `${text}, but the campaign proves too little`
 }
 
+function noticeOf(text: string): Html {
+  return html`<p class="notice">${text.split('\n').map((line) => html`${withCode(line)}\n`)}</p>`
+}
+
 /** The reasons not to take the result at face value. */
 function notices({ summary, state }: ShownCampaign): string[] {
-  const { canary, endedAt, exitCode, mistake, notSimulated, onlySimulated } = summary
+  const { canary, endedAt, exitCode, mistake, onlySimulated } = summary
   return [
     state === 'unfinished' &&
       `The campaign is still running, or was killed. This page is from ${timeText(endedAt)} UTC.`,
@@ -142,7 +147,6 @@ function notices({ summary, state }: ShownCampaign): string[] {
     canary?.isCaught === false && `Canary: ${canary.text}.`,
     state === 'ended' && asSentence(missingText(summary) ?? ''),
     exitCode > outcomes.harness.exitCode && !mistake && 'An error ended the campaign. Its output has the details.',
-    notSimulated && notSimulatedText(notSimulated),
     onlySimulated && onlySimulatedText(onlySimulated),
   ].flatMap((notice) => notice || [])
 }

@@ -39,8 +39,11 @@ function newestBeside(dir: string): string[] {
     .map(({ other }) => other)
 }
 
+/** A store with a planted bug is another system. */
 function commandIn({ command }: Pick<CampaignSummary, 'command'>): string | undefined {
-  return typeof command === 'string' ? / (nightly|campaign|simulate)\b/.exec(command)?.[1] : undefined
+  if (typeof command !== 'string') return undefined
+  const [name, bug] = [/ (nightly|campaign|simulate)\b/, / --bug[= ](\S+)/].map((part) => part.exec(command)?.[1])
+  return bug === undefined ? name : `${name} ${bug}`
 }
 
 /** A damaged summary of another campaign must not end this one. */

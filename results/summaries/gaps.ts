@@ -26,6 +26,7 @@ const finders: readonly Finder[] = [
   (summary) => rulesUnchecked(summary, (share) => share < 0.5),
   (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
   (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
+  (summary) => unavailableFault(summary, (row) => isKill(row) && isExcluded(row)),
   (summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader'),
   noRealRuns,
   noAudit,
@@ -35,7 +36,7 @@ const finders: readonly Finder[] = [
   unplayedScenarios,
   uncalledFunctions,
   lackingFields,
-  (summary) => unavailableFault(summary, (row) => isBasic(row) && isExcluded(row)),
+  (summary) => unavailableFault(summary, (row) => isBasic(row) && !isKill(row) && isExcluded(row)),
 ]
 
 /** Returns no gaps for a summary without coverage: no run has finished, or an older release wrote it. */
@@ -178,6 +179,11 @@ function neverEffective({ coverage }: CampaignSummary): CoverageRow[] {
 /** Outages find most bugs, and every replicated store meets them. */
 function isBasic({ name }: CoverageRow): boolean {
   return traitsOf(nameIn(name)).isOutage === true
+}
+
+/** Every process dies some day, so this gap matters even if the definition has asked for it. */
+function isKill(row: CoverageRow): boolean {
+  return isBasic(row) && traitsOf(nameIn(row.name)).harm === 'death'
 }
 
 /** A flag can bring back every other fault that was left out. */

@@ -105,6 +105,15 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
 })
 
+test('a pass without any kill says so before smaller gaps, also if the definition excludes kills', () => {
+  const rows = [...basic.with(1, fault('kill', 0, excluded)), fault('clock', 0)]
+  const texts = overviewOf(summaryOf({ situations: [] }, { rows })).gaps.map(({ text }) => text)
+  expect([texts[0], texts.slice(1).join()]).toEqual([
+    'No process kills were tried.',
+    expect.not.stringContaining('kills'),
+  ])
+})
+
 test('the command for a gap keeps the directory of the runs, and the audit', () => {
   const facts = { command: 'npx faultline nightly --system kv.yaml --audit --root /data/runs --for 8h' }
   const { gaps } = overviewOf(summaryOf(facts, { rows: basic.with(2, fault('pause', 0)) }))
@@ -146,6 +155,7 @@ test('earlier campaigns are those of the same system and command, also of older 
     older_release: summaryOf({ name: 'older_release', exitCode: 1, command: command.replace('my kv', './my kv') }),
     simulated: summaryOf({ command: command.replace('nightly', 'simulate') }),
     other: summaryOf({ system: 'etcd' }),
+    planted: summaryOf({ command: `${command} --bug double-vote` }),
     damaged: { ...summaryOf(), coverage: 7 },
   }
   for (const [at, [name, summary]] of Object.entries(stored).entries()) {

@@ -1,6 +1,6 @@
 /**
  * The profiles of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
- * a deep bug needs, so each run concentrates on one row of these tables. `emphasize.ts` applies the row to the ranges.
+ * a deep bug needs, so each run concentrates on one row of these tables. `with-profile.ts` applies the row to the ranges.
  */
 
 import { hold } from '../../../nemesis/faults/hold-fault.ts'

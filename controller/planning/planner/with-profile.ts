@@ -1,4 +1,4 @@
-/** Draws the profile of a run from a table of `emphases.ts`, and narrows the ranges to it. */
+/** Draws the profile of a run from a table of `profiles.ts`, and narrows the ranges to it. */
 
 import { type Picker, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import { isMembership } from '../../../nemesis/registry.ts'
