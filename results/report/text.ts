@@ -177,7 +177,8 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   return [
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
-    ...(outcome.examinations ? [['liveness', livenessText(outcome.examinations)] satisfies [string, string]] : []),
+    // Programs for 0.4.0 look for this label.
+    ...(outcome.examinations ? [['examined', livenessText(outcome.examinations)] satisfies [string, string]] : []),
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
     ...(outcome.audited?.messages
       ? [
