@@ -51,7 +51,7 @@ export const tables = {
     simulatedBugs('`streaming` | `v5`', 'streaming'),
     knownBugs('built-in, 20 simulated minutes | `v5`', '--real-for 0s --simulated-for 20m --first-seed v5-1'),
   ],
-  real: [realCampaigns('v5-2001')],
+  real: [realCampaigns('v5-2001'), realCampaigns('v5-3001')],
   'false-alarms': [
     correctStore('`pipelined` | `v5`', '--set pipelined --first-seeds v5-20001'),
     correctStore('`streaming` | `v5`', '--set streaming --first-seeds v5-20001'),
