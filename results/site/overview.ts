@@ -17,7 +17,7 @@ function faultsPanel({ coverage }: CampaignSummary, { faults, hasSurvived }: Ove
   const most = faults[0]?.times ?? 1
   const bars = faults.map(
     ({ name, title, times }) =>
-      html`<li title="--faults ${name}"><span>${title}</span><i style="--share:${percent(times / most)}"></i><b>${count(times)}</b></li>`,
+      html`<li title="--faults ${name}"><span>${title}</span><i class="${shareClass(times / most)}"></i><b>${count(times)}</b></li>`,
   )
   const heading = hasSurvived ? `Survived ${plural(total, 'fault')}` : `${plural(total, 'fault')} took effect`
   return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul>${coverage?.examinations ? html`<p class="legend">Not counted: the faults of ${plural(coverage.examinations, 'liveness check')}.</p>` : undefined}</section>`
@@ -66,9 +66,10 @@ function column(
     isThin && 'much less than usual',
   ]
   const text = `${name}: ${result}, ${amounts.filter(Boolean).join(', ')}`
-  return html`<a class="tone-${tone}"${href && html` href="${href}"`} title="${text}" aria-label="${text}">${isThin ? html`<em>▾</em>` : undefined}<i style="--share:${(operations ?? 0) / most}"></i>${sign}</a>`
+  return html`<a class="tone-${tone}"${href && html` href="${href}"`} title="${text}" aria-label="${text}">${isThin ? html`<em>▾</em>` : undefined}<i class="${shareClass((operations ?? 0) / most)}"></i>${sign}</a>`
 }
 
-function percent(share: number): string {
-  return `${(100 * share).toFixed(1)}%`
+/** The policy of `serve` forbids inline styles, so `style.ts` has a class for each percent. */
+function shareClass(share: number): string {
+  return `share-${Math.round(100 * share)}`
 }

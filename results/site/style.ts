@@ -41,7 +41,8 @@ td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .overview .panel { margin: 0; padding: 14px 18px } .overview h2 { font-size: 16px; margin-bottom: 8px } .overview h2 a { font-size: 13px; font-weight: 400; margin-left: 6px }
 .bars { display: grid; grid-template-columns: minmax(0, max-content) minmax(30px, 1fr) max-content; gap: 1px 10px; align-items: center; margin: 0; padding: 0 }
 .bars li { display: contents } .bars b { text-align: right; font-variant-numeric: tabular-nums }
-.bars i { width: var(--share); min-width: 2px; height: 10px; border-radius: 2px; background: var(--ok) }
+${Array.from({ length: 101 }, (_none, percent) => `.share-${percent} { --share: ${percent / 100} }`).join(' ')}
+.bars i { width: calc(100% * var(--share)); min-width: 2px; height: 10px; border-radius: 2px; background: var(--ok) }
 .gaps { margin: 0; padding-left: 20px } .gaps li { margin: 0 0 9px; overflow-wrap: anywhere } .gaps b { display: block; font-weight: 600 } .gaps span { color: var(--soft) }
 .gaps span code { padding: 1px 4px; border-radius: 4px; background: var(--ground); color: var(--ink); user-select: all }
 .columns { --height: 76px; display: flex; align-items: flex-end; justify-content: space-between; gap: 3px; padding-top: 4px }
