@@ -91,6 +91,20 @@ test('new findings come first, and those that need no attention come last', () =
   )
 })
 
+test('the bars of a campaign need no inline style, which the policy of `serve` blocks', () => {
+  const rows = [
+    { kind: 'fault', name: 'kill', times: 8 },
+    { kind: 'fault', name: 'pause', times: 2 },
+  ] as const
+  const earlier = [{ name: 'monday', exitCode: 0, runs: 1, operations: 50, faults: 10 }]
+  const summary = summaryOf({ earlier, coverage: { operations: 100, rows } })
+  new SiteWriter({ dir, root }).write(summary, [], 'ended')
+  const page = read('index.html')
+  expect(page.match(/(?<=<i class="share-)\d+/g)).toEqual(['100', '25', '50', '100'])
+  expect(page).toContain('.share-25 { --share: 0.25 }')
+  expect(page).not.toContain(' style="')
+})
+
 test('the log of a crash is on the page of its finding, and not in the list', () => {
   const cause = 'n1 exited (at raft.js:3). The log of n1 ends with:\nout of range'
   new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(stale, { cause })] }), [], 'ended')
