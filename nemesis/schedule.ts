@@ -111,7 +111,7 @@ export class Schedule {
     }
   }
 
-  /** Fits the plan to a failover that a liveness check has measured. Returns how many seconds each of its own now lasts. */
+  /** Slows the plan down to suit a measured failover. Returns the factor by which its times are stretched. */
   measured(failoverMs: number): number {
     const mayStretch = this.#options.hasOpenPace && !this.#isHealed
     const pace = mayStretch ? Math.min(slowestPace, Math.max(1, Math.floor(failoverMs / plannedFailoverMs))) : 1

@@ -30,7 +30,7 @@ const basicWorkloads = {
   echo,
 } satisfies Record<string, Workload>
 
-/** These test what is built on a store. */
+/** Workloads of applications that use a store, such as a bank or a lock. */
 const applications = { bank, lock, 'unique-ids': uniqueIds, log } satisfies Record<string, Workload>
 
 /** Maelstrom's variants of other workloads. A campaign runs them only on request. */

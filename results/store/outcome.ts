@@ -193,7 +193,7 @@ export interface Outcome extends AuditResult {
   readonly cause: string
   /** The cause: what led to the failure, in at most three sentences. Older releases may have more. Absent if nothing is known. */
   readonly why?: string
-  /** `why` lists only what came before the failure, and nothing shows that this caused it. */
+  /** The events in `why` preceded the failure, but no evidence links them to it. */
   readonly isCircumstantial?: true
   /** The sentences that did not fit into `why`. */
   readonly circumstances?: readonly string[]

@@ -75,7 +75,7 @@ export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origi
 }
 
 /**
- * Whether something shows how the failure came about, and not only what came before it. A kill that precedes a lost value
+ * Whether the facts link an event to the failure. An earlier event alone is no evidence: a kill before a lost value
  * may only have exposed a log that diverged long before. A power cut that removed data, or the death of all nodes, is enough.
  */
 function hasDirectEvidence(facts: readonly Fact[], { handling, standstill, votes }: Partial<Clues> = {}): boolean {
