@@ -161,6 +161,15 @@ test.each<[string, EventWithoutTime]>([
   expect(why).toContain(`Before n1 served the read at 20.000 s, it ${text} at 19.000 s.`)
 })
 
+test('the other steps of a change of members do not count as earlier promotions', () => {
+  const operations = [op(20, 'read', node)]
+  const events = (['member', 'removed', 'joining', 'member'] as const).map((state, step) =>
+    at(16 + step, { type: 'member', node, state, why: '' }),
+  )
+  const { why } = explained(anomaly('stale read', operations), { operations, events })
+  expect(why).toContain('it became a voter at 19.000 s (and at least 1 time before).')
+})
+
 test('a late message of a deposed leader points to the partition that ended its reign, and to no logged error', () => {
   const cut = (fromS: number, toS: number): SystemEvent[] => [
     ...links.map((each) => at(fromS, { type: 'link-cut', link: each })),

@@ -92,7 +92,7 @@ function relevant(all: readonly Incident[], suspect: Suspect): Incident[] {
   return all
     .filter((each) => chosen.includes(each) || endsReign(each))
     .map((each) => {
-      const times = chosen.includes(each) ? recent.filter((other) => kindOf(other) === kindOf(each)).length : 1
+      const times = chosen.includes(each) ? recent.filter((other) => isRepetition(other, each)).length : 1
       return { ...each, ...(times > 1 && { times }), ...(!main.includes(each) && { isMinor: true }) }
     })
 }
@@ -111,6 +111,18 @@ function kindOf(incident: Incident): string {
   const { hadUnsyncedData, isPowerCut, undoneNames } = incident.deaths
   if (!isPowerCut) return incident.wasStarting ? 'died in its start' : 'died'
   return hadUnsyncedData || undoneNames ? 'lost data' : 'lost power'
+}
+
+/** A count follows the words of one incident, so it leaves out those that these words do not fit. */
+function isRepetition(a: Incident, b: Incident): boolean {
+  return kindOf(a) === kindOf(b) && variantOf(a) === variantOf(b)
+}
+
+function variantOf(incident: Incident): string | boolean | undefined {
+  if (incident.type === 'member') return incident.state
+  if (incident.type === 'cut') return incident.isIsolated
+  if (incident.type === 'held') return incident.message
+  return incident.type === 'error' ? incident.error : undefined
 }
 
 function isLasting(incident: Incident): boolean {

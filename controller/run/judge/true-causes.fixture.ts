@@ -57,10 +57,8 @@ interface Reader {
 }
 
 function isTrue(sentence: string, reader: Reader): boolean {
-  // The counts in parentheses have their own tests.
-  const plain = sentence
-    .replaceAll(/ \((the last|one) of [\d,]+ \w+\)/g, '')
-    .replace('and at the same time', 'and then')
+  // The count of elections has its own test.
+  const plain = sentence.replace(/ \(the last of \d+ elections\)/, '').replace('and at the same time', 'and then')
   const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
   const [, when, events] = /^(In that time|While that \w+ on n\d+ was open), (.+)$/.exec(plain) ?? []
   const [fromUs, toUs] = when === 'In that time' ? [reader.shownUs, reader.toUs] : [reader.fromUs, reader.shownUs]
@@ -87,6 +85,7 @@ function expanded(form: string): string {
     .replaceAll('SUBJECT', '(?:When )?NODE(?: (?:served|acknowledged) [^,]+, it)?')
     .replaceAll('RESPONSE', 'NODE (?:served|acknowledged) (?:this \\S+|T\\d+|the \\S+ at \\S+ s),?')
     .replaceAll('CUT', '(isolated|partitioned from [n\\d, ]+?)')
+    .replaceAll('EARLIER', '(?: \\((?:and|after) at least (\\d+) (?:times? before|other deaths?)\\))?')
     .replaceAll('NODE', '(n\\d+)')
     .replaceAll('TIME', '(-?[\\d.]+) s')
     .replaceAll('SPAN', '(\\d+ min(?: \\d+ s)?|[\\d.]+ [µm]?s|just)')
@@ -149,7 +148,10 @@ const forms: readonly (readonly [string, Check])[] = [
       about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, 'just') && (!leads || isSoleLeader(r.run, at))),
   ],
   ['NODE (served|acknowledged|refused|crashed|broke)(?: the \\S+)? at TIME', beginsStory],
-  ['(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?', isIncident],
+  [
+    '(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?EARLIER',
+    isIncident,
+  ],
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
   [
     'SUBJECT was not the leader(?:, but took \\S+ m?s, so it may have passed the read on)?',
@@ -348,26 +350,36 @@ const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp]
   [/^repaired its torn log/, /^wal-repaired/],
 ]
 
-function isIncident([subject = '', words = '', time, until, restart]: readonly string[], reader: Reader): boolean {
+function isIncident(parts: readonly string[], reader: Reader): boolean {
+  const [subject = '', words = '', time, until, restart, earlier = 0] = parts
   // A sentence that names its node may be about any time before the failure.
   if (/\d/.test(subject) && subject !== reader.story?.node) reader.story = { node: subject, us: reader.failedUs + 500 }
   const { run, story } = reader
   const end = until ?? restart
   if (story === undefined || usOf(end ?? time) > story.us) return false
   const isOwn = ({ from, to }: Link): boolean => from === story.node || to === story.node
-  if (words.startsWith('became leader')) return isElection(run, [story.node, words.split(' ').at(-1), time])
-  if (words === 'had slow or lossy links')
-    return run.evidence.some(
-      ({ planned, resolved, beganUs = Number.NaN }) =>
-        planned.fault === 'weather' && resolved?.links.some(isOwn) && isAt(time, beganUs),
+  const wereEarlier = (timesUs: readonly number[]): boolean =>
+    new Set(timesUs.filter((us) => us < usOf(time) - 500)).size >= Number(earlier)
+  if (words.startsWith('became leader')) {
+    const wonUs = elections(run).flatMap(({ node, us }) => (node === story.node ? us : []))
+    return isElection(run, [story.node, words.split(' ').at(-1), time]) && wereEarlier(wonUs)
+  }
+  if (words === 'had slow or lossy links') {
+    const beganUs = run.evidence.flatMap(({ planned, resolved, beganUs = [] }) =>
+      planned.fault === 'weather' && resolved?.links.some(isOwn) ? beganUs : [],
     )
+    return beganUs.some((us) => isAt(time, us)) && wereEarlier(beganUs)
+  }
   const own = run.events.filter((each) =>
     'link' in each ? isOwn(each.link) : 'node' in each && each.node === story.node,
   )
+  const timesOf = (name: RegExp | undefined): number[] =>
+    own.filter((each) => name?.test(nameOf(each))).map(({ timeUs }) => timeUs)
   const has = (name: RegExp | undefined, when: string | undefined): boolean =>
-    own.some((each) => name?.test(nameOf(each)) && isAt(when, each.timeUs))
+    timesOf(name).some((us) => isAt(when, us))
   const [, first, last] = incidents.find(([form]) => form.test(words)) ?? []
-  return has(first, time) && (end === undefined || has(last, end))
+  const sameKind = words.startsWith('lost power') ? /^node-dead/ : first
+  return has(first, time) && (end === undefined || has(last, end)) && wereEarlier(timesOf(sameKind))
 }
 
 function nameOf(event: SystemEvent): string {
