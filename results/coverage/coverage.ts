@@ -1,6 +1,7 @@
 /** What a campaign has tested: sets what it could have run against what really ran, and says why something never did. */
 import { nameIn } from '../../nemesis/registry.ts'
 import { plural } from '../report/wording/figures.ts'
+import { shownScenarioName } from './scenario-texts.ts'
 import { type Count, type KnownScenarios, sumOf, type Tally } from './tally.ts'
 import type { TimeSpent } from './time-spent.ts'
 import { deadTriggers, isUnreadable } from './triggers.ts'
@@ -149,7 +150,9 @@ function adviceFor({ isRequired, kind, leftOut, name }: CoverageItem, { isNeedle
   const tried = `No effect in ${plural(tries, kind === 'workload' ? 'run' : 'attempt')}${why ? `: ${why}` : ''}.`
   if (kind === 'workload') return `${tried} Try \`run --workload ${name} --faults none\`.`
   if (kind === 'fault') return `${tried} The report of \`run --faults ${name}\` lists each attempt.`
-  const next = isRequired ? 'Try a longer `--time`' : `Try \`run --scenario ${name}\` with a longer \`--time\``
+  const next = isRequired
+    ? 'Try a longer `--time`'
+    : `Try \`run --scenario ${shownScenarioName(name)}\` with a longer \`--time\``
   return `${tried} ${next}, unless the system never fails over.`
 }
 
