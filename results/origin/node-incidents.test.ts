@@ -161,13 +161,13 @@ test.each<[string, EventWithoutTime]>([
   expect(why).toContain(`Before n1 served the read at 20.000 s, it ${text} at 19.000 s.`)
 })
 
-test('the other steps of a change of members do not count as earlier promotions', () => {
+test('the other steps of a change of members do not count as repetitions of the last one', () => {
   const operations = [op(20, 'read', node)]
   const events = (['member', 'removed', 'joining', 'member'] as const).map((state, step) =>
-    at(16 + step, { type: 'member', node, state, why: '' }),
+    at(10.5 + step / 10, { type: 'member', node, state, why: '' }),
   )
   const { why } = explained(anomaly('stale read', operations), { operations, events })
-  expect(why).toContain('it became a voter at 19.000 s (and at least 1 time before).')
+  expect(why).toContain('it became a voter at 10.800 s (and at least 1 time before).')
 })
 
 test('a late message of a deposed leader points to the partition that ended its reign, and to no logged error', () => {
