@@ -5,17 +5,17 @@
 import { createHash } from 'node:crypto'
 
 /** Raise it if CI comes close to its time limit. */
-const shareCount = 16
+const shareCount = 24
 
 export const shares: readonly string[] = Array.from({ length: shareCount }, (_none, at) => `share-${at + 1}`)
 
 /** The share of the first long test of some costly files, chosen so that all shares take about equally long. */
 const firstShares: Readonly<Record<string, number>> = {
-  'calibration/calibration.real.test.ts': 13,
-  'controller/commands/investigate/replay.real.test.ts': 15,
-  'controller/tests/end-to-end/log-definitions.real.test.ts': 16,
-  'controller/tests/end-to-end/ssh-recipe.real.test.ts': 13,
-  'controller/run/simulate/nodejs.real.test.ts': 14,
+  'calibration/calibration.real.test.ts': 7,
+  'calibration/runaway/store.real.test.ts': 14,
+  'controller/investigate/verify/many-bugs.real.test.ts': 5,
+  'controller/run/simulate/simulate.real.test.ts': 12,
+  'controller/tests/end-to-end/log-definitions.real.test.ts': 7,
 }
 
 /**

@@ -15,7 +15,7 @@ const changes = '--nodes 3 --clients 3 --with rate=5 --time 20 --fault-length 5 
 test.each([
   ['replace', ['leaving', 'removed', 'wiped', 'joining', 'learner', 'member']],
   ['remove', ['leaving', 'removed', 'learner', 'member']],
-])('membership:%s leads through %j, and breaks no rule', { tags: ['slow'] }, async (change, expected) => {
+])('membership:%s leads through %j, and breaks no rule', { tags: ['long'] }, async (change, expected) => {
   const { events, outcome } = await simulated(`${changes} --faults membership:${change}`)
   const states = events.flatMap((event) => (event.type === 'member' ? event.state : []))
   expect([outcome.outcome, states.slice(0, expected.length)], outcome.cause).toEqual(['valid', expected])

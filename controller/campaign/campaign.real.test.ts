@@ -24,7 +24,7 @@ const finished = (): readonly { readonly id: string }[] => {
 const timeout = 600_000
 
 test('an interrupted campaign can be continued, and ends with its outcomes and the worst exit code', {
-  tags: ['slow'],
+  tags: ['long'],
   timeout,
 }, async () => {
   const first = launch(tiny, { cwd })

@@ -364,7 +364,7 @@ function withoutTimes(text: string): string {
 }
 
 test('simulated runs reach all coverage points, also those runs that the summary only counts', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const systemOptions = { snapshotEvery: 20, keepEntries: 0 }
   const faults = ['pause:leader', 'power', 'disk:slow', 'crash-point']

@@ -59,7 +59,7 @@ async function faultline(...words: string[]): Promise<string> {
   return (await execa(process.execPath, args, { cwd: directory, all: true, reject: false })).all
 }
 
-test('a command prints a warning once', { tags: ['slow'] }, async () => {
+test('a command prints a warning once', { tags: ['long'] }, async () => {
   expect(times(await faultline('simulate', '--seed', 'v5-plain-1'))).toBe(1)
   expect(timesIn(join(directory, 'results/runs/latest'), ['report.txt'])).toEqual([1])
 })

@@ -231,7 +231,7 @@ test('the plans of a black box do not depend on its bug', () => {
 })
 
 test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const drawn = blind('leader-local-read', 3, '')
   const [single, sleeper] = ['single', 'sleeper'].map(

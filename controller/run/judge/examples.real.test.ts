@@ -27,7 +27,7 @@ promises: { progress: false }`
 
 test.each(['v5-plain-2', 'v5-plain-5'])(
   'among many kills, a lost write is blamed on that of the only copy, with the seed %s',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async (seed) => {
     const cwd = mkdtempSync(join(tmpdir(), 'faultline-examples-'))
     onTestFinished(() => rmSync(cwd, { recursive: true }))

@@ -67,7 +67,7 @@ describe('the verdict', () => {
     'disk:error:n1',
     'crash-point:before-sync:n1',
     'crash-point:before-write:n1',
-  ])('of a correct store is valid after %s has taken effect', { tags: ['slow'] }, async (fault) => {
+  ])('of a correct store is valid after %s has taken effect', { tags: ['long'] }, async (fault) => {
     const { outcome } = await simulate(join(stores, 'primary.yaml'), { faults: [fault], faultLengthMs: 1200 })
     expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
   })
@@ -289,7 +289,7 @@ describe('a simulation is refused', () => {
     await expect(simulate(system, {})).rejects.toThrow(/the command `python3 .*` is not a Node.js program/)
   })
 
-  test('before the campaign begins', { tags: ['slow'] }, async () => {
+  test('before the campaign begins', { tags: ['long'] }, async () => {
     const system = join(import.meta.dirname, '../../../calibration/systems/disk-store.yaml')
     const { exitCode, stderr, stdout } = await faultline('simulate', '--system', system, '--jobs', '1')
     expect([exitCode, stdout, stderr]).toEqual([254, '', expect.stringContaining('is not a Node.js program')])

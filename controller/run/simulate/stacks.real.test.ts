@@ -189,7 +189,7 @@ const faultline = (cwd: string, words: string[], env = {}) =>
 test.each([
   ['--seed', 'v2-plain-1'],
   ['--runs', '1'],
-])('`simulate %s` annotates the line on GitHub', { tags: ['slow'] }, async (...flags) => {
+])('`simulate %s` annotates the line on GitHub', { tags: ['long'] }, async (...flags) => {
   const dir = mkdtempSync(join(root, 'checkout-'))
   cpSync(join(repository, 'docs/example'), join(dir, 'kv'), { recursive: true })
   const code = readFileSync(join(dir, 'kv/raft.mjs'), 'utf8').replace(

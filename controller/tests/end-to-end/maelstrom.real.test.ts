@@ -31,7 +31,7 @@ test.concurrent.each<Case>([
   ['g-set', 'eventual.js', 'partition', undefined],
   ['pn-counter', 'eventual.js counter', 'partition', undefined],
   ['echo', 'eventual.js', 'pause', undefined],
-])(title, { tags: ['slow'] }, runs)
+])(title, { tags: ['long'] }, runs)
 
 async function runs(...[workload, program, fault, anomaly]: Case): Promise<void> {
   const plan = planOf({

@@ -73,7 +73,7 @@ withNpm.for([
   ['simulate', 'too little time', 'projectFiles: [config]\nstartTimeoutMs: 20', /\(0.02 s\).*`startTimeoutMs: 40`/s],
 ] as const)(
   '%s names %s as the cause of a failed start (needs npm)',
-  { tags: ['slow'], timeout: 120_000 },
+  { tags: ['long'], timeout: 120_000 },
   async (given) => {
     const [command, , fields, message] = given
     const { stderr, stdout } = await launch([command, ...flags], { cwd: project(fields) })
