@@ -45,7 +45,7 @@ export class Schedule {
   readonly #planClock: PlanClock
   readonly #injector: Injector
   readonly #entries: Entry[]
-  readonly #examinations: DueLivenessChecks
+  readonly #livenessChecks: DueLivenessChecks
   readonly #director: Director | undefined
   readonly #events: SystemEvent[] = []
   readonly #unsubscribe: () => void
@@ -61,7 +61,7 @@ export class Schedule {
     this.#planClock = new PlanClock(clock)
     this.#injector = new Injector(options, this.#planClock)
     this.#entries = faults.map((planned) => this.#injector.entryOf(planned))
-    this.#examinations = new DueLivenessChecks({
+    this.#livenessChecks = new DueLivenessChecks({
       system,
       clock,
       checkLiveness,
@@ -71,7 +71,9 @@ export class Schedule {
     })
     this.#unsubscribe = system.subscribe((event) => this.#see(event))
     if (opening && !scenarios)
-      this.#cancelOpening = this.after(opening.atMs * 1000, () => this.#examinations.checkLiveness(opening.examination))
+      this.#cancelOpening = this.after(opening.atMs * 1000, () =>
+        this.#livenessChecks.checkLiveness(opening.examination),
+      )
     for (const entry of this.#entries) {
       const { begin } = entry.planned
       if (entry.state === 'planned' && 'atMs' in begin) this.#beginAt(entry, options.startUs + begin.atMs * 1000)
@@ -91,7 +93,7 @@ export class Schedule {
         begin: (fault) => this.beginNow(fault),
         opening: opening?.examination,
         checkLiveness: (examination) =>
-          (examination || this.#examinations.hasWipe) && this.#examinations.checkLiveness(examination ?? []),
+          (examination || this.#livenessChecks.hasWipe) && this.#livenessChecks.checkLiveness(examination ?? []),
         hasOddList: () => this.#injector.membership?.hasContradiction === true,
       })
   }
@@ -235,9 +237,9 @@ export class Schedule {
 
   #beginOrPostpone(entry: Entry): void {
     if (entry.fault !== wipe) return this.#begin(entry)
-    if (this.#examinations.hasWipe) return skip(entry, 'an earlier wipe had not begun')
-    this.#examinations.postpone(entry)
-    if (this.#director === undefined) this.#examinations.checkIfDue(entry)
+    if (this.#livenessChecks.hasWipe) return skip(entry, 'an earlier wipe had not begun')
+    this.#livenessChecks.postpone(entry)
+    if (this.#director === undefined) this.#livenessChecks.checkIfDue(entry)
   }
 
   #beginWipe(entry: Entry): () => void {
@@ -259,13 +261,13 @@ export class Schedule {
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })
     entry.cancel = this.after(planned.forMs * 1000, () => {
       this.#end(entry)
-      if (!entry.occurrence) this.#examinations.checkIfDue(entry)
+      if (!entry.occurrence) this.#livenessChecks.checkIfDue(entry)
     })
     this.#injector.begin(entry, resolved, () => {
       entry.cancel()
       entry.state = 'ended'
       entry.endedUs = clock.monotonicUs()
-      this.#examinations.checkIfDue(entry)
+      this.#livenessChecks.checkIfDue(entry)
     })
   }
 

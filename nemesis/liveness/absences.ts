@@ -165,7 +165,7 @@ function* awaitMajority(
   attempt.stop()
   const isServed = attempt.servedBy !== undefined
   if (!isServed && hasChanged()) return undefined
-  const excuse = isServed ? undefined : (exemptionFor(soFar()) ?? timeLimits.excuse)
+  const excuse = isServed ? undefined : (exemptionFor(soFar()) ?? timeLimits.exemption)
   const absence = { ...soFar(), ...(excuse && { excuse }) }
   liveness.absences.push(absence)
   timeLimits.learn(absence)

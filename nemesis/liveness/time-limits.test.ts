@@ -18,7 +18,7 @@ test.each([
     timeLimits.majorityMs({ isCalm: true } as Majority, { isExempt: false }),
     timeLimits.recoveryMs(),
   ]
-  expect([waits(), timeLimits.excuse]).toEqual([[120_000, 120_000], undefined])
+  expect([waits(), timeLimits.exemption]).toEqual([[120_000, 120_000], undefined])
   timeLimits[saw]()
-  expect([waits(), timeLimits.excuse?.text]).toEqual([[8000, 8000], expect.stringContaining('cut short')])
+  expect([waits(), timeLimits.exemption?.text]).toEqual([[8000, 8000], expect.stringContaining('cut short')])
 })

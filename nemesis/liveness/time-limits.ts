@@ -93,7 +93,7 @@ export class TimeLimits {
   }
 
   /** Present if the waits for a majority end before the bound. */
-  get excuse(): Exemption | undefined {
+  get exemption(): Exemption | undefined {
     const { majorityWaitMs = Infinity } = this.#options
     if (this.#failure) return { text: `the wait was cut short, as ${this.#failure}` }
     return majorityWaitMs < this.#boundMs

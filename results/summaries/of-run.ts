@@ -135,9 +135,9 @@ export interface RunSummary {
   readonly title: string
   /** The sentences below the title. */
   readonly example: string
-  /** The reason of the outcome, as the run has stored it. */
+  /** The summary: what happened, as the run has stored it. */
   readonly cause: string
-  /** What is known about the nodes that gave the responses of the anomaly. */
+  /** The cause: what led to the failure. Absent if nothing is known. */
   readonly why?: string
   readonly anomaly?: { readonly key: string; readonly class?: string; readonly sentence: string }
   /** Each kind of failure of the system, the most important first. Absent without any. */

@@ -260,7 +260,7 @@ function failingAdvice({ plan: { system } }: Reproducer, verification: Verificat
   return [
     returnedText(verification),
     failure?.outcome.expectedCrashes &&
-      'The definition lists a crash in expectedCrashes, which excuses it but is no fix.',
+      'The definition lists a crash in expectedCrashes, which tolerates it but is no fix.',
     occurrences.length === 0 && 'The failure is another one, but a saved reproducer must pass in every way.',
     isPartial && 'The failure has become rarer, so the edit may be a partial fix.',
     isSymptom && 'It occurred only after another failure, which may cause it. Fix that one first.',

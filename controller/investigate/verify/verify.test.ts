@@ -208,7 +208,7 @@ test('a crash that the definition now expects is still failing', async () => {
   const { text } = await verified(() => ({ expectedCrashes: ['Error: no run'] }), {
     reproducer: { ...measured, finding },
   })
-  expect(text).toMatch(/^still failing: .*expectedCrashes, which excuses it but is no fix/s)
+  expect(text).toMatch(/^still failing: .*expectedCrashes, which tolerates it but is no fix/s)
 })
 
 test('a partial fix is reported as one, and its own rate decides the next proof', async () => {

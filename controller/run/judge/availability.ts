@@ -46,7 +46,7 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
     ({ invocation, completion }) => invocation.timeUs < endUs && !completion?.error?.startsWith(unsupported),
   )
   const timeline = timelineOf(result.events)
-  const counted = withoutExcused(sent, outagesOf(timeline, result.evidence))
+  const counted = withoutExempt(sent, outagesOf(timeline, result.evidence))
   if (counted.length === 0) return { untested: 'availability was not tested: no request went to a running node' }
   const failed = counted.filter((op) => outcomeOf(op) !== 'ok')
   const succeeded = counted.length - failed.length
@@ -83,7 +83,7 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
  * Leaves out the requests that overlap an outage of their node, whether they succeeded or not. Also leaves out the first
  * request of each client after an outage, which may use a connection that broke meanwhile.
  */
-function withoutExcused(sent: readonly Matched[], outages: readonly Outage[]): Matched[] {
+function withoutExempt(sent: readonly Matched[], outages: readonly Outage[]): Matched[] {
   const byNode = Map.groupBy(outages, ({ node }) => node)
   const previousUs = new Map<string, number>()
   return sent.filter((op) => {

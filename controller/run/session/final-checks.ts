@@ -114,11 +114,11 @@ export class FinalChecks {
 
   /** Checks the liveness of the calm cluster, if the main phase has left a doubt whether a majority serves. */
   checkLiveness(next: () => void): void {
-    const { enter, examinations, state } = this.#options
-    const examination = state.isInterrupted ? undefined : examinations.closing()
+    const { enter, livenessChecks, state } = this.#options
+    const examination = state.isInterrupted ? undefined : livenessChecks.closing()
     if (examination === undefined) return next()
     enter('liveness')
-    examinations.close(examination, next)
+    livenessChecks.close(examination, next)
   }
 
   /** After the sweep all nodes run again, so the system must recover in the same way as after the heal. */

@@ -22,7 +22,7 @@ export interface SessionParts {
   readonly clients: Clients
   readonly schedule: Schedule
   readonly timeLimits: TimeLimits
-  readonly examinations: LivenessChecks
+  readonly livenessChecks: LivenessChecks
   readonly recoveryCheck: RecoveryCheck
   readonly finalReads: FinalReads
   readonly baseline: Baseline | undefined
@@ -54,7 +54,7 @@ export function createParts(options: PartsOptions): SessionParts {
   const sink = (event: HistoryEvent): void => {
     options.onHistory(event)
     clients.observe(event)
-    examinations.observe(event)
+    livenessChecks.observe(event)
     if (isAcknowledgedWrite(event) && !workload.operations[event.f]?.readOnly) schedule.acknowledged(event.node)
   }
   const history = new History({ clock, startUs, clients: plan.clients, isSimulated, sink })
@@ -70,7 +70,7 @@ export function createParts(options: PartsOptions): SessionParts {
     hasOpenPace: plan.hasOpenPace,
     isSimulated,
     rotation: plan.rotation,
-    checkLiveness: (examination, aftermath) => examinations.checkLiveness(examination, aftermath),
+    checkLiveness: (examination, aftermath) => livenessChecks.checkLiveness(examination, aftermath),
     system,
     clock,
     startUs,
@@ -89,8 +89,8 @@ export function createParts(options: PartsOptions): SessionParts {
   })
   const run = { ...options, clients, schedule, timeLimits, startUs, baseline }
   const recoveryCheck = new RecoveryCheck({ ...run, ...probes })
-  const examinations = new LivenessChecks(run)
-  return { clients, schedule, timeLimits, examinations, recoveryCheck, finalReads, baseline }
+  const livenessChecks = new LivenessChecks(run)
+  return { clients, schedule, timeLimits, livenessChecks, recoveryCheck, finalReads, baseline }
 }
 
 /** The requests that show whether the system serves. */

@@ -29,7 +29,7 @@ export function resultOf(
 ): SessionResult {
   const { events, frozen, leaders, shortened, startError, traffic, workloadErrors } = noted
   const { history, repeats } = parts?.clients ?? {}
-  const { results: examined = [] } = parts?.examinations ?? {}
+  const { results: checked = [] } = parts?.livenessChecks ?? {}
   const onlyLeader = leaders.previous === undefined ? leaders.newest : undefined
   return {
     // Open ops may still end.
@@ -39,7 +39,7 @@ export function resultOf(
     evidence: parts?.schedule.evidence() ?? [],
     ...(parts?.baseline && { baseline: parts.baseline }),
     recovery: noted.recovery,
-    ...(examined.length > 0 && { examinations: examined }),
+    ...(checked.length > 0 && { examinations: checked }),
     nodes: noted.nodes,
     unread: parts?.finalReads.unread ?? [],
     // The error of a failed start already describes its crashes.

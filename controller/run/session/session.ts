@@ -116,7 +116,7 @@ export class Session {
   }
 
   get isCheckingLiveness(): boolean {
-    return this.#parts?.examinations.isBusy === true
+    return this.#parts?.livenessChecks.isBusy === true
   }
 
   /** Ends the run because of a failure of the tester. */
@@ -165,7 +165,8 @@ export class Session {
   #waitedUs(): number {
     const isAfterFaults = this.phase === 'recover' || this.phase === 'final'
     return (
-      this.#parts?.examinations.waitedUs ?? (isAfterFaults ? this.#options.clock.monotonicUs() - this.#phaseBeganUs : 0)
+      this.#parts?.livenessChecks.waitedUs ??
+      (isAfterFaults ? this.#options.clock.monotonicUs() - this.#phaseBeganUs : 0)
     )
   }
 
@@ -184,7 +185,7 @@ export class Session {
     this.#state.isInterrupted = true
     this.#state.cancelWait()
     this.#parts?.schedule.stop()
-    this.#parts?.examinations.stop()
+    this.#parts?.livenessChecks.stop()
     this.#failFast?.freeze(alarm)
     this.#stopClients()
   }
@@ -278,7 +279,7 @@ export class Session {
 
   #heal(): void {
     this.#parts?.schedule.heal()
-    this.#parts?.examinations.endMain()
+    this.#parts?.livenessChecks.endMain()
   }
 
   /** Requests the status of all nodes, and then ends the run. */
@@ -297,7 +298,7 @@ export class Session {
     this.#enter('over')
     this.#failFast?.stop()
     this.#parts?.schedule.stop()
-    this.#parts?.examinations.stop()
+    this.#parts?.livenessChecks.stop()
     this.#unsubscribe()
     const noted = {
       nodes,
