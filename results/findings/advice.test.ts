@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { defaultRoot } from '../store/run.ts'
 import { findingTitle, nextSteps } from './advice.ts'
+import { translatedFindingRow } from './older-releases.ts'
 import { failureNamed } from './signatures.ts'
 
 test.each([
@@ -23,7 +24,6 @@ test.each([
 test.each([
   [{ dir: 'run', isShrunk: false }, ['shrink', 'verify']],
   [{ dir: 'run' }, ['shrink', 'verify']],
-  [{ dir: 'run', rate: { hits: 1, tries: 2 } }, ['verify']],
   [{ dir: 'run', isShrunk: true }, ['verify']],
   [{ dir: 'run', isShrunk: false, status: 'not seen' }, ['verify']],
   [{ dir: 'run', status: 'gone' }, ['save']],
@@ -41,4 +41,11 @@ test.each([
 ])('with keepsCode %s, the advice says whether shrinking must come before the fix', (keepsCode, purpose) => {
   const finding = { signature: 'store/stuck', outcome: 'stuck', status: 'new', dir: 'run', keepsCode } as const
   expect(nextSteps(finding, defaultRoot)[0]?.purpose).toMatch(purpose)
+})
+
+test('a finding whose rate an older release has measured counts as shrunk', () => {
+  const seen = { campaign: 'night', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {}, workloads: [] } as const
+  const row = { ...seen, signature: 'store/stuck', outcome: 'stuck', title: '', cause: '', dir: 'run' } as const
+  const loaded = translatedFindingRow({ ...row, rate: { hits: 1, tries: 2 } })
+  expect(nextSteps(loaded, defaultRoot).map(({ command }) => command.split(' ')[2])).toEqual(['verify'])
 })

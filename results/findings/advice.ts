@@ -43,7 +43,7 @@ export interface NextStep {
   readonly purpose: string
 }
 
-interface Standing extends Named, Pick<Example, 'isShrunk' | 'rate' | 'repeat'> {
+interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'> {
   readonly status: FindingStatus
   /** The directory of the reproducer. */
   readonly dir?: string
@@ -52,8 +52,7 @@ interface Standing extends Named, Pick<Example, 'isShrunk' | 'rate' | 'repeat'> 
 
 /** The commands that lead to a proved fix, in order. There are none if the finding has no run to repeat. */
 export function nextSteps(finding: Standing, root: string): NextStep[] {
-  // Older releases did not store `isShrunk`, but measured a rate only after a search.
-  const { signature, outcome, status, dir, repeat, rate, isShrunk = rate !== undefined } = finding
+  const { signature, outcome, status, dir, repeat, isShrunk } = finding
   const on = (command: string): string => commandOn(command, signature, root)
   if (dir === undefined) return repeat === undefined ? [] : [{ command: repeat, purpose: 'Repeat the failed run' }]
   if (status === 'gone') return [{ command: `${on('save')} regression.yaml`, purpose: 'Keep it as a regression test' }]

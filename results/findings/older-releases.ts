@@ -4,7 +4,7 @@ import { headlineOf, nameOf } from '../report/headline/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import { traits } from '../store/traits.ts'
-import type { CampaignRun, Finding, Sighting } from './finding.ts'
+import type { CampaignRun, Example, Finding, Sighting } from './finding.ts'
 import { failureNamed } from './signatures.ts'
 
 /** The stored form of a type, in which older releases left out a field. */
@@ -54,14 +54,19 @@ export function translatedFinding({ isByCause, ...finding }: StoredFinding): Fin
   return {
     ...finding,
     ...(!isByCause && { isBySymptom: true }),
-    example: { ...example, ...headlineIn({ ...example, outcome, signature }) },
+    example: { ...withIsShrunk(example), ...headlineIn({ ...example, outcome, signature }) },
     sightings: sightings.map(translatedSighting),
   }
 }
 
 /** A finding in the summary of a campaign. */
-export function translatedFindingRow<Row extends Sighting & Headed>(row: Row): Row {
-  return { ...translatedSighting(row), ...headlineIn(row) }
+export function translatedFindingRow<Row extends Sighting & Headed & Shrinkable>(row: Row): Row {
+  return { ...withIsShrunk(translatedSighting(row)), ...headlineIn(row) }
+}
+
+/** Older releases did not store `isShrunk`, but measured a rate only after a search. */
+function withIsShrunk<Found extends Shrinkable>(stored: Found): Found {
+  return stored.rate === undefined ? stored : { ...stored, isShrunk: stored.isShrunk ?? true }
 }
 
 function translatedSighting<Seen extends Sighting>(stored: Seen): Seen {
@@ -75,6 +80,8 @@ function translatedSighting<Seen extends Sighting>(stored: Seen): Seen {
   const trait = Object.values(traits).find(({ stored }) => common?.endsWith(stored))
   return trait && common ? { ...sighting, common: common.replace(trait.stored, trait.shown) } : sighting
 }
+
+type Shrinkable = Pick<Example, 'isShrunk' | 'rate'>
 
 interface Headed {
   readonly outcome: OutcomeName

@@ -43,8 +43,7 @@ const merits: readonly ((example: Example) => boolean)[] = [
   failsOften,
   failsOftenWithNewSeeds,
   hasRecurred,
-  // Older releases did not say so, but measured a rate only after a search.
-  ({ rate, isShrunk = rate !== undefined }) => isShrunk,
+  ({ isShrunk }) => isShrunk === true,
 ]
 
 /** Whether a new reproducer should replace the stored one. In a tie it does, as it has failed on newer code. */
