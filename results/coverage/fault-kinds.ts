@@ -10,7 +10,7 @@ export interface FaultKind {
   readonly times: number
 }
 
-/** A fault of the user keeps its name. */
+/** A fault of the user is shown by its name, unless a built-in one has that name too. */
 export function faultTitle(name: string): string {
   const [kind = '', pick = ''] = name.split(':')
   const { pickTitles = {}, title = name } = traitsOf(kind)

@@ -82,8 +82,10 @@ export function missingText({ coverage, exitCode, tooFewResults }: Tested): stri
   // If a finding fails the campaign, the faults that it has cut off are no second reason.
   const hasFinding = exitCode === outcomes.illegal.exitCode
   const missing = (coverage ? missingRows(coverage) : []).filter(({ isCutOff }) => !(isCutOff && hasFinding))
+  const named = ({ kind, name }: CoverageRow): string =>
+    `the ${kind} ${kind === 'scenario' ? shownScenarioName(name) : name}`
   const clause = (rows: readonly CoverageRow[], what: string): string[] =>
-    rows.length === 0 ? [] : [`${rows.map(({ kind, name }) => `the ${kind} ${name}`).join(' and ')} ${what}`]
+    rows.length === 0 ? [] : [`${rows.map(named).join(' and ')} ${what}`]
   const clauses = [
     ...(tooFewResults === undefined ? [] : [tooFewResults]),
     ...clause(

@@ -4,7 +4,7 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import { systems } from '../../../cluster/systems/index.ts'
 import { readDefinition } from '../../../cluster/systems/load.ts'
-import { basicFaults as builtInFaults } from '../../../nemesis/registry.ts'
+import { basicFaults } from '../../../nemesis/registry.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { maskSecretsInFields } from './definition-secrets.ts'
 import { checkedWorkload, type Inline, inlineSystem, loadSystem, systemOfDefinition } from './parts.ts'
@@ -54,7 +54,7 @@ function namedFaults(faults: Objects['faults']): Partial<Named> {
     const given = `faults[${at}]`
     if (typeof fault.resolve !== 'function')
       throw new UsageError({ given, expected: 'the name of a fault, or the result of defineFault({ … })' })
-    if ((objects.get(fault.name) ?? fault) !== fault || Object.hasOwn(builtInFaults, fault.name))
+    if ((objects.get(fault.name) ?? fault) !== fault || Object.hasOwn(basicFaults, fault.name))
       throw new UsageError({ given: `${given}, named '${fault.name}'`, expected: 'a name that no other fault has' })
     objects.set(fault.name, fault)
   }

@@ -14,6 +14,7 @@
  */
 
 import { lookUp, setting } from '../../../../cluster/base/usage.ts'
+import { shownScenarioName } from '../../../../results/coverage/scenario-texts.ts'
 import { aftermathScenarios } from './aftermath-scenarios.ts'
 import { basicScenarios } from './basic-scenarios.ts'
 import { changeScenarios, smallClusterScenarios } from './change-scenarios.ts'
@@ -46,11 +47,16 @@ export const allScenarios = scenariosOfV5
 /** The scenarios of a run that names none, and has no profile. */
 export const generalScenarios: readonly string[] = Object.keys({ ...basicScenarios, ...changeScenarios })
 
+const byShownName = Object.fromEntries(
+  Object.entries(allScenarios).map(([name, scenario]) => [shownScenarioName(name), scenario]),
+)
+
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
 export function scenarioNamed(name: string, faults?: Readonly<Record<string, unknown>>): Scenario {
-  if (faults && !Object.hasOwn(allScenarios, name))
-    lookUp('scenario or fault', { ...allScenarios, ...faults }, name, (similar) => setting('start-with', [similar]))
-  return lookUp('scenario', allScenarios, name, (similar) => setting('scenario', [similar]))
+  const shown = shownScenarioName(name)
+  if (faults && !Object.hasOwn(byShownName, shown))
+    lookUp('scenario or fault', { ...byShownName, ...faults }, name, (similar) => setting('start-with', [similar]))
+  return lookUp('scenario', byShownName, shown, (similar) => setting('scenario', [similar]))
 }
 
 export function minNodesOf({ minNodes = 3 }: Scenario): number {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { scenarioText, shownScenarioName } from '../../../../results/coverage/scenario-texts.ts'
 import { planOptionsFrom } from '../../../commands/options.ts'
 import { checkedOptions } from '../../../library/options.ts'
-import { allScenarios } from './scenarios.ts'
+import { allScenarios, scenarioNamed } from './scenarios.ts'
 
 test('each scenario has a description for the page of a campaign', () => {
   expect(Object.keys(allScenarios).filter((name) => scenarioText(name) === '')).toEqual([])
@@ -14,4 +14,8 @@ test('an alias names the same scenario in a flag and in the library, and pages s
   expect(planOptionsFrom({ root: '', set: {}, with: {}, scenario: [alias], startWith: [alias] })).toMatchObject(names)
   expect(checkedOptions({ scenarios: [alias], startsWith: [stored] })).toMatchObject(names)
   expect(Object.keys(allScenarios).map(shownScenarioName)).toContain(alias)
+})
+
+test('a misspelt alias is answered with the alias', () => {
+  expect(() => scenarioNamed('lagging-majorty')).toThrow(/--scenario lagging-majority/)
 })
