@@ -1,7 +1,14 @@
 /** The built-in faults, and how a user chooses among these and their own. */
 
 import { lookUp, setting, UsageError } from '../cluster/base/usage.ts'
-import { type Fault, type FaultTraits, needOf, nodePicks, type OwnFault } from '../cluster/interfaces/fault.ts'
+import {
+  controlsOf,
+  type Fault,
+  type FaultTraits,
+  needOf,
+  nodePicks,
+  type OwnFault,
+} from '../cluster/interfaces/fault.ts'
 import type { Place, Target } from '../cluster/interfaces/fault-target.ts'
 import { type ClusterSettings, type Runtime, whyUnmet } from '../cluster/interfaces/runtime.ts'
 import type { NodeId } from '../cluster/interfaces/system.ts'
@@ -129,6 +136,11 @@ export function nameIn(choice: string): string {
 export function isExtra(choice: string): boolean {
   return !Object.hasOwn(basicFaults, nameIn(choice))
 }
+
+/** The built-in faults that only cut or slow links. Nodes that send each other no messages cannot notice them. */
+export const linkFaults: readonly string[] = Object.values(builtInFaults)
+  .filter((fault) => controlsOf(fault).every((control) => control === 'links' || control === 'weather'))
+  .map(({ name }) => name)
 
 /** Whether a choice names the built-in fault `membership`. */
 export function isMembership(choice: string, { known = builtInFaults }: FaultNames): boolean {

@@ -6,7 +6,7 @@ import { parseFaultId, scenarioOf } from '../../nemesis/plan/fault-id.ts'
 import { isOfLivenessCheck } from '../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
-import { nameIn } from '../../nemesis/registry.ts'
+import { linkFaults, nameIn } from '../../nemesis/registry.ts'
 import { type AuditCoverage, type Outcome, outcomes } from '../store/outcome.ts'
 
 /** The faults that each scenario needs, by its name. */
@@ -148,7 +148,7 @@ function faultCount(evidence: FaultEvidence, run: CountedRun): Named {
 /** Whether a fault of links met nodes that sent no messages. */
 function isNeedless({ beganUs, planned }: FaultEvidence, { outcome, plan }: CountedRun): boolean {
   const isSilent = plan.system.nodes > 1 && outcome.messages?.betweenNodes === 0
-  return beganUs !== undefined && isSilent && ['partition', 'weather'].includes(planned.fault)
+  return beganUs !== undefined && isSilent && linkFaults.includes(planned.fault)
 }
 
 /** Faults that belong to no scenario of the plan are left out, and so are scenarios that the plan has cut short. */

@@ -1,4 +1,5 @@
 /** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
+
 import type { Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
 import type { NodeId } from '../../../cluster/interfaces/system.ts'
@@ -6,6 +7,7 @@ import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { isOfLivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, HungNodes, Plan } from '../../../nemesis/plan/plan.ts'
 import { refusalsText } from '../../../nemesis/recovery/refusals.ts'
+import { linkFaults } from '../../../nemesis/registry.ts'
 import { stillServedText } from '../../../results/report/headline/facts.ts'
 import { outcomeTitles } from '../../../results/report/headline/headline.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
@@ -295,7 +297,7 @@ export function mayLackOnlyTime(outcome: Outcome): boolean {
  */
 export function needlessFaults({ system }: Plan, { evidence, hasSilentNodes }: SessionResult): string[] {
   if (system.nodes === 1 || !hasSilentNodes) return []
-  return ['partition', 'weather'].filter((kind) =>
+  return linkFaults.filter((kind) =>
     evidence.some(({ beganUs, planned }) => planned.fault === kind && beganUs !== undefined),
   )
 }
