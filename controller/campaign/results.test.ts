@@ -140,6 +140,13 @@ describe('a campaign on real processes', () => {
     expect(begun().runs()).toEqual(results.runs())
   })
 
+  test('remembers the command that began it, however often it is resumed', () => {
+    const command = 'npx faultline campaign --set preVote=false'
+    writeFileSync(join(dir, 'summary.json'), JSON.stringify({ 'faultline-campaign-summary': 1, command, runs: [] }))
+    begun().write({ isCutShort: true })
+    expect(begun().write({ isCutShort: true }).firstCommand).toBe(command)
+  })
+
   test('continues with results that an older version has written', () => {
     const old = { id: ids[1], group: 'register kill+pause', outcome: 'valid', cause: 'fine', seconds: 1, repeat: 'x' }
     const unsigned = { ...old, id: ids[2], group: 'append none', outcome: 'stuck', dir: '../../runs/x' }

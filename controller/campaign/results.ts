@@ -121,8 +121,14 @@ export class CampaignResults implements Results {
     this.earlier = options.known()
     const { startedAt, command, ...versions } = describeEnvironment('real')
     this.#before = readCampaign(options.dir)
-    const { startedAt: first = startedAt } = this.#before ?? {}
-    this.#origin = { startedAt: first, version: versionText(versions), command, system: options.system }
+    const { startedAt: first = startedAt, command: last, firstCommand = last } = this.#before ?? {}
+    this.#origin = {
+      startedAt: first,
+      version: versionText(versions),
+      command,
+      ...(typeof firstCommand === 'string' && firstCommand !== command && { firstCommand }),
+      system: options.system,
+    }
     this.#earlierCampaigns = this.#before ? (this.#before.earlier ?? []) : earlierCampaigns(options.dir, this.#origin)
     this.findingMs = 1000 * (this.#before?.findingSeconds ?? 0)
     this.#passes = readPasses(options.root)

@@ -4,7 +4,7 @@ import { basename, dirname, join, normalize } from 'node:path'
 import { faultCountOf } from '../coverage/fault-kinds.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { isLocked } from '../store/disk.ts'
-import { type BriefCampaign, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
+import { type BriefCampaign, type CampaignOrigin, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
 import { summaryFiles } from './of-run.ts'
 
 /** With the campaign itself, these are two weeks of nights. */
@@ -13,7 +13,7 @@ const mostEarlier = 13
 const mostRead = 40
 
 /** The campaigns beside the one in `dir`, the oldest first. */
-export function earlierCampaigns(dir: string, own: Pick<CampaignSummary, 'command' | 'system'>): BriefCampaign[] {
+export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaign[] {
   const found: BriefCampaign[] = []
   for (const other of newestBeside(dir).slice(0, mostRead)) {
     const summary = isLocked(other) ? undefined : readCampaign(other)
@@ -40,7 +40,8 @@ function newestBeside(dir: string): string[] {
 }
 
 /** A store with a planted bug is another system. */
-function commandIn({ command }: Pick<CampaignSummary, 'command'>): string | undefined {
+function commandIn(origin: CampaignOrigin): string | undefined {
+  const command = origin.firstCommand ?? origin.command
   if (typeof command !== 'string') return undefined
   const [name, bug] = [/ (nightly|campaign|simulate)\b/, / --bug[= ](\S+)/].map((part) => part.exec(command)?.[1])
   return bug === undefined ? name : `${name} ${bug}`

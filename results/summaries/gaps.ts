@@ -101,7 +101,8 @@ function missedFaults(summary: CampaignSummary, isMeant: (row: CoverageRow) => b
   if (rows.length === 0 || noFaults(summary)) return undefined
   const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
   const where = rows.some(({ isInExaminations }) => isInExaminations) ? ' outside of liveness checks' : ''
-  return { text: `No ${titlesOf(rows)} took effect${where}.`, fix: fixOr(summary, command) }
+  const effect = rows.some(({ isCutOff }) => isCutOff) ? 'full effect' : 'effect'
+  return { text: `No ${titlesOf(rows)} took ${effect}${where}.`, fix: fixOr(summary, command) }
 }
 
 function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
@@ -207,9 +208,9 @@ function fixOr({ exitCode }: CampaignSummary, fix: string): string {
 
 /** A campaign of the same system with the same options. Only `simulate` and `campaign` take `--faults`. */
 function runLine(summary: CampaignSummary, flags: string): string {
-  const { command = '', mode } = summary
+  const { command = '', firstCommand = command, mode } = summary
   const system = systemOf(summary)
-  const options = command.match(/--(set|bug|root)[= ]('[^']*'|\S)+|--audit\b/g) ?? []
+  const options = String(firstCommand).match(/--(set|bug|root)[= ]('[^']*'|\S)+|--audit\b/g) ?? []
   const name = mode === 'sim' ? 'simulate' : mode === 'real' || flags.includes('--faults') ? 'campaign' : 'nightly'
   return `Run \`${['npx faultline', name, ...(system ? [`--system ${quoted(system)}`] : []), ...options, flags].join(' ')}\``
 }

@@ -29,6 +29,8 @@ export interface CampaignOrigin {
   /** The version of faultline, with its commit. */
   readonly version?: string
   readonly command?: string
+  /** The command that began the campaign, if `command` has resumed it. */
+  readonly firstCommand?: string
   /** As `--system` takes it. Read it with `systemOf`. */
   readonly system?: string
   /** The revision of the tested store at the start. It is also `dirty` if the store changed during the campaign. */

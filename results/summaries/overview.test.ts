@@ -74,6 +74,13 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
     "`npx faultline campaign --system 'my kv.yaml' --set size=3 --faults pause --for 10m`",
   ],
   [
+    'no pause, after --resume',
+    { command: 'npx faultline campaign --resume b', firstCommand: command, system: 'my kv.yaml' },
+    { rows: basic.with(2, fault('pause', 0)) },
+    'No process pauses',
+    "`npx faultline campaign --system 'my kv.yaml' --set size=3 --faults pause --for 10m`",
+  ],
+  [
     'no strace',
     {},
     { rows: basic.with(3, fault('power', 0, unsupported)) },
