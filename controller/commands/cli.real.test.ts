@@ -129,6 +129,7 @@ test('list shows every name of every registry, and every option', async () => {
   for (const registry of [systems, workloads, faults, bugs, models, objects, formats]) {
     for (const name of Object.keys(registry)) expect(out).toMatch(new RegExp(`^  ${name}\\b`, 'm'))
   }
+  expect(out).toMatch(/^ {2}shrink-to-one-voter .*stored as dwindle$/m)
   for (const { options } of [...Object.values(systems), ...Object.values(workloads)]) {
     for (const [name, spec] of Object.entries(options)) expect(out).toContain(` ${name}=${spec.default} `)
   }

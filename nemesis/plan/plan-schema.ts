@@ -66,18 +66,18 @@ const afterEvent = v.object({
   afterMs: v.pipe(v.number(), withinWeek),
 })
 
-const calmTask = object({ task: oneOf(['catch-up', 'idle']) })
+const calmTasks = ['catch-up', 'idle']
+const calmTask = object({ task: oneOf(calmTasks) })
 const faultTask = object({
-  task: oneOf(['restart', 'followers-away', 'leader-away', 'lead', 'bare-restart']),
+  // An unknown task comes here, so its error must list the calm ones too.
+  task: oneOf([...calmTasks, 'restart', 'followers-away', 'leader-away', 'lead', 'bare-restart']),
   fault: oneOf(['partition', 'kill', 'pause', 'power']),
   draw: amount,
   most: v.optional(wholeAbove0),
   nodes: v.optional(names),
 })
 const examination = v.optional(
-  v.array(
-    v.lazy((task) => (isObject(task) && ['catch-up', 'idle'].includes(String(task.task)) ? calmTask : faultTask)),
-  ),
+  v.array(v.lazy((task) => (isObject(task) && calmTasks.includes(String(task.task)) ? calmTask : faultTask))),
 )
 
 const fault = object({

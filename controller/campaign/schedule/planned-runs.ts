@@ -250,7 +250,7 @@ export function readDefinition(dir: string): CampaignDefinition {
   if (!existsSync(file)) {
     throw new UsageError({
       given: `--resume ${dir}, which has no ${definitionFile}`,
-      expected: 'the directory of a campaign',
+      expected: 'the directory of a campaign on real processes. A simulated one goes on with `simulate --first-seed`',
       type: '--resume results/campaigns/NAME',
     })
   }

@@ -48,7 +48,8 @@ function listText(): string {
 function scenarioEntries(): Record<string, Listed> {
   const entries = Object.entries(allScenarios).map(([name, { minNodes = 3 }]) => {
     const size = minNodes > 3 ? `; needs ${minNodes} nodes` : ''
-    return [shownScenarioName(name), { summary: scenarioText(name) + size }]
+    const shown = shownScenarioName(name)
+    return [shown, { summary: `${scenarioText(name)}${size}${shown === name ? '' : `; stored as ${name}`}` }]
   })
   return Object.fromEntries(entries)
 }

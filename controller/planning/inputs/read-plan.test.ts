@@ -33,11 +33,18 @@ test('a misspelled field gets a warning, and a drawn plan gets none', () => {
   expect(warnings).toEqual([expect.stringMatching(/faults\[0\]\.target has no field 'isLosy', so it .* 'isLossy'\?$/)])
 })
 
+test('mistakes in a liveness check are answered with its stored names', () => {
+  const warnings: string[] = []
+  collectingWarnings(warnings, () => readBack(JSON.stringify({ ...plan, livenessCheck: [] })))
+  expect(warnings).toEqual([expect.stringContaining("Did you mean 'examination'?")])
+  expect(() => readBack(JSON.stringify({ ...plan, examination: [{ task: 'catchup' }] }))).toThrow(/catch-up, idle/)
+})
+
 test('the pick `these` needs known nodes and a fault that supports it', () => {
   const planWith = (name: string, nodes: readonly string[]) =>
     JSON.stringify({ ...plan, faults: [{ ...fault, fault: name, target: { pick: 'these', draw: 0, nodes } }] })
   expect(readBack(planWith('kill', ['n1', 'n3'])).faults).toHaveLength(1)
-  expect(() => readBack(planWith('kill', ['n9']))).toThrow(UsageError)
+  expect(() => readBack(planWith('kill', ['n9']))).toThrow(/`nodes` among n1, n2, n3/)
   expect(() => readBack(planWith('kill', []))).toThrow(UsageError)
   expect(() => readBack(planWith('clock', ['n1']))).toThrow(UsageError)
 })

@@ -20,8 +20,10 @@ export function readPlan(file: string, use: PlanUse): Plan {
   }
   const checked = checkedPlan(plan, { ...use, file })
   // Released versions have accepted such plans, so this is no error.
-  for (const { field, owner, similar } of unknownPlanFields(planIn(plan)))
-    warn(`In ${file}, ${owner} has no field '${field}', so it is ignored. Did you mean '${similar}'?`)
+  for (const { field, owner, similar } of unknownPlanFields(planIn(plan))) {
+    const meant = /^liveness/i.test(field) ? 'examination' : similar
+    warn(`In ${file}, ${owner} has no field '${field}', so it is ignored. Did you mean '${meant}'?`)
+  }
   return checked
 }
 

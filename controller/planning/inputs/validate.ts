@@ -221,7 +221,7 @@ function checkTargets({ known }: Subject, plan: Plan): void {
     if (picks.includes(target.pick) || namesNodes) continue
     throw new UsageError({
       given: `${id}: target '${target.pick}' of ${fault}`,
-      expected: `one of ${picks.join(', ')}, or 'these' with a list of nodes`,
+      expected: `one of ${picks.join(', ')}, or 'these' with \`nodes\` among ${names.join(', ')}`,
       type: `${picks[0]}`,
     })
   }
