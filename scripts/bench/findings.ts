@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { simulatedRuns } from '../../controller/campaign/schedule/planned-runs.ts'
+import { firstSeed } from '../../controller/planning/inputs/seed.ts'
 import { doPlanned } from '../../controller/run/parallel/do-runs.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { wholeNumber } from './contenders.ts'
@@ -13,7 +14,7 @@ const program = new Command('npm run bench:findings --')
   )
   .argument('[bugs...]', 'names of known bugs', Object.keys(bugs))
   .option('--runs <n>', 'runs for each bug', wholeNumber, 50)
-  .option('--first-seed <seed>', 'first of the consecutive seeds', 'v2-1')
+  .option('--first-seed <seed>', 'first of the consecutive seeds', firstSeed)
   .option('--jobs <n>', 'worker threads (default: one per core)', wholeNumber)
   .parse()
 const options = program.opts<{ runs: number; firstSeed: string; jobs?: number }>()

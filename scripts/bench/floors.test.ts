@@ -5,7 +5,7 @@ function editsTable({ wrong, confirmed }: { wrong: number; confirmed: number }):
   return [
     '| edit | second bug | fixed | still failing | undecided |',
     '| delays each request | no | 0 | 20 | 0 |',
-    '| fixes the bug | no | 20 | 0 | 0 |',
+    `| fixes the bug | no | ${confirmed} | 0 | ${20 - confirmed} |`,
     `| delays each request | yes | ${wrong} | ${20 - wrong} | 0 |`,
     `| fixes the bug | yes | ${confirmed} | 0 | ${20 - confirmed} |`,
   ].join('\n')

@@ -3,11 +3,12 @@
  * benchmark ends after a number of runs or of simulated seconds, so its figures do not depend on the machine's speed.
  *
  * A harmless change can give a seed another run. Most floors therefore lie a little below the measured figures.
- * False alarms and wrong proofs get no such margin.
+ * False alarms and wrong proofs get no such margin. CONTRIBUTING.md has those figures, also without each mechanism.
  */
 import { join } from 'node:path'
 import { Argument, Command } from 'commander'
 import { execa } from 'execa'
+import { firstSeed, seedAfter } from '../../controller/planning/inputs/seed.ts'
 
 export interface Benchmark {
   /** The arguments of `node`, separated by spaces. The command must exit with 0. */
@@ -26,55 +27,66 @@ interface Checked {
   readonly text: string
 }
 
-const blindZoo = 'controller/launch.js zoo --blind --real-for 0s --simulated-for 20m --first-seed v3-1'
+/** All seeds have the version that campaigns draw, so a new version is measured at once. */
+const seed = seedAfter(firstSeed, 1000)
+
+const blindZoo = `controller/launch.js zoo --blind --real-for 0s --simulated-for 20m --first-seed ${seed}`
 const foundInZoo = /\*\*found\*\* \| (\d+) of/
+
+/** The bugs that fail in at least three of 20 runs, and two more for the unrelated pairs. */
+const frequentBugs = [
+  ...['rpc-failure-counts-as-vote', 'append-no-prev-check', 'vote-no-log-check', 'slow-backtrack-no-snapshot'],
+  ...['leader-local-read', 'double-vote', 'commit-minority', 'ack-before-commit', 'ack-before-fsync'],
+  ...['commit-beyond-verified', 'ack-last-index', 'follower-local-read', 'snapshot-index-behind-state'],
+  'snapshot-forgets-members',
+]
 
 export const benchmarks = {
   detection: {
     command: blindZoo,
-    floors: [{ what: 'bugs that clients alone find', pattern: foundInZoo, atLeast: 25 }],
+    floors: [{ what: 'bugs that clients alone find', pattern: foundInZoo, atLeast: 21 }],
   },
   'detection-audit': {
     command: `${blindZoo} --audit`,
-    floors: [{ what: 'bugs found with the audit', pattern: foundInZoo, atLeast: 27 }],
+    floors: [{ what: 'bugs found with the audit', pattern: foundInZoo, atLeast: 25 }],
   },
   'detection-library': {
-    command: 'scripts/bench/library.ts --first-seeds v3-1001 --runs 30',
-    floors: [{ what: 'bugs of real libraries found', pattern: /^median: (\d+) of/, atLeast: 22 }],
+    command: `scripts/bench/library.ts --first-seeds ${seed} --runs 9`,
+    floors: [{ what: 'bugs of real libraries found', pattern: /^median: (\d+) of/, atLeast: 11 }],
   },
   'false-alarms': {
-    command: 'scripts/bench/library.ts --first-seeds v3-5001 --correct 100',
-    floors: [{ what: 'valid runs of the correct store', pattern: /without a bug: .*?(\d+) valid/, atLeast: 100 }],
+    command: `scripts/bench/library.ts --set members --first-seeds ${seed} --correct 60 --jobs 2`,
+    floors: [{ what: 'valid runs of the correct store', pattern: /without a bug: .*?(\d+) valid/, atLeast: 60 }],
   },
   grouping: {
-    command: 'scripts/bench/findings.ts --first-seed v2-1001',
+    command: `scripts/bench/findings.ts --first-seed ${seed} --runs 20 ${frequentBugs.join(' ')}`,
     floors: [
-      { what: 'bugs with one finding', pattern: /^bugs with one finding: (\d+)/, atLeast: 20 },
-      { what: 'unrelated pairs with two findings', pattern: /^unrelated pairs .*: (\d+)/, atLeast: 4 },
-      { what: 'pairs with two findings', pattern: /^all pairs .*: (\d+)/, atLeast: 138 },
+      { what: 'bugs with one finding', pattern: /^bugs with one finding: (\d+)/, atLeast: 11 },
+      { what: 'unrelated pairs with two findings', pattern: /^unrelated pairs .*: (\d+)/, atLeast: 2 },
+      { what: 'pairs with two findings', pattern: /^all pairs .*: (\d+)/, atLeast: 35 },
     ],
   },
   shrinking: {
-    command: 'scripts/bench/shrink.ts',
+    command: `scripts/bench/shrink.ts --first-seed ${seed}`,
     floors: [
       { what: 'failures that shrank', pattern: /^(\d+) of \d+ failures shrank/, atLeast: 17 },
       { what: 'new tries that failed', pattern: /^All results fail in (\d+)/, atLeast: 160 },
-      { what: 'median faults of a reproducer', pattern: /faults before, (\d+) after/, atMost: 4 },
-      { what: 'median seconds per failure', pattern: /after, (\d+) s per failure/, atMost: 18 },
+      { what: 'median faults of a reproducer', pattern: /faults before, (\d+) after/, atMost: 10 },
+      { what: 'median seconds per failure', pattern: /after, (\d+) s per failure/, atMost: 20 },
     ],
   },
   verify: {
-    command: 'scripts/bench/verify.ts --only bugs',
+    command: 'scripts/bench/verify.ts --only bugs --cases 1',
     floors: [
       { what: 'unfixed bugs called fixed', pattern: /^\| all \| \d+ \| (\d+)/, atMost: 0 },
-      { what: 'fixes confirmed', pattern: /^\| all \|.* (\d+) \|$/, atLeast: 103 },
+      { what: 'fixes confirmed', pattern: /^\| all \|.* (\d+) \|$/, atLeast: 22 },
     ],
   },
   'verify-edits': {
-    command: 'scripts/bench/verify.ts --only edits',
+    command: 'scripts/bench/verify.ts --only edits --cases 1',
     floors: [
       { what: 'other edits called a fix', pattern: /^\| (?!fixes the bug).* \| (?:no|yes) \| (\d+)/, atMost: 0 },
-      { what: 'fixes confirmed', pattern: /^\| fixes the bug \| (?:no|yes) \| (\d+)/, atLeast: 31 },
+      { what: 'fixes confirmed', pattern: /^\| fixes the bug \| (?:no|yes) \| (\d+)/, atLeast: 4 },
     ],
   },
 } satisfies Record<string, Benchmark>

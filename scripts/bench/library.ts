@@ -1,6 +1,6 @@
 /** Measures how soon blind campaigns find the bugs of the stores in `calibration/`: `npm run bench:library -- --help`. */
 import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { availableParallelism, tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import * as beginner from '../../calibration/beginner/bugs.ts'
@@ -103,19 +103,25 @@ async function findBugs(names: readonly string[]): Promise<void> {
   const { runs } = options
   const limit = runs === undefined ? `${limitS} ${unit}` : `${runs} runs`
   const end = runs === undefined ? { limitS, atFailure: true } : { runs, atFailure: true }
+  // Simulated campaigns that end after a number of runs cannot disturb each other.
+  const atOnce = runs === undefined || options.real ? 1 : availableParallelism()
   const counts: number[] = []
   const times: number[] = []
   printRow(['bug', 'seed', 'run', unit, 'failure'])
   for (const seed of seeds) {
     let found = 0
-    for (const bug of names) {
-      const results = await campaign(seed, [`bug=${bug}`], end)
-      const hit = results.find(({ failure }) => failure !== undefined)
-      const text = hit?.failure ?? `MISSED: ${outcomeCounts(results)}`
-      printRow([bug, seed, String(results.length), hit?.seconds.toFixed(1) ?? '-', text])
-      times.push(hit?.seconds ?? Infinity)
-      if (hit) found++
+    const left = [...names]
+    const work = async (): Promise<void> => {
+      for (let bug = left.shift(); bug !== undefined; bug = left.shift()) {
+        const results = await campaign(seed, [`bug=${bug}`], end)
+        const hit = results.find(({ failure }) => failure !== undefined)
+        const text = hit?.failure ?? `MISSED: ${outcomeCounts(results)}`
+        printRow([bug, seed, String(results.length), hit?.seconds.toFixed(1) ?? '-', text])
+        times.push(hit?.seconds ?? Infinity)
+        if (hit) found++
+      }
     }
+    await Promise.all(Array.from({ length: atOnce }, work))
     console.log(`from ${seed}: found ${found} of ${names.length} within ${limit} each`)
     counts.push(found)
   }

@@ -8,6 +8,7 @@ import { simulatedRuns } from '../../controller/campaign/schedule/planned-runs.t
 import { shrink } from '../../controller/investigate/shrink/shrink.ts'
 import { asIfReal } from '../../controller/investigate/trials.fixture.ts'
 import { showing, tryPlans, withSeed } from '../../controller/investigate/try-plans.ts'
+import { firstSeed } from '../../controller/planning/inputs/seed.ts'
 import { type FinishedRun, simulate } from '../../controller/run/parallel/finished-run.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
 import { experimentSentences } from '../../results/report/wording/experiments.ts'
@@ -23,7 +24,7 @@ const program = new Command('npm run bench:shrink --')
   .description('Shrinks the first illegal runs of `simulate --system raft-kv-blind` with the time of real runs.')
   .argument('[bugs...]', 'names of known bugs', usualBugs)
   .option('--failures <n>', 'failures of each bug', wholeNumber, 2)
-  .option('--first-seed <seed>', 'first of the consecutive seeds', 'v2-1001')
+  .option('--first-seed <seed>', 'first of the consecutive seeds', firstSeed)
   .option('--seconds <n>', 'time of each search', wholeNumber, 300)
   .option('--tries <n>', 'new tries of each result', wholeNumber, 10)
   .option('--no-scenarios', 'inject the faults at fixed times')

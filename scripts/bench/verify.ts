@@ -21,6 +21,7 @@ import { planOfTry } from '../../controller/investigate/verify/plans.ts'
 import { needsOf, type Reproducer } from '../../controller/investigate/verify/reproducer.ts'
 import { usualVerifyMs, type Verification, verify } from '../../controller/investigate/verify/verify.ts'
 import { withChanges } from '../../controller/planning/inputs/read-plan.ts'
+import { firstSeed } from '../../controller/planning/inputs/seed.ts'
 import { runSimulated, type SimulatedRun } from '../../controller/run/simulate/simulate.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
@@ -143,7 +144,7 @@ async function casesOfBugs(): Promise<Case[]> {
 }
 
 async function firstFailure(bug: string): Promise<Found> {
-  const seeds = simulatedRuns({ system, systemOptions: { bug }, durationMs, seed: 'v2-1' }, Number.POSITIVE_INFINITY)
+  const seeds = simulatedRuns({ system, systemOptions: { bug }, durationMs, seed: firstSeed }, Number.POSITIVE_INFINITY)
   for (let at = 0; ; at++) {
     const { plan } = seeds.at(at)
     const run = await runSimulated(plan)
