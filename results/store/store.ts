@@ -94,12 +94,15 @@ export function writeOutcome(dir: string, outcome: StoredOutcome): void {
 /** Creates `root` and its parents one by one, as Node's recursive `mkdir` may loop for ever if it cannot create one. */
 export function createRoot(root: string): void {
   const path = resolve(root)
-  if (existsSync(path) && statSync(path).isDirectory()) return
+  const isCreated = (): boolean => existsSync(path) && statSync(path).isDirectory()
+  if (isCreated()) return
   try {
     if (!existsSync(dirname(path))) createRoot(dirname(path))
     mkdirSync(path)
   } catch (cause) {
     if (cause instanceof UsageError) throw cause
+    // Another command may have been quicker.
+    if (isCreated()) return
     throw new UsageError(
       {
         given: `a root that cannot be created: ${path}`,
