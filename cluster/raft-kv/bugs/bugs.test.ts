@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { caseCount } from '../../../scripts/case-count.ts'

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 /** Checks the exit code and the message for each history in the checker's `wanted.txt`, which explains its format. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 /** Each plan that faultline draws is accepted again, and its printed command draws it on a better equipped machine. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { bugs } from '../../../cluster/systems/raft-kv.ts'

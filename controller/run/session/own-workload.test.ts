@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'

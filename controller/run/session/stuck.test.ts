@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from 'vitest'
 import type { Request, TxnPart } from '../../../cluster/interfaces/operation.ts'
 import type { NodeStatus } from '../../../cluster/interfaces/system.ts'

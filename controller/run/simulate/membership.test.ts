@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Target } from '../../../cluster/interfaces/fault-target.ts'

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 /** Each program must print the same in the simulation as on the real Node.js, and exit with the same code. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
