@@ -10,7 +10,7 @@ const root = freshRoot()
 afterAll(() => rmSync(root, { recursive: true }))
 
 test('the rate of a branch proves a fix only if the run is unchanged before it', {
-  tags: ['long'],
+  tags: ['slow'],
   timeout: 600_000,
 }, async () => {
   const store = new EditedStore(root)

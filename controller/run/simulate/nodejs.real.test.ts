@@ -67,7 +67,7 @@ describe('the verdict', () => {
     'disk:error:n1',
     'crash-point:before-sync:n1',
     'crash-point:before-write:n1',
-  ])('of a correct store is valid after %s has taken effect', { tags: ['long'] }, async (fault) => {
+  ])('of a correct store is valid after %s has taken effect', { tags: ['slow'] }, async (fault) => {
     const { outcome } = await simulate(join(stores, 'primary.yaml'), { faults: [fault], faultLengthMs: 1200 })
     expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
   })
