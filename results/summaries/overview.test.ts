@@ -74,6 +74,13 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
     "`npx faultline campaign --system 'my kv.yaml' --set size=3 --faults pause --for 10m`",
   ],
   [
+    'a pause that was cut short',
+    {},
+    { rows: basic.with(2, fault('pause', 0, { isCutOff: true })) },
+    'No process pauses took full effect',
+    '--faults pause',
+  ],
+  [
     'no pause, after --resume',
     { command: 'npx faultline campaign --resume b', firstCommand: command, system: 'my kv.yaml' },
     { rows: basic.with(2, fault('pause', 0)) },

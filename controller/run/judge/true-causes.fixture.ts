@@ -57,8 +57,10 @@ interface Reader {
 }
 
 function isTrue(sentence: string, reader: Reader): boolean {
-  // The count of elections has its own test.
-  const plain = sentence.replace(/ \(the last of \d+ elections\)/, '').replace('and at the same time', 'and then')
+  const [counted = '', said = 0] = / \(the last of (\d+) elections\)/.exec(sentence) ?? []
+  const inLoss = elections(reader.run).filter(({ us }) => reader.fromUs <= us && us <= reader.toUs + pollUs)
+  if (inLoss.length < Number(said)) return false
+  const plain = sentence.replace(counted, '').replace('and at the same time', 'and then')
   const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
   const [, when, events] = /^(In that time|While that \w+ on n\d+ was open), (.+)$/.exec(plain) ?? []
   const [fromUs, toUs] = when === 'In that time' ? [reader.shownUs, reader.toUs] : [reader.fromUs, reader.shownUs]

@@ -111,6 +111,7 @@ test('the check refuses a cause with another node, time, term or fault', { tags:
     ['missing on n3 at 2', 'missing on n3 at 3'],
     ['n1 died', 'n2 died'],
     ['term 2', 'term 3'],
+    [/leader of term 2 at \S+ s/, '$& (the last of 9 elections)'],
     ['had slow or lossy links', 'was paused'],
     ['n3 served the read', 'n2 served the read'],
     ['In that time', 'No fault had begun yet. In that time'],
