@@ -22,9 +22,27 @@ test('a directory has one lock, which is free again when its process is killed',
     const unlock = lockDirectory(dir)
     expect(lockDirectory(dir)).toBeUndefined()
     unlock?.()
-    expect(lockDirectory(dir)).toBeDefined()
+    const unlockAgain = lockDirectory(dir)
+    expect(unlockAgain).toBeDefined()
+    unlockAgain?.()
   } finally {
     other.kill('SIGKILL')
     rmSync(dir, { recursive: true })
+  }
+})
+
+// On ext4, one of the next directories gets the inode of a removed one.
+test('a new directory does not inherit the lock of a removed one', () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-lock-'))
+  const removed = mkdtempSync(join(root, 'run-'))
+  const unlock = lockDirectory(removed)
+  try {
+    expect(isLocked(removed)).toBe(true)
+    rmSync(removed, { recursive: true })
+    const created = Array.from({ length: 100 }, () => mkdtempSync(join(root, 'run-')))
+    expect(created.filter(isLocked)).toEqual([])
+  } finally {
+    unlock?.()
+    rmSync(root, { recursive: true })
   }
 })

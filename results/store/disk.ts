@@ -1,5 +1,5 @@
 /** Writes to disk: errors, locks, and files that grow line by line. */
-import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
+import { appendFileSync, type BigIntStats, closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { tryLock } from '../../cluster/base/lock.ts'
 
 /** A run's directory could not be written. This is a failure of the environment, not of the system under test. */
@@ -30,16 +30,17 @@ export function reasonOf(error: unknown): string {
 }
 
 /**
- * A lock on a directory, named after its inode. Returns a function that releases the lock, or `undefined` if another
- * process still has it after `waitMs`.
+ * A lock on a directory, named after its inode. Returns a function that releases the lock and must be called only once,
+ * or `undefined` if another process still has the lock after `waitMs`.
  */
 export function lockDirectory(dir: string, waitMs = shortMs): (() => void) | undefined {
-  const { dev, ino } = wrapStoreError(dir, () => statSync(dir, { bigint: true }))
-  const endMs = performance.now() + waitMs
-  for (;;) {
-    const unlock = tryLock(`${dev}-${ino}`)
-    if (unlock !== undefined || performance.now() >= endMs) return unlock
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
+  // The directory stays open. If it is removed, a new one would otherwise get its inode, and with it the lock.
+  const file = wrapStoreError(dir, () => openSync(dir, 'r'))
+  const unlock = lockInode(fstatSync(file, { bigint: true }), waitMs)
+  if (unlock === undefined) return void closeSync(file)
+  return () => {
+    unlock()
+    closeSync(file)
   }
 }
 
@@ -49,9 +50,19 @@ const pauseMs = 10
 
 /** Whether a process has the lock. */
 export function isLocked(dir: string): boolean {
-  const unlock = lockDirectory(dir, 0)
+  const stats = wrapStoreError(dir, () => statSync(dir, { bigint: true }))
+  const unlock = lockInode(stats, 0)
   unlock?.()
   return unlock === undefined
+}
+
+function lockInode({ dev, ino }: BigIntStats, waitMs: number): (() => void) | undefined {
+  const endMs = performance.now() + waitMs
+  for (;;) {
+    const unlock = tryLock(`${dev}-${ino}`)
+    if (unlock !== undefined || performance.now() >= endMs) return unlock
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
+  }
 }
 
 /** Whether the last line of a file has no line break. False if the file is empty or missing. */
