@@ -13,6 +13,8 @@ export interface CoverageItem {
   readonly kind: Kind
   /** A fault that the user has named may have a target, as in `disk:slow`. */
   readonly name: string
+  /** A fault of the user or of the definition. A built-in fault may have the same name. */
+  readonly isOwn?: true
   /** The targets of a fault that count for it. Default: all. */
   readonly picks?: readonly string[]
   /** Why the campaign does not draw it, and how to get it. Absent if the campaign draws it. */
@@ -25,7 +27,7 @@ export interface CoverageItem {
   readonly isBeyondDefaults?: true
 }
 
-export interface CoverageRow extends Pick<CoverageItem, 'kind' | 'name' | 'field' | 'isRequired' | 'isBeyondDefaults'> {
+export interface CoverageRow extends Omit<CoverageItem, 'picks' | 'leftOut'> {
   /** How often it took effect. A workload counts once for each run that has a verdict. */
   readonly times: number
   /** The campaign does not draw it, so more time would not help. */
@@ -90,8 +92,9 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
   return [...rows, ...dead.map((name): CoverageRow => ({ kind: 'fault', name, times: 0, advice: neverCaught }))]
 }
 
-function needsHold({ kind, name }: CoverageRow, known: KnownScenarios): boolean {
-  return kind === 'fault' ? nameIn(name) === 'hold' : kind === 'scenario' && !!known[name]?.needs.includes('hold')
+function needsHold({ isOwn, kind, name }: CoverageRow, known: KnownScenarios): boolean {
+  if (kind === 'fault') return !isOwn && nameIn(name) === 'hold'
+  return kind === 'scenario' && !!known[name]?.needs.includes('hold')
 }
 
 export function countOf({ kind, name, picks }: CoverageItem, tally: Tally): Count {
@@ -125,10 +128,11 @@ export function missingRows({ rows }: Coverage): CoverageRow[] {
 }
 
 function rowOf(item: CoverageItem, count: Count): CoverageRow {
-  const { kind, name, field, isRequired, isBeyondDefaults } = item
+  const { kind, name, field, isOwn, isRequired, isBeyondDefaults } = item
   return {
     kind,
     name,
+    ...(isOwn && { isOwn }),
     ...(field !== undefined && { field }),
     times: count.effects,
     ...(isRequired && !count.isNeedless && { isRequired }),

@@ -10,10 +10,10 @@ export interface FaultKind {
   readonly times: number
 }
 
-/** A fault of the user is shown by its name, unless a built-in one has that name too. */
-export function faultTitle(name: string): string {
+/** An own fault is shown by its name. */
+export function faultTitle({ isOwn, name }: Pick<CoverageRow, 'isOwn' | 'name'>): string {
   const [kind = '', pick = ''] = name.split(':')
-  const { pickTitles = {}, title = name } = traitsOf(kind)
+  const { pickTitles = {}, title = name } = traitsOf(kind, isOwn)
   return (Object.hasOwn(pickTitles, pick) && pickTitles[pick]) || title
 }
 
@@ -21,7 +21,7 @@ export function faultTitle(name: string): string {
 export function faultKindsOf({ rows }: Coverage): FaultKind[] {
   const effective = rows.filter(({ kind, times }) => kind === 'fault' && times > 0)
   return [...Map.groupBy(effective, ({ name }) => nameIn(name))]
-    .map(([name, same]) => ({ name, title: faultTitle(name), times: timesOf(name, same) }))
+    .map(([name, same]) => ({ name, title: faultTitle({ ...same[0], name }), times: timesOf(name, same) }))
     .sort((a, b) => b.times - a.times)
 }
 

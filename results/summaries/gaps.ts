@@ -198,7 +198,7 @@ function isExcluded({ advice = '' }: CoverageRow): boolean {
 }
 
 function titlesOf(rows: readonly CoverageRow[]): string {
-  return alternatives.format(new Set(rows.map(({ name }) => faultTitle(name))))
+  return alternatives.format(new Set(rows.map(faultTitle)))
 }
 
 /** More time does not help while failures end the runs. */

@@ -128,8 +128,9 @@ function faultItems(drawn: Drawn): CoverageItem[] {
     (pick) => isOpen && !allows(drawn.faults, `disk:${pick}`) && !drawn.whyNot(`disk:${pick}`),
   )
   const leftOut = `Many correct systems need an operator afterwards. Use ${commandWith('faults', subject)}, or name it in \`vary.faults\`.`
+  const isOwn = (name: string): boolean => subject.known[name] !== builtInFaults[name]
   return [
-    ...items,
+    ...items.map((item): CoverageItem => (isOwn(nameIn(item.name)) ? { ...item, isOwn: true } : item)),
     ...damage.map((pick): CoverageItem => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut })),
   ]
 }

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf } from '../../../../nemesis/plan/plan.ts'
 import { coverageRows } from '../../../../results/coverage/coverage.ts'
+import { faultKindsOf } from '../../../../results/coverage/fault-kinds.ts'
 import { fieldsText } from '../../../../results/coverage/table.ts'
 import { emptyTally } from '../../../../results/coverage/tally.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
@@ -111,4 +112,12 @@ test.each<[Changed, string | undefined]>([
     const fields = Object.fromEntries(rows.flatMap(({ field, name }) => (field ? [[name, field]] : [])))
     expect(fieldsText(fields) || undefined).toBe(expected)
   }
+})
+
+test('a summary shows an own fault by its name, also if a built-in fault has that name', () => {
+  const system = definitionWith({ faults: '{ hold: { begin: { request: POST /hold } } }' })
+  const effective = { tries: 1, effects: 1 }
+  const tally = { ...emptyTally, understood: 0, faults: { 'hold:one': effective, 'kill:one': effective } }
+  const rows = coverageRows(drawableItemsOf({ system, seed: 'v5-1' }), tally, allScenarios)
+  expect(faultKindsOf({ operations: 0, rows }).map(({ title }) => title)).toEqual(['process kills', 'hold'])
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { scenarioText, shownScenarioName } from '../../../../results/coverage/scenario-texts.ts'
+import { missingText } from '../../../../results/coverage/table.ts'
 import { planOptionsFrom } from '../../../commands/options.ts'
 import { checkedOptions } from '../../../library/options.ts'
 import { allScenarios, scenarioNamed } from './scenarios.ts'
@@ -14,6 +15,13 @@ test('an alias names the same scenario in a flag and in the library, and pages s
   expect(planOptionsFrom({ root: '', set: {}, with: {}, scenario: [alias], startWith: [alias] })).toMatchObject(names)
   expect(checkedOptions({ scenarios: [alias], startsWith: [stored] })).toMatchObject(names)
   expect(Object.keys(allScenarios).map(shownScenarioName)).toContain(alias)
+})
+
+test('a campaign names a scenario that never took effect by its alias', () => {
+  const rows = [{ kind: 'scenario', name: 'dwindle', times: 0, isRequired: true }] as const
+  expect(missingText({ coverage: { operations: 1, rows }, exitCode: 2 })).toBe(
+    'the scenario shrink-to-one-voter never took effect',
+  )
 })
 
 test('a misspelt alias is answered with the alias', () => {
