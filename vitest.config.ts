@@ -1,4 +1,4 @@
-import { tmpdir } from 'node:os'
+import { availableParallelism, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
@@ -35,7 +35,10 @@ const quickReal = [
 const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
 /** Without a cache of durations, vitest starts the smallest files last. These take longest, in this order. */
-const longest = ['calibration', 'getting-started', 'running-cluster', 'secrets', 'replay', 'compile', 'conformance']
+const longest = [
+  ...['released', 'calibration', 'getting-started', 'running-cluster', 'secrets', 'replay', 'compile', 'conformance'],
+  ...['readme-loop', 'pinned', 'simulated', 'edits', 'many-bugs'],
+]
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -91,15 +94,19 @@ const quickProjects = [
   guestProject,
 ]
 
+/** A worker often waits for a command or a browser, so one more of them keeps the cores busy. */
+const busy = { maxWorkers: availableParallelism() + 1 }
+
 const allProjects = [
-  { ...computing, name: 'checker', include: [checker], exclude: ignored },
+  { ...computing, ...busy, name: 'checker', include: [checker], exclude: ignored },
   {
     ...computing,
+    ...busy,
     name: 'others',
     include: ['**/!(*.real).test.ts', ...withoutNodes],
     exclude: [...ignored, checker, guests],
   },
-  guestProject,
+  { ...guestProject, ...busy },
   {
     ...common,
     name: 'clusters',
