@@ -13,7 +13,7 @@ export interface CoverageItem {
   readonly kind: Kind
   /** A fault that the user has named may have a target, as in `disk:slow`. */
   readonly name: string
-  /** A fault of the user or of the definition. A built-in fault may have the same name. */
+  /** A fault that the user has written. A built-in fault may have the same name. */
   readonly isOwn?: true
   /** The targets of a fault that count for it. Default: all. */
   readonly picks?: readonly string[]
@@ -84,6 +84,8 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
     const isCutOff = tally.hasFailure && item.kind !== 'workload' && count.tries === 0 && !row.isLeftOut
     return isCutOff ? { ...row, isCutOff, advice: cutOff } : withLivenessChecks(row, tally)
   })
+  // The rest is about the built-in fault `hold`.
+  if (items.some(({ isOwn, name }) => isOwn && nameIn(name) === 'hold')) return rows
   if (isUnreadable(tally))
     return rows.map((row) =>
       row.times === 0 && needsHold(row, known) ? { ...row, isLeftOut: true, advice: unreadable } : row,
@@ -92,9 +94,8 @@ export function coverageRows(items: readonly CoverageItem[], tally: Tally, known
   return [...rows, ...dead.map((name): CoverageRow => ({ kind: 'fault', name, times: 0, advice: neverCaught }))]
 }
 
-function needsHold({ isOwn, kind, name }: CoverageRow, known: KnownScenarios): boolean {
-  if (kind === 'fault') return !isOwn && nameIn(name) === 'hold'
-  return kind === 'scenario' && !!known[name]?.needs.includes('hold')
+function needsHold({ kind, name }: CoverageRow, known: KnownScenarios): boolean {
+  return kind === 'fault' ? nameIn(name) === 'hold' : kind === 'scenario' && !!known[name]?.needs.includes('hold')
 }
 
 export function countOf({ kind, name, picks }: CoverageItem, tally: Tally): Count {

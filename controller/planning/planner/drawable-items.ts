@@ -128,7 +128,8 @@ function faultItems(drawn: Drawn): CoverageItem[] {
     (pick) => isOpen && !allows(drawn.faults, `disk:${pick}`) && !drawn.whyNot(`disk:${pick}`),
   )
   const leftOut = `Many correct systems need an operator afterwards. Use ${commandWith('faults', subject)}, or name it in \`vary.faults\`.`
-  const isOwn = (name: string): boolean => subject.known[name] !== builtInFaults[name]
+  // A fault of a built-in system, such as `move-leader` of etcd, does what the built-in fault of that name does.
+  const isOwn = (name: string): boolean => isDefinitionFile(subject.name) && subject.known[name] !== builtInFaults[name]
   return [
     ...items.map((item): CoverageItem => (isOwn(nameIn(item.name)) ? { ...item, isOwn: true } : item)),
     ...damage.map((pick): CoverageItem => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut })),

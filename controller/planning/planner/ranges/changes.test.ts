@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf } from '../../../../nemesis/plan/plan.ts'
 import { coverageRows } from '../../../../results/coverage/coverage.ts'
-import { faultKindsOf } from '../../../../results/coverage/fault-kinds.ts'
+import { faultKindsOf, faultTitle } from '../../../../results/coverage/fault-kinds.ts'
 import { fieldsText } from '../../../../results/coverage/table.ts'
 import { emptyTally } from '../../../../results/coverage/tally.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
@@ -120,4 +120,9 @@ test('a summary shows an own fault by its name, also if a built-in fault has tha
   const tally = { ...emptyTally, understood: 0, faults: { 'hold:one': effective, 'kill:one': effective } }
   const rows = coverageRows(drawableItemsOf({ system, seed: 'v5-1' }), tally, allScenarios)
   expect(faultKindsOf({ operations: 0, rows }).map(({ title }) => title)).toEqual(['process kills', 'hold'])
+})
+
+test("the transfers of etcd have the title of the built-in fault, although they are the system's code", () => {
+  const item = drawableItemsOf({ system: 'etcd', seed: 'v5-1' }).find(({ name }) => name === 'move-leader')!
+  expect(faultTitle(item)).toBe('leadership transfers')
 })
