@@ -165,21 +165,25 @@ test('nothing is held after a run whose messages could not be read', { tags: ['s
   expect(played).toContain('No message between the nodes could be read')
 })
 
-test('an own fault called hold gets no advice about messages, and is still drawn', { tags: ['slow'] }, () => {
-  const system = join(root, 'own-hold.yaml')
-  writeFileSync(
-    system,
-    `ports: { http: both }
+test.each([0, 100])(
+  'an own fault called hold gets no advice about messages, of which %i were read',
+  { tags: ['slow'] },
+  (understood) => {
+    const system = join(root, 'own-hold.yaml')
+    writeFileSync(
+      system,
+      `ports: { http: both }
 start: 'true'
 operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' } }
 faults: { hold: { begin: { request: POST /hold } } }`,
-  )
-  const { runs, table } = imagined({ system, firstSeed: 'v5-1' }, 24, { idle: 'hold', understood: 0 })
-  expect(runs.slice(-8).flatMap(holdsOf)).not.toEqual([])
-  expect(table.filter((row) => row.includes('hold |') || row.includes('hold:'))).toEqual([
-    expect.stringMatching(/^never: hold \| No effect in \d+ attempts: it was busy/),
-  ])
-})
+    )
+    const { runs, table } = imagined({ system, firstSeed: 'v5-1' }, 40, { idle: 'hold', understood })
+    expect(runs.slice(-8).flatMap(holdsOf)).not.toEqual([])
+    expect(table.filter((row) => row.includes('hold |') || row.includes('hold:'))).toEqual([
+      expect.stringMatching(/^never: hold \| No effect in \d+ attempts: it was busy/),
+    ])
+  },
+)
 
 test('a combination with default faults that there was no time for does not fail a campaign, but a named one does', () => {
   expect(imagined({ seeds: 1 }, 1).summary.exitCode).toBe(0)
