@@ -1,4 +1,4 @@
-import { availableParallelism, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
@@ -36,8 +36,14 @@ const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
 /** Without a cache of durations, vitest starts the smallest files last. These take longest, in this order. */
 const longest = [
-  ...['released', 'calibration', 'getting-started', 'running-cluster', 'secrets', 'replay', 'compile', 'conformance'],
-  ...['readme-loop', 'pinned', 'simulated', 'edits', 'many-bugs'],
+  'calibration',
+  'getting-started',
+  'running-cluster',
+  'secrets',
+  'replay',
+  'compile',
+  'conformance',
+  'readme-loop',
 ]
 
 class LongestFirst extends BaseSequencer {
@@ -94,19 +100,15 @@ const quickProjects = [
   guestProject,
 ]
 
-/** A worker often waits for a command or a browser, so one more of them keeps the cores busy. */
-const busy = { maxWorkers: availableParallelism() + 1 }
-
 const allProjects = [
-  { ...computing, ...busy, name: 'checker', include: [checker], exclude: ignored },
+  { ...computing, name: 'checker', include: [checker], exclude: ignored },
   {
     ...computing,
-    ...busy,
     name: 'others',
     include: ['**/!(*.real).test.ts', ...withoutNodes],
     exclude: [...ignored, checker, guests],
   },
-  { ...guestProject, ...busy },
+  guestProject,
   {
     ...common,
     name: 'clusters',

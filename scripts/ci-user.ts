@@ -1,7 +1,7 @@
 /**
  * The step of CI that runs as an ordinary user, on a copy of the clone: the tests that make namespaces, and the commands
  * of the README. The kernel allows such a user less than root. `npm test` sees no optional program. Prints each problem,
- * and then exits with 1.
+ * and then exits with 1. With a share as its argument, it leaves out the `long` tests of the other shares.
  */
 import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { delimiter, dirname, join, resolve } from 'node:path'
@@ -10,6 +10,7 @@ import { $ } from 'zx'
 import { whyNoNamespaces } from '../cluster/machine/namespaces.fixture.ts'
 import { onBareMachine } from './bare-machine.ts'
 
+const share = process.argv[2]
 const isRoot = process.getuid?.() === 0
 /** This id has no passwd entry, as in many containers. */
 const id = 54321
@@ -73,11 +74,14 @@ async function namespaceTests(maySkip: boolean): Promise<string[]> {
     '--reporter=default',
     '--reporter=json',
     `--outputFile=${report}`,
+    ...(share === undefined ? [] : [`--tags-filter=!long||${share}`]),
     ...files,
   )
   if (failed.length > 0 || maySkip) return failed
   const { testResults }: JsonTestResults = JSON.parse(readFileSync(report, 'utf8'))
-  const tests = testResults.flatMap(({ assertionResults }) => assertionResults)
+  const tests = testResults
+    .flatMap(({ assertionResults }) => assertionResults)
+    .filter(({ tags }) => share === undefined || !tags.includes('long') || tags.includes(share))
   return tests.filter(({ status }) => status !== 'passed').map(({ title }) => `this test was skipped: ${title}`)
 }
 

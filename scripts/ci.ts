@@ -64,7 +64,7 @@ process.exitCode = failed.length === 0 && merged.ok && summary.ok ? 0 : 1
 /** The steps that start real nodes. Their nodes must respond promptly, but leave the processors idle much of the time. */
 async function waitingSteps(): Promise<Step[]> {
   await installation
-  const asUser = await step('node scripts/ci-user.ts')
+  const asUser = await step(['node', 'scripts/ci-user.ts', ...(isAll ? [] : [share])])
   const clusters = await step(testsOf('clusters'))
   return [asUser, clusters, ...(isAll ? await longSteps() : [])]
 }
