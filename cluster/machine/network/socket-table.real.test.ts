@@ -1,4 +1,6 @@
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { isListening, listeningPorts, usedPorts } from './socket-table.ts'
@@ -30,4 +32,14 @@ test('a listener that replaces another one is seen, although the number of socke
   first.server.close()
   const { port } = await listening()
   await vi.waitFor(() => expect(listeningPorts(process.pid)).toContain(port), 10_000)
+})
+
+test('a process may exit while its listeners are read', { tags: ['slow'] }, async () => {
+  for (let round = 0; round < 200; round++) {
+    const child = spawn('sleep', ['0.002'], { stdio: 'ignore' })
+    const { pid = 0 } = child
+    while (existsSync(`/proc/${pid}/net/tcp`)) listeningPorts(pid)
+    expect(listeningPorts(pid)).toEqual([])
+    await once(child, 'exit')
+  }
 })

@@ -2,7 +2,7 @@
  * Reads the kernel's tables of TCP sockets. To list the connections of any network, the kernel walks through a hash table
  * of the whole machine, which takes milliseconds. Checks that poll must therefore read as little as possible.
  */
-import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
 import type { Address } from './messages.ts'
 
 type Pid = number | 'self'
@@ -71,8 +71,8 @@ const chunk = Buffer.alloc(2048)
 
 /** The table begins with the listening sockets, so it is read only up to the first connection. */
 function readListeners(path: string): Socket[] {
-  if (!existsSync(path)) return []
-  const fd = openSync(path, 'r')
+  const fd = unlessMissing(() => openSync(path, 'r'))
+  if (fd === undefined) return []
   try {
     let text = ''
     for (;;) {
@@ -97,5 +97,15 @@ function socketsIn(text: string): Socket[] {
 }
 
 function textOf(path: string): string {
-  return existsSync(path) ? readFileSync(path, 'latin1') : ''
+  return unlessMissing(() => readFileSync(path, 'latin1')) ?? ''
+}
+
+/** The files of a process vanish when it exits, also between a check that they exist and their opening. */
+function unlessMissing<Result>(open: () => Result): Result | undefined {
+  try {
+    return open()
+  } catch (error) {
+    if (['ENOENT', 'ESRCH', 'ENXIO'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
+    throw error
+  }
 }
