@@ -44,6 +44,7 @@ const longest = [
   'compile',
   'conformance',
   'readme-loop',
+  'simulated',
 ]
 
 class LongestFirst extends BaseSequencer {

@@ -8,7 +8,7 @@ const dir = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-verify-')))
 afterAll(() => rmSync(dir, { recursive: true }))
 
 test('a simulated finding is verified, saved, and accepted by other commands', {
-  tags: ['long'],
+  tags: ['slow'],
   timeout: 600_000,
 }, async () => {
   const cwd = join(dir, 'project')
