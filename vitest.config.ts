@@ -43,7 +43,6 @@ const longest = [
   'replay',
   'compile',
   'conformance',
-  'readme-loop',
   'simulated',
 ]
 
