@@ -166,7 +166,7 @@ test('each built-in system has a smoke test', () => {
 const quick = ['raft-kv', 'maelstrom']
 
 for (const name of Object.keys(smokeTests) as (keyof typeof systems)[]) {
-  const options = { tags: quick.includes(name) ? [] : ['slow'], timeout: 240_000 }
+  const options = { tags: quick.includes(name) ? [] : ['long'], timeout: 240_000 }
   test(`${name} starts, returns what was written, and stops`, options, async ({ skip }) => {
     const { setup, exchanges } = smokeTests[name]
     const { system, leader } = await started(name, skip, setup)
@@ -186,7 +186,7 @@ for (const name of Object.keys(smokeTests) as (keyof typeof systems)[]) {
 // The trial of the workload compares the positions of sends with those of polls, and looks for retries.
 test.for(['nats', 'redis-sentinel'] as const)(
   'each node of %s serves polls of a log',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async (name, { skip }) => {
     const { system, leader } = await started(name, skip, { workload: 'log' })
     const ask = async (node: NodeId, request: Request): Promise<Reply> => {
@@ -202,7 +202,7 @@ test.for(['nats', 'redis-sentinel'] as const)(
   },
 )
 
-test('a poll of NATS is served by the replica of the node that it was sent to', { tags: ['slow'] }, async ({
+test('a poll of NATS is served by the replica of the node that it was sent to', { tags: ['long'] }, async ({
   skip,
 }) => {
   const { system, leader } = await started('nats', skip, { workload: 'log' })
@@ -223,7 +223,7 @@ test('a poll of NATS is served by the replica of the node that it was sent to', 
   for (let count = 0; count < 30; count++) expect(await poll(follower)).toMatchObject(polled)
 })
 
-test('the nodes of NATS without a replica of the bucket do not lead it', { tags: ['slow'] }, async ({ skip }) => {
+test('the nodes of NATS without a replica of the bucket do not lead it', { tags: ['long'] }, async ({ skip }) => {
   await started('nats', skip, { nodes: 6 })
 })
 
@@ -254,7 +254,7 @@ async function replaceFollower(system: System, leader: NodeId): Promise<NodeId> 
 }
 
 test('MongoDB with an arbiter gets a removed secondary back, which can then lead', {
-  tags: ['slow'],
+  tags: ['long'],
   timeout: 240_000,
 }, async ({ skip }) => {
   const { system, leader } = await started('mongodb', skip, { arbiter: true })
@@ -263,7 +263,7 @@ test('MongoDB with an arbiter gets a removed secondary back, which can then lead
   await expect.poll(() => system.leader?.(), { timeout: 90_000 }).toBe(node)
 })
 
-test('dqlite gets a removed follower back as a voter', { tags: ['slow'], timeout: 240_000 }, async ({ skip }) => {
+test('dqlite gets a removed follower back as a voter', { tags: ['long'], timeout: 240_000 }, async ({ skip }) => {
   const { system, leader } = await started('dqlite', skip, { 'snapshot-every': 16 })
   const node = await replaceFollower(system, leader)
   system.controls.crash?.kill(leader)
@@ -274,7 +274,7 @@ test('dqlite gets a removed follower back as a voter', { tags: ['slow'], timeout
 
 test.for(['postgresql', 'mariadb'] as const)(
   'a transaction on a dead connection to %s fails, and the next one has a new connection',
-  { tags: ['slow'], timeout: 240_000 },
+  { tags: ['long'], timeout: 240_000 },
   async (name, { skip }) => {
     const { system } = await started(name, skip, { nodes: 1 })
     const connection = system.connect('n1')
@@ -301,7 +301,7 @@ test.for(['postgresql', 'mariadb'] as const)(
   },
 )
 
-test('a master of Redis that refuses writes still answers reads, and a replica never does', { tags: ['slow'] }, async ({
+test('a master of Redis that refuses writes still answers reads, and a replica never does', { tags: ['long'] }, async ({
   skip,
 }) => {
   const options = { 'min-replicas-to-write': 1, 'min-replicas-max-lag': 1 }

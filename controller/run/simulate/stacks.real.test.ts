@@ -204,7 +204,7 @@ test.each([
   expect(stdout).toContain(` was sent from respond (raft.mjs:${line}) ← serve`)
 })
 
-test('a single valid run is stored with its logs and messages', { tags: ['slow'] }, async () => {
+test('a single valid run is stored with its logs and messages', { tags: ['long'] }, async () => {
   const system = join(repository, 'docs/example/raft.yaml')
   await faultline(root, ['simulate', '--system', system, '--seed', 'v2-plain-1', '--faults', 'none', '--time', '3'])
   const { dir, messages = [], outcome } = readRun(join(root, 'results/runs/latest'))

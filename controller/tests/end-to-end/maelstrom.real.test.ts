@@ -90,7 +90,7 @@ test.concurrent('all reports count the messages per op', { tags: ['slow'] }, asy
 })
 
 test.concurrent('a partition of nodes that send each other nothing is no reason for vacuous', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const options = { faults: ['partition'], durationMs: 5_000, workloadOptions: { rate: 50 } }
   const { outcome } = await runProgram('proxy.js lin-kv', options)
@@ -100,7 +100,7 @@ test.concurrent('a partition of nodes that send each other nothing is no reason 
 })
 
 test('check-system tries a program for Maelstrom, and prints the command that runs it', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const command = `command=node ${programs}/eventual.js`
   const options = ['--workload', 'g-set', '--set', command]
