@@ -14,7 +14,6 @@ const firstShares: Readonly<Record<string, number>> = {
   'calibration/calibration.real.test.ts': 7,
   'calibration/runaway/store.real.test.ts': 14,
   'controller/investigate/verify/many-bugs.real.test.ts': 5,
-  'controller/run/simulate/readme-loop.real.test.ts': 21,
   'controller/run/simulate/simulate.real.test.ts': 12,
   'controller/tests/end-to-end/log-definitions.real.test.ts': 7,
 }

@@ -156,7 +156,7 @@ test.for<[string, Partial<World>]>([
   ['a search', { maySearch: true, old: 'options', measured: 1 }],
   ['another form of the bug', { measured: 5, before: { [named]: 0.4, [related]: 0.4 } }],
   ['a bug that now crashes instead', { measured: 5, after: { [crash]: 0.5 } }],
-])('the bound also holds for each path alone: %s', { tags: ['long'], timeout: 300_000 }, ([_title, world]) => {
+])('the bound also holds for each path alone: %s', { tags: ['slow'], timeout: 300_000 }, ([_title, world]) => {
   const calls = Array<number>(12).fill(12)
   const { share } = shareFixed(1_000, () => ({ mode: 'real', measured: 0, before: { [named]: 0.5 }, calls, ...world }))
   expect(share).toBeLessThanOrEqual(0.05)

@@ -18,32 +18,10 @@ const narrowed = `vary: { nodes: [3], timeLimitS: [5], faults: ['partition:isola
 /** `shrink` and `verify` end by themselves long before this limit, so the speed of the machine does not matter. */
 const unhurried = ['--for', '10m', '--jobs', '1']
 
-const replayed = /^identical: .*\nillegal: Stale read/m
-
-test('README: simulate finds the bug, and replay repeats it', { tags: ['slow'] }, async () => {
-  const { expectOutput } = await projectWithFinding()
-  await expectOutput('replay', [], 1, replayed)
-})
-
-test('README: shrink reduces the failure, replay repeats that, and verify proves the fix', {
-  tags: ['long'],
+test('README: simulate finds the bug, shrink reduces it, replay repeats it, and verify proves the fix', {
+  tags: ['slow'],
   timeout: 1_200_000,
 }, async () => {
-  const { cwd, expectOutput } = await projectWithFinding()
-  const reproducer = () => readFindings(join(cwd, 'results/runs'))[0]?.example
-
-  const found = reproducer()
-  await expectOutput('shrink', unhurried, 0, /^ +cause +needs a partition/m)
-  expect(reproducer()).toMatchObject({ isShrunk: true, size: { faults: 1 } })
-  expect(reproducer()?.size?.operations).toBeLessThan(found?.size?.operations ?? 0)
-  await expectOutput('replay', [], 1, replayed)
-
-  await execa(commandOf(guide, 'sed ').replace('my-store/', ''), { cwd, shell: true })
-  await expectOutput('verify', unhurried, 0, /^fixed: my-store\/illegal\/stale-read-from-deposed-leader$/m)
-})
-
-/** A folder with the README's store, in which its `simulate` has found the bug. */
-async function projectWithFinding() {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-readme-'))
   onTestFinished(() => {
     killAll(cwd)
@@ -56,9 +34,18 @@ async function projectWithFinding() {
     const { exitCode, stderr, stdout } = await launch([...words, ...more], { cwd })
     expect([exitCode, stdout], stderr).toEqual([code, expect.stringMatching(output)])
   }
+  const reproducer = () => readFindings(join(cwd, 'results/runs'))[0]?.example
+
   await expectOutput('simulate', ['--jobs', '1'], 1, /^new +my-store\/illegal\/stale-read-from-deposed-leader /m)
-  return { cwd, expectOutput }
-}
+  const found = reproducer()
+  await expectOutput('shrink', unhurried, 0, /^ +cause +needs a partition/m)
+  expect(reproducer()).toMatchObject({ isShrunk: true, size: { faults: 1 } })
+  expect(reproducer()?.size?.operations).toBeLessThan(found?.size?.operations ?? 0)
+  await expectOutput('replay', [], 1, /^identical: .*\nillegal: Stale read/m)
+
+  await execa(commandOf(guide, 'sed ').replace('my-store/', ''), { cwd, shell: true })
+  await expectOutput('verify', unhurried, 0, /^fixed: my-store\/illegal\/stale-read-from-deposed-leader$/m)
+})
 
 /** The first command of a page that begins like this. */
 function commandOf(page: string, beginning: string): string {
