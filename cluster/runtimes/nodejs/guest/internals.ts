@@ -66,16 +66,22 @@ export function errno(code: string): number {
   return binding<Record<string, number>>('uv')[`UV_${code}`] ?? -1
 }
 
-let compiledUndici: ((...given: unknown[]) => void) | undefined
+const compiled = new Map<string, (...given: unknown[]) => void>()
+
+/** A new instance of an internal module, with its own state. `require` gives it the other modules. */
+export function newInstance(name: string, require: (name: string) => unknown = builtin): Record<string, unknown> {
+  const { internalBinding, primordials } = builtin<Bindings>('internal/test/binding')
+  type Builtins = { compileFunction(id: string): (...given: unknown[]) => void }
+  const load = compiled.get(name) ?? binding<Builtins>('builtins').compileFunction(name)
+  compiled.set(name, load)
+  const module = { exports: {} }
+  load(module.exports, require, module, process, internalBinding, primordials)
+  return module.exports
+}
 
 /** A new instance of the library behind `fetch`, with its own connections and timers. */
 export function newUndici(): Record<string, unknown> {
-  const { internalBinding, primordials } = builtin<Bindings>('internal/test/binding')
-  type Builtins = { compileFunction(id: string): (...given: unknown[]) => void }
-  compiledUndici ??= binding<Builtins>('builtins').compileFunction('internal/deps/undici/undici')
-  const module = { exports: {} }
-  compiledUndici(module.exports, builtin, module, process, internalBinding, primordials)
-  return module.exports
+  return newInstance('internal/deps/undici/undici')
 }
 
 /** A request to libuv. */

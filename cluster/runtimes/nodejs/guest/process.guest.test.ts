@@ -31,6 +31,17 @@ describe('time', () => {
     expect(output).toBe('86400,86400,86400,86400,86400,86400\n')
   })
 
+  test('the Date header of HTTP has the simulated time', async () => {
+    const { output } = await simulated((require) => {
+      const http = require('node:http')
+      const ask = () =>
+        http.get('http://127.0.0.1:8000', ({ headers }) => console.log(headers.date === new Date().toUTCString()))
+      http.createServer((_request, response) => response.end()).listen(8000)
+      for (const ms of [100, 1100]) setTimeout(ask, ms)
+    })
+    expect(output).toBe('true\ntrue\n')
+  })
+
   test('loops that wait for the clock end', async () => {
     const { output } = await simulated(async (require) => {
       const start = Date.now()

@@ -1,6 +1,6 @@
 /** Virtual timers and clocks. Timers are caught where Node.js files them in its lists, which includes its own timeouts. */
 import { AsyncResource } from 'node:async_hooks'
-import { binding, builtin, type PriorityQueue } from './internals.ts'
+import { binding, builtin, newInstance, type PriorityQueue } from './internals.ts'
 import { Process, type Task } from './process.ts'
 import { type Original, ownedByProcess, replace } from './replace.ts'
 
@@ -136,6 +136,29 @@ function simulateCalendars(): void {
     replace(Now, `plain${part}ISO`, (_self, zone?: string) => zoned(zone)[`toPlain${part}`]())
 }
 
+/**
+ * Node.js reads the real clock for the `Date` header, and caches it for all nodes. The functions that do so differ between
+ * releases, so they are found by their results: a spare instance of the module, without timers, shows which return a date.
+ */
+function simulateDateHeader(): void {
+  const noTimers = new Proxy({}, { get: () => () => undefined })
+  const spare = newInstance('internal/http', (name) => (name.endsWith('timers') ? noTimers : builtin(name)))
+  for (const [name, exported] of Object.entries(spare)) {
+    const [before, after] = stringFrom(exported).split(/\w{3}, \d\d \w{3} \d{4} [\d:]{8} GMT/)
+    if (after !== undefined) replace(builtin('internal/http'), name, () => before + new Date().toUTCString() + after)
+  }
+}
+
+/** The string that a function without parameters returns, or else an empty one. */
+function stringFrom(exported: unknown): string {
+  try {
+    const result: unknown = typeof exported === 'function' && exported.length === 0 && exported()
+    return typeof result === 'string' ? result : ''
+  } catch {
+    return ''
+  }
+}
+
 export function simulateClocks(): void {
   replace(Date, 'now', (self) => Math.floor(wallUs(self) / 1000))
   globalThis.Date = Date.prototype.constructor = new Proxy(Date, {
@@ -156,8 +179,8 @@ export function simulateClocks(): void {
     const ns = monotonicNs(self) - seconds * 1e9 - nanoseconds
     return [Math.floor(ns / 1e9), ns % 1e9]
   })
-  // All nodes would share the cached `Date` header, and the buffer with the timings of `fetch`.
-  replace(builtin('internal/http'), 'utcDate', () => new Date().toUTCString())
+  simulateDateHeader()
+  // All nodes would share the buffer with the timings of `fetch`.
   replace(performances, 'markResourceTiming', () => undefined)
   // The HTTP parser times slow requests by the real clock.
   const { ConnectionsList } = binding<{ ConnectionsList: { prototype: object } }>('http_parser')
