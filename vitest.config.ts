@@ -3,7 +3,6 @@ import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { guestFlags } from './cluster/runtimes/nodejs/guest/flags.ts'
-import { shares } from './scripts/shares.ts'
 import { summaryReporter } from './scripts/summary-reporter.ts'
 
 /**
@@ -14,7 +13,7 @@ const withoutNodes = [
   '{checker,results,scripts/bench}/**/*.real.test.ts',
   'cluster/definitions/project/**/*.real.test.ts',
   'controller/run/simulate/*.real.test.ts',
-  'controller/commands/**/{cli,platforms,runs,verify}.real.test.ts',
+  'controller/commands/**/{cli,platforms,runs,shrink,verify}.real.test.ts',
   'controller/investigate/verify/{edits,many-bugs}.real.test.ts',
   'calibration/simulated.real.test.ts',
   'calibration/progress/*.real.test.ts',
@@ -22,6 +21,12 @@ const withoutNodes = [
 
 /** The tests that simulate Node.js programs in their own process. */
 const guests = '**/*.guest.test.ts'
+
+/** These follow the manual as a user does. */
+const journeys = 'controller/tests/journeys/*.test.ts'
+
+/** These journeys keep all cores busy for minutes, which would starve the nodes of the others. */
+const loops = 'controller/tests/journeys/{readme-loop,guide}.real.test.ts'
 
 /** These need no other program, so CI runs them while it installs packages. */
 const checker = 'checker/**/!(*.real).test.ts'
@@ -36,12 +41,13 @@ const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
 /** Without a cache of durations, vitest starts the smallest files last. These take longest, in this order. */
 const longest = [
+  'workflow',
+  'clone',
+  'real-processes',
   'calibration',
-  'getting-started',
   'running-cluster',
   'secrets',
   'replay',
-  'compile',
   'conformance',
   'simulated',
 ]
@@ -62,10 +68,8 @@ const common = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   tags: [
     { name: 'slow', description: '`npm test` skips it, and `.ci/run` runs it.' },
-    { name: 'long', description: '`npm test` skips it, and `.ci/run` runs it only in its share.' },
-    ...shares.map((name) => ({ name, description: 'The runner gives it to some of the long tests.' })),
+    { name: 'long', description: '`npm test` skips it, and only `.ci/run --all` runs it.' },
   ],
-  runner: join(import.meta.dirname, 'scripts/share-runner.ts'),
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,
@@ -86,6 +90,8 @@ const common = {
 
 /** CI runs these tests at a low priority beside the clusters, where they can take several times as long. */
 const computing = { ...common, sequence: { groupOrder: 0 }, testTimeout: 600_000, hookTimeout: 600_000 }
+
+const journey = { ...common, testTimeout: 2_400_000, globalSetup: 'controller/tests/journeys/fixtures/setup.ts' }
 
 const guestProject = {
   ...computing,
@@ -117,13 +123,15 @@ const allProjects = [
     maxConcurrency: 3,
     sequence: { groupOrder: 1 },
     include: ['**/*.real.test.ts'],
-    exclude: [...ignored, ...withoutNodes],
+    exclude: [...ignored, ...withoutNodes, journeys],
   },
+  { ...journey, name: 'journeys', maxWorkers: 3, sequence: { groupOrder: 2 }, include: [journeys], exclude: [loops] },
+  { ...journey, name: 'journeys-alone', maxWorkers: 1, sequence: { groupOrder: 3 }, include: [loops] },
 ]
 
 export default defineConfig(({ mode }) => ({
   test: {
-    reporters: [summaryReporter, 'default'],
+    reporters: ['minimal', summaryReporter(ignored)],
     silent: 'passed-only',
     sequence: { sequencer: LongestFirst },
     projects: (mode === 'quick' ? quickProjects : allProjects).map((test) => ({ test })),

@@ -27,8 +27,8 @@ function faultsIn({ options }: Case): string[] {
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const expected = expectedOutcomeOf(each)
-  // Each run of CI looks for false alarms, and prefers the cheaper simulation. The broken systems take turns.
-  const tags = [isAlsoSimulated(each) || !each.isCorrect ? 'long' : 'slow']
+  // Each commit runs every case once, in the cheaper simulation if it can.
+  const tags = [isAlsoSimulated(each) ? 'long' : 'slow']
   test.concurrent(`run ${each.options} is ${expected}`, { tags }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)

@@ -1,14 +1,14 @@
 /**
  * The steps behind `.ci/run`. They go on after a failure, and the output ends with the counts and the failed steps.
- * The commit chooses one share of the tests with the tag `long`. `--all` runs all of those, the real zoo, and the example.
+ * Each commit runs the same tests. `--all` adds those with the tag `long`, and real runs of known bugs.
  */
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { $, which } from 'zx'
 import { adminPath } from '../cluster/machine/namespaces.fixture.ts'
-import { shareOfCommit, shares } from './shares.ts'
+import { installNode, simulatingMajors } from './node-versions.ts'
 
 /** Debian's packages, by a program or file that each one contains. Tests that need a missing one are skipped, and say so. */
 const packages = {
@@ -28,9 +28,6 @@ const packages = {
   '/usr/share/zookeeper/bin/zkServer.sh': 'zookeeper',
 }
 
-/** The simulation uses internals of Node.js, so its tests also run on the other versions that it supports. */
-const otherNodes = ['22.24.0', '24.24.0']
-
 const reports = '.cache/reports'
 const zoo = 'node controller/launch.js zoo --simulated 0'
 
@@ -42,39 +39,36 @@ interface Step {
 const sh = $({ nothrow: true, stdio: 'inherit' })
 
 const { all: isAll } = parseArgs({ options: { all: { type: 'boolean', default: false } } }).values
-// Outside a git repository, the output is empty, and the share is always the same.
-const commit = (await $({ nothrow: true, quiet: true })`git rev-parse HEAD`).stdout.trim()
-const share = shareOfCommit(commit)
-const tagsFilter = isAll ? [] : [`--tags-filter=!long||${share}`]
-const shareNote = isAll
-  ? 'long tests: all'
-  : `long tests: ${share} of ${shares.length}. Repeat it with: FAULTLINE_CASES=all npx vitest run --tags-filter=${share}`
+const tagsFilter = isAll ? [] : ['--tags-filter=!long']
 
-console.log(shareNote)
 const installation = installPackages().then(installMongodb).then(installPackageManagers)
 rmSync('.cache', { recursive: true, force: true })
+await packForJourneys()
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
 const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
-const summary = await sh`npm run --silent summary`
-console.log(shareNote)
 const failed = lanes.flat().filter(({ ok }) => !ok)
 for (const { name } of failed) console.log(`FAILED: ${name}`)
-process.exitCode = failed.length === 0 && merged.ok && summary.ok ? 0 : 1
+process.exitCode = failed.length === 0 && merged.ok ? 0 : 1
+
+/** Packs what `npm ci` has just built. A second build would replace files that running tests read. */
+async function packForJourneys(): Promise<void> {
+  mkdirSync('.cache')
+  const packed = await $`npm pack --silent --ignore-scripts --pack-destination .cache`
+  process.env.FAULTLINE_PACKAGE = resolve('.cache', packed.lines().at(-1) ?? '')
+}
 
 /** The steps that start real nodes. Their nodes must respond promptly, but leave the processors idle much of the time. */
 async function waitingSteps(): Promise<Step[]> {
   await installation
-  const asUser = await step(['node', 'scripts/ci-user.ts', ...(isAll ? [] : [share])])
   const clusters = await step(testsOf('clusters'))
-  return [asUser, clusters, ...(isAll ? await longSteps() : [])]
+  const journeys = [await step(testsOf('journeys')), await step(testsOf('journeys-alone'))]
+  return [clusters, ...journeys, ...(isAll ? await longSteps() : [])]
 }
 
 async function longSteps(): Promise<Step[]> {
   const bugs = ['vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote']
   const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v2-1 none`)
-  const known = await Promise.all([correct, ...bugs.map(findInTwoOfThree)])
-  // The example packs what one of the tests above has built.
-  return [...known, await step('npm run example -- --ignore-scripts')]
+  return Promise.all([correct, ...bugs.map(findInTwoOfThree)])
 }
 
 /** Two of three real runs must find the bug. The third run is left out if it cannot change that result. */
@@ -94,7 +88,7 @@ async function computingSteps(): Promise<Step[]> {
     await step('nice npm run lint'),
     await step('nice npm run types'),
     await step(`nice -n 7 ${testsOf('checker', 'guests')}`),
-    ...(await Promise.all(otherNodes.map(testSimulationOn))),
+    ...(await Promise.all(simulatingMajors.map(testSimulationOn))),
   ]
   await installation
   return [...early, await step(`nice -n 7 ${testsOf('others')}`)]
@@ -141,11 +135,10 @@ async function installPackageManagers(): Promise<void> {
   process.env.PATH += delimiter + join(folder, 'node_modules/.bin')
 }
 
-async function testSimulationOn(version: string): Promise<Step> {
-  const [folder, name] = [join(tmpdir(), `faultline-node-${version}`), `node-${process.platform}-${process.arch}`]
-  const installed = await sh`npm install --silent --prefix ${folder} ${name}@${version}`
-  const node = join(folder, 'node_modules', name, 'bin/node')
-  if (!installed.ok) return { name: `the installation of Node.js ${version}`, ok: false }
+/** The simulation uses internals of Node.js, so its tests also run on the newest release of each version. */
+async function testSimulationOn(major: number): Promise<Step> {
+  const node = await installNode(major).catch(console.log)
+  if (node === undefined) return { name: `the installation of Node.js ${major}`, ok: false }
   return step(['nice', node, 'node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot'])
 }
 

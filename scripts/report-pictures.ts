@@ -8,7 +8,7 @@ import { execa } from 'execa'
 import type { Page } from 'playwright-core'
 import { launchBrowser, reportReady, watchedPage } from '../results/page/browser.fixture.ts'
 import { readRun } from '../results/store/load.ts'
-import { shellCommands } from './shell-commands.ts'
+import { ManualPage } from './manual-page.ts'
 
 const root = join(import.meta.dirname, '..')
 
@@ -39,7 +39,7 @@ async function runCommands(text: string, cwd: string): Promise<void> {
   symlinkSync(join(root, 'docs'), join(cwd, 'docs'))
   mkdirSync(join(cwd, 'node_modules/.bin'), { recursive: true })
   symlinkSync(join(root, 'controller/launch.js'), join(cwd, 'node_modules/.bin/faultline'))
-  for (const { command, exitCode } of shellCommands(text)) {
+  for (const { command, exitCode } of new ManualPage(text).commands()) {
     const result = await execa(command, { shell: true, cwd, env: { npm_config_offline: 'true' }, reject: false })
     assert.equal(result.exitCode, exitCode, `${command}\n${result.stderr}`)
   }

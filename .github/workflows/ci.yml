@@ -1,4 +1,4 @@
-# Lint, types, the tests, and one share of the long tests, for each commit.
+# Lint, types, the journeys and all other tests without the tag `long`, for each commit.
 name: ci
 on:
   push:
@@ -9,7 +9,7 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
         with:
@@ -19,7 +19,7 @@ jobs:
           node-version: 24
       - name: Allow namespaces and strace for ordinary users
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
-      # As root, it installs the databases, and repeats some tests as an ordinary user.
+      # As root, it installs the databases, and follows the manual as an ordinary user.
       - run: |
           sudo chown -R root: .
           sudo env "PATH=$PATH" CI=true .ci/run

@@ -1,4 +1,4 @@
-# All tests, the commands of the guide, and the floors of the benchmarks.
+# All tests, and the floors of the benchmarks.
 name: nightly
 on:
   schedule:
@@ -13,7 +13,6 @@ jobs:
       matrix:
         command:
           - .ci/run --all
-          - npm ci && npm run guide
           - npm ci && npm run bench:floors
     runs-on: ubuntu-24.04
     timeout-minutes: 240

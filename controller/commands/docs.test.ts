@@ -9,7 +9,7 @@ import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { builtInFaults as faults } from '../../nemesis/registry.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
-import { shellCommands } from '../../scripts/shell-commands.ts'
+import { ManualPage } from '../../scripts/manual-page.ts'
 import { workloads } from '../../workloads/index.ts'
 import { commands, tasks } from './index.ts'
 
@@ -93,7 +93,7 @@ test.each(Object.entries(commands))('the examples in the help of %s use only its
 test.each(['../README.md', 'reproducing.md'])(
   'the commands in docs/%s exist, and so do their options',
   async (name) => {
-    const typed = shellCommands(page(name)).filter(({ command }) => command.startsWith('npx faultline '))
+    const typed = new ManualPage(page(name)).commands().filter(({ command }) => command.startsWith('npx faultline '))
     expect(typed.length).toBeGreaterThan(5)
     for (const { command } of typed) {
       const [, , first = '', ...words] = command.split(' ')

@@ -37,7 +37,10 @@ jobs:
           key: faultline-${{ env.NIGHT }}
           restore-keys: faultline-
       - id: campaign
-        run: npx --no faultline nightly --system "$SYSTEM" --for 45m --limit 1GB --name "$NIGHT"
+        # A cancellation signals only the step's own process, so exec makes that the campaign.
+        run: |
+          export PATH="$PWD/node_modules/.bin:$PATH"
+          exec faultline nightly --system "$SYSTEM" --for 45m --limit 1GB --name "$NIGHT"
       - if: always() && steps.campaign.outcome != 'skipped'
         uses: actions/cache/save@v6
         with:

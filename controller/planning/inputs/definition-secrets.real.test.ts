@@ -46,7 +46,7 @@ test.for([
   ['simulate', 'code.mjs'],
   ['run', 'shell.yaml'],
   ['run', 'code.mjs'],
-] as const)('%s stores and prints no secret variable of %s', { tags: ['long'] }, async ([command, file]) => {
+] as const)('%s stores and prints no secret variable of %s', { tags: ['slow'] }, async ([command, file]) => {
   const root = join(cwd, `${command}-${file}`)
   const launcher = join(import.meta.dirname, '../../launch.js')
   const settings = '--seed v5-plain-1 --faults none --time 1 --clients 2 --recovery 1000'.split(' ')

@@ -77,7 +77,7 @@ test.each([
   expect(stored).not.toContain('status 200')
 })
 
-test('the example of an anomaly shows its raw responses, without secrets', { tags: ['long'] }, async () => {
+test('the example of an anomaly shows its raw responses, without secrets', { tags: ['slow'] }, async () => {
   const refusal = `'{"success":false,"sessionToken":"' + 'hid' + 'den-9f"}'`
   const { outcome, stdout, stored } = await run(storeWith(`if (writes > 20) return response.end(${refusal})`))
   expect(outcome?.outcome).toBe('illegal')

@@ -97,7 +97,7 @@ start: "'${process.execPath}' '${store}' {address} '${directory}' ${secrets}"${c
   })
 
   test('commands of a running cluster get them, and `heal` asks for those that it lacks', {
-    tags: ['long'],
+    tags: ['slow'],
   }, async () => {
     const address = `127.0.0.9:${freePorts(1)[0]}`
     const node = spawn(process.execPath, [store, address, directory, token.TOKEN], { cwd: directory })

@@ -1,0 +1,29 @@
+import { appendFileSync, cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { readFindings } from '../../../results/findings/store.ts'
+import { killAll, launch } from '../../tests/fixtures/launch.ts'
+
+/** Small runs, so that the search ends by itself long before its limit. The speed of the machine then does not matter. */
+const narrowed = `vary: { nodes: [3], timeLimitS: [5], faults: ['partition:isolate-leader'], workloadOptions: { rate: [5], keys: [1] } }\n`
+
+test('given the time, shrink leaves one fault, and shows that the bug needs it', { timeout: 1_200_000 }, async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'faultline-shrink-'))
+  onTestFinished(() => {
+    killAll(cwd)
+    rmSync(cwd, { recursive: true })
+  })
+  cpSync(join(import.meta.dirname, '../../../docs/example'), cwd, { recursive: true })
+  appendFileSync(join(cwd, 'raft.yaml'), narrowed)
+  const reproducer = () => readFindings(join(cwd, 'results/runs'))[0]?.example
+
+  expect(await launch(['simulate', '--system', './raft.yaml', '--jobs', '1'], { cwd })).toMatchObject({ exitCode: 1 })
+  const found = reproducer()
+  expect(await launch(['shrink', 'raft/illegal/stale-read', '--for', '10m', '--jobs', '1'], { cwd })).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^ +cause +needs a partition/m),
+  })
+  expect(reproducer()).toMatchObject({ isShrunk: true, size: { faults: 1 } })
+  expect(reproducer()?.size?.operations).toBeLessThan(found?.size?.operations ?? 0)
+})

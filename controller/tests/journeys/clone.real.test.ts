@@ -1,0 +1,92 @@
+/** The first screen of the README, which works in a clone. An ordinary user also repeats the tests that make namespaces. */
+import { cpSync, globSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, type TestContext, test } from 'vitest'
+import type { JsonTestResults } from 'vitest/node'
+import { whyNoNamespaces } from '../../../cluster/machine/namespaces.fixture.ts'
+import { type OutcomeName, outcomes } from '../../../results/store/outcome.ts'
+import { ManualPage } from '../../../scripts/manual-page.ts'
+import { oldestMajor } from '../../../scripts/node-versions.ts'
+import { version } from '../../run/environment.ts'
+import { onBareMachine } from './fixtures/bare-machine.ts'
+import { asUser, giveToUser } from './fixtures/ordinary-user.ts'
+import { servedPage } from './fixtures/readme-store.ts'
+import { Terminal } from './fixtures/terminal.ts'
+
+const root = join(import.meta.dirname, '../../..')
+
+test('the commands find the planted bug, repeat it, and pass the correct store', async (context) => {
+  const user = await inClone(context)
+  const [install, campaign, serve, replay, withBug, start, ...others] = new ManualPage(user.read('README.md'))
+    .section('# faultline')
+    .commands()
+    .map(({ command }) => command)
+  expect([install, ...others]).toEqual(['npm ci', 'npm test'])
+
+  const lines = (await user.type('npx --foreground-scripts faultline --version 2>/dev/null')).split('\n')
+  const printed = lines.filter((line) => line !== '' && !line.startsWith('> '))
+  expect(printed, 'the first npx builds nothing').toEqual([version])
+  expect(await user.type(campaign!, 1)).toMatch(/^new +raft-kv\/illegal\/stale-read-from-deposed-leader /m)
+  expect(await servedPage(user, serve!)).toContain('Stale read')
+  expect(await user.type(replay!, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
+  expect(await user.type(withBug!, 1)).toMatch(/^ILLEGAL/m)
+  expect(user.read('results/runs/latest/report.html')).toContain('<script')
+
+  // The seed is new, and a drawn fault may have no effect.
+  const { exitCode, output } = await user.start(start!).exited
+  const outcome: OutcomeName = JSON.parse(user.read('results/runs/latest/summary.json')).outcome
+  expect(['valid', 'vacuous'], output).toContain(outcome)
+  expect(exitCode).toBe(outcomes[outcome].exitCode)
+  await user.type(`${start} -- --seed 1`)
+})
+
+test('npm test passes with only Node.js, and ends with its counts and what it left out', async (context) => {
+  const user = await inClone(context)
+  const prefix = onBareMachine({ folder: join(user.home, 'bare'), nodeFolder: user.nodeFolder, asUser })
+  const output = await user.type('npm test', 0, { prefix, env: { npm_config_offline: 'true' } })
+  expect(output).toMatch(/\n\d{4,} passed, 0 failed.*\nLeft out: .*$/)
+})
+
+test('each node of etcd gets its own host', async (context) => {
+  const user = await inCloneWithNamespaces(context)
+  await user.type('npx faultline run --system etcd --seed 1')
+  const { network } = JSON.parse(user.read('results/runs/latest/environment.json'))
+  expect(network).toBe('each node has its own host, in Linux namespaces')
+})
+
+test('the tests that make namespaces pass', (context) => repeatNamespaceTests(context, false))
+
+test('the long tests that make namespaces pass', { tags: ['long'] }, (context) => repeatNamespaceTests(context, true))
+
+async function repeatNamespaceTests(context: TestContext, isLong: boolean): Promise<void> {
+  const user = await inCloneWithNamespaces(context)
+  const files = globSync('{cluster,controller}/**/*.test.ts', { cwd: root, exclude: ['**/journeys'] }).filter((file) =>
+    user.read(file).includes('namespaces.fixture.ts'),
+  )
+  expect(files).not.toEqual([])
+  const flags = `--reporter=default --reporter=json --outputFile=tests.json --tags-filter=${isLong ? 'long' : '!long'}`
+  await user.type(`npx vitest run ${flags} ${files.join(' ')}`)
+  const { testResults }: JsonTestResults = JSON.parse(user.read('tests.json'))
+  const skipped = testResults
+    .flatMap(({ assertionResults }) => assertionResults)
+    .filter(({ status, tags }) => tags.includes('long') === isLong && status !== 'passed')
+  expect(skipped.map(({ title }) => title)).toEqual([])
+}
+
+/** Copies this clone as `npm ci` has left it. */
+async function inClone(context: TestContext): Promise<Terminal> {
+  const user = await Terminal.open(context, oldestMajor)
+  const leftOut = ['.git', '.cache', 'results/runs', 'results/campaigns'].map((path) => join(root, path))
+  cpSync(root, user.cwd, { recursive: true, verbatimSymlinks: true, filter: (path) => !leftOut.includes(path) })
+  await giveToUser(user.cwd)
+  return user
+}
+
+async function inCloneWithNamespaces(context: TestContext): Promise<Terminal> {
+  const missing = whyNoNamespaces('etcd', 'iptables', 'ssh', 'sshd', 'strace')
+  context.skip(missing !== undefined, missing)
+  const user = await inClone(context)
+  const { exitCode } = await user.start('unshare -Urn true').exited
+  context.skip(exitCode !== 0, 'this machine allows `unshare -Urn true` only for root')
+  return user
+}

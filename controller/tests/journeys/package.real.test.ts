@@ -1,0 +1,47 @@
+/** docs/installation.md, "In your own project": the package is complete, and needs no Node.js that runs TypeScript. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, test } from 'vitest'
+import { brokenLinks } from '../../../scripts/markdown-links.ts'
+import { oldestMajor } from '../../../scripts/node-versions.ts'
+import { Terminal } from './fixtures/terminal.ts'
+
+const root = join(import.meta.dirname, '../../..')
+
+/** A model as a user writes it. */
+const model = `import { SurelyFailed } from 'faultline'
+export const error = new SurelyFailed()
+export const model = { name: 'any', init: () => null, step: (state: null) => [state] }
+`
+
+test('the package has every file that its pages and its code refer to, and runs the built-in stores', async (context) => {
+  const user = await Terminal.inNewProject(context, oldestMajor)
+  const installed = join(user.cwd, 'node_modules/faultline')
+  const pages = globSync('**/*.md', { cwd: installed, exclude: ['node_modules/**'] })
+  expect(pages).toContain('docs/your-system.md')
+  expect(brokenLinks(installed, pages), 'add the missing files to `files` in package.json').toEqual([])
+  const startsSource = (each: string) =>
+    /new URL\("[^"]+\.ts", import\.meta/.test(readFileSync(join(installed, each), 'utf8'))
+  expect(globSync('dist/**/*.js', { cwd: installed }).filter(startsSource), 'the package has no sources').toEqual([])
+
+  // On a busy machine, too few operations succeed in a shorter run, which is then vacuous.
+  await user.type('npx faultline run --time 8 --faults none --quiet')
+  expect(user.read('results/runs/latest/report.html')).toContain('<script')
+  await user.type('npx faultline run --system raft-kv-blind --time 8 --faults none --quiet')
+  await user.type('npx faultline simulate --runs 2 --jobs 1 --time 5 --faults none --first-seed v2-1')
+})
+
+test("the package loads a user's TypeScript, and its types fit", async (context) => {
+  const user = await Terminal.inNewProject(context, oldestMajor)
+  await user.write('any.ts', model)
+  const history = readFileSync(join(root, 'checker/tests/fixtures/valid-touching-intervals.jsonl'), 'utf8')
+  await user.write('history.jsonl', history)
+  await user.type('npx faultline check --model ./any.ts history.jsonl')
+  await user.type('npx faultline init')
+  const { output } = await user.start('npx faultline check-system ./my-store.ts').exited
+  expect(output).toContain("the command 'my-store' is not installed")
+  const strict = '--strict --noEmit --module nodenext --target es2024 --ignoreConfig any.ts my-store.ts'.split(' ')
+  const types = await execa('tsc', strict, { cwd: user.cwd, preferLocal: true, localDir: root, reject: false })
+  expect([types.stdout, types.exitCode]).toEqual(['', 0])
+})

@@ -1,0 +1,20 @@
+/** README, "Find a bug in your own store", for a user whose Node.js is too old for the simulation. */
+import { expect, test } from 'vitest'
+import { oldestMajor } from '../../../scripts/node-versions.ts'
+import { describeStore, fixStore, verified } from './fixtures/readme-store.ts'
+import { Terminal } from './fixtures/terminal.ts'
+
+test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`, async (context) => {
+  const user = await Terminal.inNewProject(context, oldestMajor)
+  const loop = await describeStore(user)
+  expect(await user.type(loop.command('check-system'))).toContain('✔ a failover took')
+  expect(await user.type(loop.command('simulate'), 254)).toMatch(/Node\.js 22\.15/)
+  // The guide's campaign takes six minutes. This run isolates the leader several times, which shows the bug at once.
+  const isolations =
+    '--faults partition:isolate-leader --time 15 --fault-length 3 --calm 1 --with rate=20 --with keys=2'
+  expect(await user.type(`npx faultline run --system ./my-store.yaml ${isolations}`, 1)).toMatch(/^ILLEGAL: /m)
+  const brief = '--for 90s --jobs 2'
+  await user.type(`npx faultline shrink ${brief}`)
+  await fixStore(user)
+  expect(await verified(user, `${loop.command('verify')} ${brief}`)).toMatch(/^fixed: my-store\/illegal\/stale-read/m)
+})

@@ -1,0 +1,24 @@
+/** docs/your-system.md: a store in Python, on real processes. */
+import { existsSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { oldestMajor } from '../../../scripts/node-versions.ts'
+import { Terminal } from './fixtures/terminal.ts'
+
+test('the definition works, the store is illegal, and its fix passes (needs python3)', {
+  skip: !existsSync('/usr/bin/python3'),
+}, async (context) => {
+  const user = await Terminal.inNewProject(context, oldestMajor)
+  const [check, broken, fixed, init, ...others] = user
+    .page('docs/your-system.md')
+    .commands()
+    .map(({ command }) => command.replace(' docs/', ' node_modules/faultline/docs/')) // As the page says.
+  expect(others).toEqual([])
+
+  expect(await user.type(check!)).toContain('✔ write through n1 took effect; n2, n3 refused it')
+  expect(await user.type(broken!, 1)).toMatch(/^ILLEGAL: Stale read/m)
+  expect(user.read('results/runs/latest/report.html')).toContain('Stale read')
+  expect(await user.type(fixed!)).toMatch(/^VALID/m)
+  expect(await user.type(fixed!.replace('partition:n1', 'kill:all'), 1)).toMatch(/^ILLEGAL/m)
+  await user.type(init!)
+  expect(user.read('my-store.yaml')).toMatch(/^start: /m)
+})
