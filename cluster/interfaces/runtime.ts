@@ -8,7 +8,7 @@ import type { Random } from '../base/random.ts'
 import type { Options, Scalar } from '../base/settings.ts'
 import { type Control, controlIn, type Fault, type Need } from './fault.ts'
 import type { CoveredFile } from './functions.ts'
-import type { SourceLine, Stacks } from './stacks.ts'
+import type { Act, Callback, SourceLine, Stacks } from './stacks.ts'
 import type { NodeId, NodeMessage, System } from './system.ts'
 import type { Wire } from './wire.ts'
 import type { WorkloadSpec } from './workload-spec.ts'
@@ -168,9 +168,10 @@ export interface Observers {
   readonly coversFunctions?: boolean | undefined
 }
 
-/** Where a simulation of the user's programs stops for a debugger. */
+/** A simulation stops for a debugger at the first statement of the user's own files within this period. */
 export interface Inspection {
-  readonly atUs: number
+  readonly from: Callback
+  readonly untilUs: number
   /** Default: the next node that runs. */
   readonly node?: NodeId
   readonly port: number
@@ -185,6 +186,10 @@ export interface Simulation {
   logs?(startUs: number): Record<string, string>
   /** Present if the setup has asked for them, and the nodes are the user's programs. */
   readonly stacks?: Stacks | undefined
+  /** The callback that began an action. Known only in a run that takes stacks. */
+  callbackOf?(act: Act): Callback | undefined
+  /** Whether the run has stopped for a debugger. */
+  wasInspected?(): boolean
   /** See `Outcome`. */
   ignoredError?(): string | undefined
   /** Says where the simulation has let time pass for a program. */

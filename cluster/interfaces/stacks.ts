@@ -18,6 +18,20 @@ export interface Stacks {
   ofDeath(node: string, timeUs: number): LastWork | undefined
 }
 
+/** An action of a node that the tester has seen. */
+export type Act = { readonly node: string; readonly timeUs: number } & (
+  | { readonly type: 'message'; readonly to: string }
+  /** A response has the time at which it reached its client. */
+  | { readonly type: 'response' | 'crash' }
+)
+
+/** One callback of a node's event loop. Several may run at the same time, such as after a pause. */
+export interface Callback {
+  readonly timeUs: number
+  /** Counted within its process. */
+  readonly number: number
+}
+
 /** What a node was doing when it died. Each part is absent if it is not known. */
 export interface LastWork {
   /** Where its uncaught error was made, or where it exited. */

@@ -1,13 +1,22 @@
-/** `faultline replay --inspect`: chooses where a debugger stops. */
+/**
+ * `faultline replay --inspect`: chooses where a debugger stops. A first simulation runs until the failure, and finds the
+ * callback that caused it. A second one stops in that callback.
+ */
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { crashesIn } from '../../../cluster/interfaces/crashes.ts'
-import type { Inspection } from '../../../cluster/interfaces/runtime.ts'
+import type { Act } from '../../../cluster/interfaces/stacks.ts'
+import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
+import { withProblemNamed } from '../../../results/findings/failures.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
 import { endOfRun } from '../../../results/report/page.ts'
-import { failureOf } from '../../../results/store/messages.ts'
+import { visible } from '../../../results/report/wording/html.ts'
+import { brokeAt } from '../../../results/store/messages.ts'
 import { isDeathOutcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
-import { runSimulated } from '../../run/simulate/simulate.ts'
+import type { SimulatedRun, SimulateOptions } from '../../run/simulate/simulate.ts'
 
 export interface InspectOptions {
   /** The port, or true for the usual one. */
@@ -16,12 +25,67 @@ export interface InspectOptions {
   readonly node?: string
 }
 
+interface Inspected {
+  readonly run: LoadedRun
+  /** The finding that was given instead of the run. */
+  readonly named: Finding | undefined
+  /** Repeats the run. */
+  simulate(options: SimulateOptions): Promise<SimulatedRun>
+}
+
+/** Times are on the history's clock. */
+interface Stop {
+  /** The action in whose callback the replay stops. If that callback is not known, the period counts. */
+  readonly act?: Act
+  readonly node?: string | undefined
+  readonly fromUs: number
+  readonly untilUs: number
+  readonly why: string
+}
+
 const usualPort = 9229
-/** How long before a failure without an operation or a crash the debugger stops. */
+/** How long before a failure the debugger stops if its callback is not known. */
 const marginUs = 100_000
 
-/** Prints where the replay will stop. */
-export async function inspectionOf(run: LoadedRun, { inspect, at, node: given }: InspectOptions): Promise<Inspection> {
+/** Prints where the replay stops, and returns its run after the debugger has let it finish. */
+export async function simulateInDebugger(inspected: Inspected, options: InspectOptions): Promise<SimulatedRun> {
+  const { run, simulate } = inspected
+  const { at, inspect } = options
+  const port = typeof inspect === 'number' ? inspect : usualPort
+  checkOptions(run, options)
+  await checkPort(port)
+  const stop: Stop =
+    at === undefined
+      ? beforeFailure(inspected)
+      : { fromUs: Math.round(at * 1e6), untilUs: Number.POSITIVE_INFINITY, why: 'as you asked' }
+  const node = options.node ?? stop.node
+  const isOtherNode = at === undefined && stop.node !== undefined && node !== stop.node
+  const { act, fromUs, untilUs, why } = isOtherNode ? shortlyBefore(stop.untilUs, 'the failure') : stop
+  const { located, startUs } = await simulate({ locates: act ?? 'start', takesStacks: act !== undefined })
+  const period = {
+    from: located ?? { timeUs: startUs + fromUs, number: 0 },
+    untilUs: located?.timeUs ?? startUs + untilUs,
+  }
+  const place = (): string =>
+    `${node ?? 'the next node that runs'} at ${((period.from.timeUs - startUs) / 1e6).toFixed(6)} s`
+  console.log(visible(`The replay stops in ${place()}, ${why}.`))
+  console.log('Attach your editor to the address below, or open chrome://inspect.')
+  // A node can fail without running the user's code, such as by an `error` event that has no listener.
+  for (let earlierUs = marginUs; ; earlierUs *= 10) {
+    const again = await simulate({ inspect: { ...period, port, ...(node && { node }) } })
+    if (again.wasInspected) return again
+    if (at !== undefined || period.from.timeUs <= 0) {
+      throw new UsageError({
+        given: `a stop in ${place()}, but your code does not run there from then on`,
+        expected: `another --at or --node. The run ends at ${(endOfRun(run) / 1e6).toFixed(3)} s`,
+      })
+    }
+    period.from = { timeUs: Math.max(0, period.from.timeUs - earlierUs), number: 0 }
+    console.log(visible(`Your own code does not run at that moment. The replay stops earlier, in ${place()}.`))
+  }
+}
+
+function checkOptions(run: LoadedRun, { node }: InspectOptions): void {
   if (run.environment.fingerprint === undefined) {
     throw new UsageError({
       given: `--inspect with ${run.name}`,
@@ -30,30 +94,59 @@ export async function inspectionOf(run: LoadedRun, { inspect, at, node: given }:
     })
   }
   const names = nodeNames(run.plan.system)
-  if (given !== undefined && !names.includes(given))
-    throw new UsageError({ given: `--node ${given}`, expected: `one of ${names.join(', ')}` })
-  const stop = at === undefined ? beforeFailure(run) : { timeUs: Math.round(at * 1e6), why: 'as you asked' }
-  const node = given ?? stop.node
-  console.log(
-    `The replay stops in ${node ?? 'the next node that runs'} at ${(stop.timeUs / 1e6).toFixed(6)} s, ${stop.why}.`,
-  )
-  console.log('Attach your editor to the address below, or open chrome://inspect.')
-  const { startUs } = await runSimulated(run.plan, { repeats: 'never', cutoff: run.environment.cutoff })
-  return { atUs: startUs + stop.timeUs, port: typeof inspect === 'number' ? inspect : usualPort, ...(node && { node }) }
+  if (node !== undefined && !names.includes(node))
+    throw new UsageError({ given: `--node ${node}`, expected: `one of ${names.join(', ')}` })
 }
 
-/** The time is on the history's clock. */
-function beforeFailure(run: LoadedRun): { timeUs: number; node?: string | undefined; why: string } {
-  const { events, outcome } = run
-  const [crash] = isDeathOutcome(outcome?.outcome) ? crashesIn(events) : []
-  if (crash)
-    return {
-      timeUs: crash.timeUs,
-      node: crash.node,
-      why: `right before it ${crash.cause === 'runaway' ? 'is stopped' : 'crashes'}`,
-    }
-  const last = outcome?.anomaly?.core?.toSorted((a, b) => (a.returnUs ?? a.callUs) - (b.returnUs ?? b.callUs)).at(-1)
-  if (last) return { timeUs: last.callUs, node: last.node, why: 'when the last operation of the anomaly is sent' }
-  const { timeUs, what } = failureOf(outcome, events, endOfRun(run))
-  return { timeUs: timeUs - marginUs, why: `shortly before ${what}` }
+async function checkPort(port: number): Promise<void> {
+  const server = createServer().listen(port, '127.0.0.1')
+  try {
+    await once(server, 'listening')
+  } catch (error) {
+    throw new UsageError({ given: `--inspect ${port} (${error})`, expected: 'a free port', type: '--inspect 0' })
+  }
+  await once(server.close(), 'close')
+}
+
+/** Prefers the first event whose stack the report shows. */
+function beforeFailure({ run, named }: Inspected): Stop {
+  const { events, plan } = run
+  const outcome = run.outcome && named ? withProblemNamed(plan.system.name, run.outcome, named.signature) : run.outcome
+  const [death] = isDeathOutcome(outcome?.outcome) ? crashesIn(events) : []
+  if (death) {
+    const { cause, node, timeUs } = death
+    const instant = { node, fromUs: timeUs, untilUs: timeUs }
+    // A storm would take millions of stacks.
+    if (cause === 'runaway') return { ...instant, why: 'right before it is stopped' }
+    return { ...instant, act: { type: 'crash', node, timeUs }, why: 'right before it crashes' }
+  }
+  const { anomaly, clues, invariant } = outcome ?? {}
+  const [source] = clues?.sources ?? []
+  if (source?.type === 'response') return before(source, `sends the wrong response to a ${source.f}`)
+  if (source?.type === 'message') return before(source, `sends ${source.to} the message that the report shows`)
+  const last = anomaly?.core?.toSorted((a, b) => (a.returnUs ?? 0) - (b.returnUs ?? 0)).at(-1)
+  if (invariant && invariant.timeUs <= (last?.returnUs ?? invariant.timeUs)) return beforeRule(invariant)
+  if (last?.node !== undefined && last.returnUs !== undefined) {
+    const act = { type: 'response', node: last.node, timeUs: last.returnUs } as const
+    return { ...before(act, 'responds to the last operation of the anomaly'), fromUs: last.callUs }
+  }
+  const { timeUs, what } = brokeAt(outcome, events, endOfRun(run))
+  return shortlyBefore(timeUs, what)
+}
+
+function beforeRule({ lines, node, timeUs }: BrokenInvariant): Stop {
+  const sent = lines?.findLast((line) => line.node === node)
+  if (sent?.to === undefined) return { ...shortlyBefore(timeUs, 'it breaks a rule'), node }
+  return before(
+    { type: 'message', node, to: sent.to, timeUs: sent.timeUs },
+    `sends ${sent.to} the message that breaks a rule`,
+  )
+}
+
+function before(act: Act, what: string): Stop {
+  return { act, node: act.node, fromUs: act.timeUs, untilUs: act.timeUs, why: `right before it ${what}` }
+}
+
+function shortlyBefore(timeUs: number, what: string): Stop {
+  return { fromUs: timeUs - marginUs, untilUs: timeUs, why: `shortly before ${what}` }
 }

@@ -52,7 +52,7 @@ import { coloured, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { finite, jobCount, setOption, whole } from '../options.ts'
 import { OtherFindings } from '../store-findings.ts'
-import { type InspectOptions, inspectionOf } from './replay-inspect.ts'
+import { type InspectOptions, simulateInDebugger } from './replay-inspect.ts'
 
 interface ReplayOptions extends InspectOptions {
   readonly times: number
@@ -117,8 +117,8 @@ interface Replayed {
 }
 
 function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
-  const { run, changes } = replayed
-  if (options.inspect !== undefined) return replaySimulated(relocated(readRun(run.dir)), options)
+  const { run, named, changes } = replayed
+  if (options.inspect !== undefined) return replaySimulated(relocated(readRun(run.dir)), options, named)
   if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
   return Object.keys(changes).length > 0
     ? simulateChanged(replayed, options)
@@ -146,9 +146,11 @@ function refuseUnusedOptions(
 }
 
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
-async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<number> {
-  const inspect = options.inspect === undefined ? undefined : await inspectionOf(run, options)
-  const again = await simulatedAgain(run, inspect)
+async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: Finding): Promise<number> {
+  const simulate = (more?: SimulateOptions): Promise<SimulatedRun> => simulatedAgain(run, more)
+  const again = await (options.inspect === undefined
+    ? simulate()
+    : simulateInDebugger({ run, named, simulate }, options))
   const { faultline, fingerprint, git, node } = run.environment
   const different = differences(run, again)
   if (again.logs) {
@@ -201,12 +203,12 @@ function isWritable(dir: string): boolean {
  */
 async function simulatedAgain(
   { environment, outcome, plan }: LoadedRun,
-  inspect: SimulateOptions['inspect'],
+  more: SimulateOptions = {},
 ): Promise<SimulatedRun> {
   const { cutoff } = environment
   const options = { repeats: 'never', failFast: environment.hasFailedFast === true, cutoff } as const
   const ignoresStalls = outcome !== undefined && outcome.examinations === undefined
-  const again = await runSimulated(plan, { ...options, inspect, ignoresStalls })
+  const again = await runSimulated(plan, { ...options, ...more, ignoresStalls })
   const hasStalled = ignoresStalls && outcome.anomaly?.class === 'no progress'
   return hasStalled ? { ...again, outcome: (await runSimulated(plan, options)).outcome } : again
 }

@@ -5,7 +5,7 @@ import type { Cutoff, EndlessLoop, Inspection } from '../../../cluster/interface
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
-import type { SimulatedRun } from './simulate-here.ts'
+import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
 export interface Job {
   readonly plan: Plan
@@ -18,6 +18,7 @@ export interface Job {
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined
+  readonly locates?: SimulateOptions['locates']
   readonly cutoff: Cutoff | undefined
   /** The endless loops that earlier runs have found. */
   readonly knownLoops: readonly EndlessLoop[]

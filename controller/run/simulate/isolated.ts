@@ -39,13 +39,14 @@ const costly = 'the run took too long to be repeated in a new process'
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
   const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, cutoff, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome), keepsInterrupted, onProgress } = options
-  const { coversFunctions = false, keepsMessages, takesStacks } = options
+  const { coversFunctions = false, keepsMessages, locates, takesStacks } = options
   const isObserved = onTrace !== undefined || onSystem !== undefined
   const job = {
     plan,
     failFast,
     ignoresStalls,
     inspect,
+    locates,
     isDiscarded,
     isObserved,
     cutoff,

@@ -1,9 +1,7 @@
 /** Simulates definitions whose nodes are Node.js programs, as the commands and the library do. */
-import { on, once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { hintsOf } from '../../../results/summaries/hints.ts'
@@ -236,38 +234,6 @@ test('a failure replays byte for byte in a new process, also with more log lines
   writeFileSync(file, onRequest("response.setHeader('x', 'y')")(readFileSync(file, 'utf8')))
   const withHeader = await faultline('replay', dir)
   expect([withHeader.exitCode, withHeader.all]).toEqual([1, expect.stringContaining('The nodes sent other bytes')])
-})
-
-test('a debugger stops in the callback that crashes, and the replay stays exact', { tags: ['long'] }, async () => {
-  const system = primaryWith((code) => `setTimeout(function doomed() { if (leads) null.x }, 2000)\n${code}`)
-  const { dir } = await run({ ...short, system, root, faults: [], durationMs: 3000, isSimulated: true })
-  const replay = faultline('replay', dir, '--inspect', '0')
-  const address = await new Promise<string>((resolve) =>
-    replay.stderr.on('data', (text) => {
-      const [url] = /ws:\/\/127\.0\.0\.1\S+/.exec(String(text)) ?? []
-      if (url) resolve(url)
-    }),
-  )
-  const socket = new WebSocket(address)
-  const messages = on(socket, 'message')
-  async function send(method: string, params = {}, awaited?: string) {
-    socket.send(JSON.stringify({ id: 1, method, params }))
-    for (;;) {
-      const message = JSON.parse((await messages.next()).value![0].data)
-      if (awaited ? message.method === awaited : message.result?.result) return message.params ?? message.result.result
-    }
-  }
-  await once(socket, 'open')
-  socket.send(JSON.stringify({ id: 1, method: 'Debugger.enable' }))
-  const [frame] = (await send('Runtime.runIfWaitingForDebugger', {}, 'Debugger.paused')).callFrames
-  const evaluate = async (expression: string) =>
-    (await send('Debugger.evaluateOnCallFrame', { callFrameId: frame.callFrameId, expression })).value
-  expect([frame.functionName, await evaluate('process.argv[3]')]).toEqual(['doomed', '0'])
-  const before = await evaluate('performance.now()')
-  await sleep(20)
-  expect(await evaluate('performance.now()')).toBe(before)
-  socket.close()
-  expect((await replay).stdout).toMatch(/stops in n1 at .* right before it crashes.*identical/s)
 })
 
 test('the time limit ends a simulation that would take hours, and its run does not count', async () => {

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { masked } from '../../../cluster/base/secrets.ts'
 import type { CoveredFile } from '../../../cluster/interfaces/functions.ts'
 import type { Cutoff, EndlessLoop, Observers, Simulation } from '../../../cluster/interfaces/runtime.ts'
-import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
+import type { Act, Callback, Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -54,6 +54,10 @@ export interface SimulatedRun extends SessionResult {
   readonly cutoff?: Cutoff
   /** The signal has cut the run short, or there was no time to repeat its failure in a new process. */
   readonly isUnrepeated?: boolean
+  /** The callback that began the action of `locates`, on the simulation's clock. */
+  readonly located?: Callback
+  /** The run has stopped for a debugger. */
+  readonly wasInspected?: boolean
 }
 
 export interface SimulateOptions extends Observers {
@@ -84,6 +88,8 @@ export interface SimulateOptions extends Observers {
   readonly onProgress?: ((seconds: number) => void) | undefined
   /** That of an earlier run of the same plan, which this one repeats exactly. */
   readonly cutoff?: Cutoff | undefined
+  /** Simulate only until `startUs` is known, or until an action on the history's clock, which needs `takesStacks`. */
+  readonly locates?: Act | 'start' | undefined
 }
 
 interface HereOptions extends SimulateOptions {
@@ -107,6 +113,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     isDiscarded,
     keepsMessagesAt,
     keepsMessages,
+    locates,
     ...observers
   } = options
   const parts = partsOf(plan)
@@ -164,6 +171,15 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     },
   })
   historyMs = () => (session.startUs === undefined ? -1 : (clock.monotonicUs() - session.startUs) / 1000)
+  const act = locates === 'start' ? undefined : locates
+  let isLocating = locates !== undefined
+  const isOver = (): boolean => {
+    if (isLocating && historyMs() > Math.max(0, act?.timeUs ?? 0) / 1000) {
+      isLocating = false
+      clock.after(0, () => session.abort())
+    }
+    return result !== undefined
+  }
   let uncaught: string | undefined
   const ignoreUncaught = onUncaught((what) => {
     uncaught ??= what
@@ -187,6 +203,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     })
     const ignoredError = simulation.ignoredError?.()
     const cutoff = simulation.cutoff?.()
+    const located = act && simulation.callbackOf?.({ ...act, timeUs: (startUs ?? 0) + act.timeUs })
     const loops = simulation.notes?.() ?? []
     const shared = sharedFileNotes(simulation.sharedFile?.(), outcome)
     const simulationHints = [
@@ -215,6 +232,8 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       startUs: startUs ?? 0,
       digest: hash?.text() ?? '',
       ...(cutoff && { cutoff }),
+      ...(located && { located }),
+      ...(simulation.wasInspected?.() && { wasInspected: true }),
       ...(simulation.functions && { functions: simulation.functions() }),
       ...(branches && { branchFingerprint: branches.fingerprint() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, ended, startUs ?? 0, { keepsMessages }) }),
@@ -223,7 +242,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   }
   try {
     session.start()
-    const steps = await simulation.runUntil(() => result !== undefined)
+    const steps = await simulation.runUntil(isOver)
     const run = conclude(steps)
     // Its process is not used again, and closing thousands of sockets would keep an interrupted user waiting.
     if (run.cutoff) onAbandoned?.(run, undefined)

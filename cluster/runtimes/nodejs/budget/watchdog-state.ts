@@ -2,7 +2,7 @@
 
 /** Each array has one element. */
 export interface Shared {
-  /** Changes with each event and each callback of a program. It is 0 between simulations. */
+  /** Changes with each event and each callback of a program. It is 0 between simulations, and in a debugger. */
   readonly event: Int32Array
   readonly simulatedMs: Int32Array
   /** The tester has asked to end the current run. */

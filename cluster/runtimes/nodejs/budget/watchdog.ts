@@ -33,6 +33,12 @@ export function nextCallback(): void {
   state.event[0] = callbacks
 }
 
+/** The work of a debugger is not that of the callback which it has paused. The limits begin again when it resumes. */
+export function setWatched(isWatched: boolean): void {
+  if (isWatched) nextCallback()
+  else state.event[0] = 0
+}
+
 /** A loop in one of these functions is endless after a short time, because an earlier run has waited for the whole limit. */
 let knownLoops: readonly EndlessLoop[] = []
 

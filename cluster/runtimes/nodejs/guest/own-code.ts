@@ -9,7 +9,7 @@ const root = import.meta.dirname.replace(/\/cluster\/runtimes\/nodejs\/guest$|\/
 const project = process.cwd()
 
 /** A pattern for a path, also as part of a URL. */
-export function patternOf(path: string): string {
+function patternOf(path: string): string {
   return `(${[path, encodeURI(path)].map((each) => each.replace(/[^\w/]/g, '\\$&')).join('|')})`
 }
 

@@ -107,7 +107,7 @@ export class Process {
   /** The simulation that runs now. */
   static host: Host | undefined
   /** Set while a debugger waits for its moment. */
-  static beforeStep: ((process: Process) => void) | undefined
+  static beforeCallback: ((process: Process) => void) | undefined
 
   readonly options: ProcessOptions
   /** Changes only after its death. See `after-death.ts`. */
@@ -315,7 +315,6 @@ export class Process {
     if (this.#isPaused || this.isDead) return
     const { host, program } = this.options
     host.enter(this)
-    Process.beforeStep?.(this)
     this.#clockReads = 0
     if (this.budget) this.budget.runAs(this, this.#runTasks)
     else this.#runTasks()
@@ -332,6 +331,7 @@ export class Process {
       const task = this.#nextTask()
       if (task === undefined) break
       this.callbacks++
+      Process.beforeCallback?.(this)
       this.budget?.onCallback()
       this.causes = task.causes ?? []
       this.#jobs = task.jobs ?? 0

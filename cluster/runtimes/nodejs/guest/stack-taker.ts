@@ -6,7 +6,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type Net from 'node:net'
 import { basename } from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
-import type { DiskWrite, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
+import type { Act, Callback, DiskWrite, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { DiskCall } from '../machine/disk.ts'
 import type { Machine } from '../machine/machine.ts'
@@ -15,10 +15,15 @@ import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
 import { UserFrames } from './user-frames.ts'
 
-/** A write to a socket that its receiver has not read completely. */
-interface Write {
-  unreadBytes: number
+/** Where and when a program has asked for a write. */
+interface Call {
   readonly stack: Stack | undefined
+  readonly callback: Callback
+}
+
+/** A write to a socket that its receiver has not read completely. */
+interface Write extends Call {
+  unreadBytes: number
   readonly messageIds: number[]
 }
 
@@ -48,10 +53,10 @@ export class StackTaker implements Stacks {
   /** By the receiving end. */
   readonly #writes = new WeakMap<Socket, Write[]>()
   #sending: Write | undefined
-  /** The stacks that began HTTP requests, by the request and by the socket of `undici` that carries it. */
-  readonly #requests = new WeakMap<object, Stack | undefined>()
+  /** The calls that began HTTP requests, by the request and by the socket of `undici` that carries it. */
+  readonly #requests = new WeakMap<object, Call | undefined>()
   /** By socket: the writes before it was connected, each with the number of bytes before it. */
-  readonly #early = new WeakMap<object, { readonly from: number; readonly to: number; stack: Stack | undefined }[]>()
+  readonly #early = new WeakMap<object, (Call & { readonly from: number; readonly to: number })[]>()
   /** By node and time. */
   readonly #responses = new Map<string, Stack | undefined>()
   readonly #deaths = new Map<string, LastWork>()
@@ -62,6 +67,7 @@ export class StackTaker implements Stacks {
   readonly #openers = new Map<string, Stack | undefined>()
   /** By file: the last call that changed it. */
   readonly #lastChanges = new WeakMap<object, FileCall>()
+  readonly #callbacks = new Map<string, Callback>()
   readonly #cleanups: (() => void)[] = []
 
   constructor(clock: Clock) {
@@ -69,7 +75,7 @@ export class StackTaker implements Stacks {
     StackTaker.active = this
     // Clients of HTTP write their requests in later callbacks, which have no frame of the program.
     for (const channel of ['http.client.request.created', 'undici:request:create'])
-      this.#listen(channel, ({ request }) => this.#requests.set(request, this.#frames.current()))
+      this.#listen(channel, ({ request }) => this.#requests.set(request, this.#call()))
     this.#listen('undici:client:sendHeaders', ({ request, socket }) =>
       this.#requests.set(socket, this.#requests.get(request)),
     )
@@ -94,12 +100,20 @@ export class StackTaker implements Stacks {
     return this.#deaths.get(`${node} ${timeUs}`)
   }
 
+  callbackOf(act: Act): Callback | undefined {
+    return this.#callbacks.get(keyOf(act))
+  }
+
   /** Must be called within the write. Returns `send` in a form that may run later. */
   sending(self: Process, sending: Sending, send: () => void): () => void {
     if (self.options.program === undefined) return send
     const { socket, bytes } = sending
-    const write = { unreadBytes: bytes, stack: this.#frames.current() ?? this.#earlierStack(sending), messageIds: [] }
+    const current = this.#call()
+    const call = current.stack ? current : (this.#earlierCall(sending) ?? current)
+    const write = { ...call, unreadBytes: bytes, messageIds: [] }
     return () => {
+      const timeUs = this.#clock.monotonicUs()
+      this.#noteCallback({ type: 'message', node: self.machine.id, to: socket.link.to, timeUs }, call.callback)
       this.#writes.set(socket.peer, this.#writes.get(socket.peer) ?? [])
       this.#writes.get(socket.peer)?.push(write)
       this.#sending = write
@@ -115,6 +129,8 @@ export class StackTaker implements Stacks {
       const messageIds = writes.flatMap((write) => write.messageIds)
       return void this.#lastInputs.set(self, { messageIds, request, causes: self.causes })
     }
+    for (const { callback } of writes)
+      this.#noteCallback({ type: 'response', node: socket.link.to, timeUs: this.#clock.monotonicUs() }, callback)
     // Two different responses at one instant cannot be told apart.
     const key = `${socket.link.to} ${this.#clock.monotonicUs()}`
     const stacks = writes.map(({ stack }) => stack)
@@ -150,6 +166,8 @@ export class StackTaker implements Stacks {
 
   /** Must be called within the callback in which a program exits by itself. */
   exiting(self: Process, error: unknown): void {
+    const timeUs = this.#clock.monotonicUs()
+    this.#noteCallback({ type: 'crash', node: self.machine.id, timeUs }, { timeUs, number: self.callbacks })
     const last = this.#lastInputs.get(self)
     // Immediates and file operations share the causes of the callback that began them. A timer does not.
     const input = last?.causes === self.causes ? { messageIds: last.messageIds, request: last.request } : undefined
@@ -175,13 +193,26 @@ export class StackTaker implements Stacks {
     this.#deaths.set(key, { ...work, ...this.#deaths.get(key) })
   }
 
-  /** The stack of the call that asked for a write which Node.js performs later. */
-  #earlierStack({ handle, bytes }: Sending): Stack | undefined {
+  /** Of equal actions at one instant, the first counts, so that a debugger stops before all of them. */
+  #noteCallback(act: Act, callback: Callback): void {
+    const key = keyOf(act)
+    if (!this.#callbacks.has(key)) this.#callbacks.set(key, callback)
+  }
+
+  #call(): Call {
+    const callback = { timeUs: this.#clock.monotonicUs(), number: Process.current?.callbacks ?? 0 }
+    return { stack: this.#frames.current(), callback }
+  }
+
+  /** The call that asked for a write which Node.js performs later. */
+  #earlierCall({ handle, bytes }: Sending): Call | undefined {
     const owner: Net.Socket & { _httpMessage?: object } = Reflect.get(handle, ownerSymbol())
     const early = (this.#early.get(owner) ?? []).filter(
       ({ from, to }) => from < handle.bytesWritten + bytes && to > handle.bytesWritten,
     )
-    return this.#requests.get(owner?._httpMessage ?? owner) ?? sameIn(early.map(({ stack }) => stack))
+    const request = this.#requests.get(owner?._httpMessage ?? owner)
+    const first = request ?? early[0]
+    return first && { callback: first.callback, stack: request?.stack ?? sameIn(early.map(({ stack }) => stack)) }
   }
 
   #listen(channel: string, onMessage: (message: { request: object; socket: object }) => void): void {
@@ -201,7 +232,7 @@ export class StackTaker implements Stacks {
       if (!this.connecting || !Process.current?.options.program) return write.apply(this, given)
       const from = this.bytesWritten
       const result = write.apply(this, given)
-      const own = { from, to: this.bytesWritten, stack: taker.#frames.current() }
+      const own = { from, to: this.bytesWritten, ...taker.#call() }
       taker.#early.set(this, [...(taker.#early.get(this) ?? []), own].slice(0, earlyWritesAtMost))
       return result
     }
@@ -211,6 +242,10 @@ export class StackTaker implements Stacks {
 }
 
 const earlyWritesAtMost = 100
+
+function keyOf(act: Act): string {
+  return `${act.type} ${act.node} ${act.timeUs} ${act.type === 'message' ? act.to : ''}`
+}
 
 function ownerSymbol(): symbol {
   return binding<{ owner_symbol: symbol }>('symbols').owner_symbol
