@@ -10,6 +10,7 @@ import { readScalar } from '../formats/text/value-reader.ts'
 import { type WriterName, writers } from '../formats/write.ts'
 import { models, objects } from '../models/index.ts'
 import type { CheckHistoryOptions } from './check-history.ts'
+import { readDuration } from './duration.ts'
 
 export interface Arguments {
   readonly files: readonly string[]
@@ -20,6 +21,8 @@ export interface Arguments {
   readonly isJson: boolean
   readonly page: string | undefined
   readonly convertTo: WriterName | undefined
+  /** Sentences about values that are valid, but probably mistakes. */
+  readonly hints: readonly string[]
 }
 
 /** Thrown for a mistake in the arguments. */
@@ -40,6 +43,8 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
     if (other !== undefined)
       throw new UsageError(`--${other} has no effect with --convert, which only converts; omit one of them`)
   }
+  const unseenAfter = toDuration('--unseen-after', values['unseen-after'], 180)
+  const timeLimit = toDuration('--time-limit', values['time-limit'], 3600)
   return {
     files: positionals,
     format: oneOf('--format', formats, values.format),
@@ -59,19 +64,18 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
       logRules: {
         ...(values['real-time-order'] === undefined ? {} : { realTimeOrder: values['real-time-order'] }),
         ...(values['allow-duplicates'] === undefined ? {} : { allowDuplicates: values['allow-duplicates'] }),
-        ...(values['unseen-after'] === undefined
-          ? {}
-          : { unseenAfterMs: toMs('--unseen-after', values['unseen-after']) }),
+        ...(unseenAfter && { unseenAfterMs: unseenAfter.timeMs }),
       },
       key: values.key,
       failedCasObserves: values['failed-cas-observes'] ?? false,
       maxConfigurations: values.budget === undefined ? undefined : toBudget(values.budget),
-      timeLimitMs: values['time-limit'] === undefined ? undefined : toMs('--time-limit', values['time-limit']),
+      timeLimitMs: timeLimit?.timeMs,
       isBrief: values.brief ?? false,
     },
     isJson: values.json ?? false,
     page: values.html,
     convertTo: oneOf('--convert', writers, values.convert),
+    hints: [unseenAfter, timeLimit].flatMap((each) => each?.hint ?? []),
   }
 }
 
@@ -159,10 +163,17 @@ function toBudget(text: string): number {
   throw new UsageError(`--budget ${text}: expected a whole number of at least 0`)
 }
 
-function toMs(option: string, text: string): number {
-  const timeMs = Number(text) * 1000
-  if (timeMs > 0 && Number.isFinite(timeMs)) return timeMs
-  throw new UsageError(`${option} ${text}: expected a number of seconds greater than 0`)
+function toDuration(
+  option: string,
+  text: string | undefined,
+  plausibleS: number,
+): { readonly timeMs: number; readonly hint: string | undefined } | undefined {
+  if (text === undefined) return undefined
+  const { value = 0, hint } = readDuration(text, { unit: 's', plausible: plausibleS }) ?? {}
+  if (value > 0) return { timeMs: value * 1000, hint: hint && `${option} ${hint}` }
+  throw new UsageError(
+    `${option} ${text}: expected a number of seconds greater than 0, or a number with ms, s, m, h or d`,
+  )
 }
 
 function toIsolation(text: string): IsolationLevel {
@@ -208,10 +219,11 @@ Checks
                       ${isolationLevels.slice(4).join(', ')}
   --real-time-order   a log gives a higher position to a write that begins after another was acknowledged
   --allow-duplicates  a log may store a write several times, as after retries without deduplication
-  --unseen-after S    an entry of a log is unseen if the final polls waited S seconds for it (default: 5)
+  --unseen-after TIME an entry of a log is unseen if the final polls waited this long for it (default: 5s)
   --key KEY           check only the operations of this key
   --budget N          stop after N search steps with the verdict unknown (default: 20 million per batch of keys)
-  --time-limit S      stop after S seconds with the verdict unknown; an explanation gets as long (default: no limit)
+  --time-limit TIME   stop after this time with the verdict unknown; an explanation gets as long (default: no limit)
+                      TIME has a unit, as in 500ms, 30s, 10m, 2h or 1d. A bare number means seconds
 
 Output
   --brief             print only the verdict, and do not search for its cause

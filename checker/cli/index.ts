@@ -9,6 +9,7 @@ export {
   type CheckHistoryOptions,
   checkHistory,
 } from './check-history.ts'
+export { type BareDuration, type Duration, readDuration } from './duration.ts'
 export { type Harness, main, type Output } from './main.ts'
 export { runWatched } from './memory.ts'
 export { asJson, type Damage, exitCodeOf, type Report, reportLines as told, schemaVersion } from './report.ts'

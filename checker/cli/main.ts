@@ -78,6 +78,7 @@ export async function main(given: readonly string[], output: Output, harness: Ha
       output.out(parsed === 'help' ? helpFor(command) + harness.help : `${version()}\n`)
       return 0
     }
+    for (const hint of parsed.hints) output.err(`hint: ${hint}\n`)
     const read = { ...parsed, files: parsed.files.map((file) => harness.pathOf(file)) }
     const { page } = read
     if (page !== undefined && read.files.some((file) => isSameFile(page, file))) {

@@ -1,10 +1,13 @@
 /** Options that several commands share, and the parsers of their values. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import pc from 'picocolors'
+import { readDuration } from 'porcupine-ts/cli'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { storedScenarioName } from '../../results/coverage/scenario-texts.ts'
 import { defaultRoot } from '../../results/store/store.ts'
+import { bareDurations, type DurationFlag } from '../planning/inputs/durations.ts'
 import { defaults, type PlanOptions } from '../planning/inputs/options.ts'
 import { firstSeed, parseSeed, randomSeed } from '../planning/inputs/seed.ts'
 
@@ -57,27 +60,28 @@ export function addSetup(command: Command, drawing: Drawing = 'never'): Command 
       whole(0),
     )
     .option('--clients <n>', `number of concurrent clients ${usually(`${defaults.clients}`)}`, whole(1))
-    .option(
-      '--time <s>',
-      `duration of the workload, in seconds ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`, 'usually 20 or 30')}`,
-      above0(longestMs / 1000),
+    .addOption(
+      durationOption(
+        '--time',
+        `duration of the workload ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`, 'usually 20 or 30')}`,
+      ),
     )
-    .option(
-      '--fault-length <s>',
-      `duration of each fault, in seconds ${usually('1 to 4, unless set by the system')}`,
-      above0(longestMs / 1000),
+    .addOption(
+      durationOption('--fault-length', `duration of each fault ${usually('1 to 4, unless set by the system')}`),
     )
-    .option(
-      '--calm <s>',
-      `seconds between faults, for systems that recover slowly ${usually('up to 1.5 with some overlaps, unless set by the system')}`,
-      above0(longestMs / 1000),
+    .addOption(
+      durationOption(
+        '--calm',
+        `time between faults, for systems that recover slowly ${usually('up to 1.5 with some overlaps, unless set by the system')}`,
+      ),
     )
     .addOption(setOption())
     .addOption(assignments('--with', 'set a workload option; repeatable, see `npx faultline list`'))
-    .option(
-      '--op-timeout <ms>',
-      `timeout of each operation, after which it is indeterminate ${usually(`${defaults.opTimeoutMs}, unless set by the system`, 'usually 150, 300 or 1000')}`,
-      above0(longestMs),
+    .addOption(
+      durationOption(
+        '--op-timeout',
+        `timeout of each operation, after which it is indeterminate ${usually(`${defaults.opTimeoutMs}, unless set by the system`, 'usually 150, 300 or 1000')}`,
+      ),
     )
     .option(
       '--sessions <ttl>',
@@ -89,10 +93,11 @@ export function addSetup(command: Command, drawing: Drawing = 'never'): Command 
       'share of requests that must succeed, at all nodes: 0 to 1, or total (default: not checked)',
       availability,
     )
-    .option(
-      '--recovery <ms>',
-      `time to recover after the last fault, before the outcome is stuck (default: ${defaults.recoveryMs}, unless set by the system; longer for a system that promises progress, or with an --op-timeout above 5000)`,
-      above0(longestMs),
+    .addOption(
+      durationOption(
+        '--recovery',
+        `time to recover after the last fault, before the outcome is stuck (default: ${defaults.recoveryMs}, unless set by the system; longer for a system that promises progress, or with an --op-timeout above 5000)`,
+      ),
     )
     .option(
       '--prefer-leader',
@@ -197,15 +202,9 @@ export function whole(from: number, to = Number.MAX_SAFE_INTEGER): (text: string
   return numberIf(isValid, `whole number of at least ${from}${atMost(to)}`)
 }
 
-export function above0(to = Number.MAX_VALUE): (text: string) => number {
-  return numberIf((value) => value > 0 && value <= to, `number above 0${atMost(to)}`)
-}
-
 function atMost(to: number): string {
   return to >= Number.MAX_SAFE_INTEGER ? '' : ` and at most ${to}`
 }
-
-export const finite = numberIf((value, text) => text.trim() !== '' && Number.isFinite(value), 'number')
 
 function availability(text: string): number | 'total' {
   const isShare = (value: number): boolean => text.trim() !== '' && value >= 0 && value <= 1
@@ -335,12 +334,28 @@ export function timeLeft(forMs: number): number {
 
 const longestHours = 1e9
 
-/** Converts `90s`, `10m`, `2h` or `7d` to ms. */
+const withUnit = 'a number with ms, s, m, h or d'
+
+/** A flag whose value is in the unit of its bare numbers. A moment of a run may also be 0 or negative. */
+export function durationOption(flag: DurationFlag, text: string, { isMoment = false } = {}): Option {
+  const bare = bareDurations[flag]
+  const [units, longest] = bare.unit === 's' ? ['seconds', longestMs / 1000] : ['milliseconds', longestMs]
+  const help = text.replace(' (default', `; with a unit, as in 500ms or 30s, or else in ${units}$&`)
+  return new Option(`${flag} <duration>`, help).argParser((given) => {
+    const { value, hint } = readDuration(given, bare) ?? {}
+    if (value === undefined) throw new InvalidArgumentError(`expected ${withUnit}, or a number of ${units}.`)
+    if (!isMoment && (value <= 0 || value > longest))
+      throw new InvalidArgumentError(`expected a duration above 0 and at most ${longest}${bare.unit}.`)
+    if (hint !== undefined) console.error(`${pc.yellow('hint:')} ${flag} ${hint}`)
+    return value
+  })
+}
+
+/** Converts `90s`, `10m`, `2h` or `7d` to ms. A bare number is refused. */
 export function duration(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(s|m|h|d)$/.exec(text)
-  const unitMs = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }[match?.[2] ?? '']
-  if (!match || unitMs === undefined) throw new InvalidArgumentError('expected a number with s, m, h or d, e.g. 10m.')
-  const durationMs = Number(match[1]) * unitMs
+  const durationMs = readDuration(text)?.value ?? -1
+  const number = Number(text) > 0 ? Number(text) : 10
+  if (durationMs < 0) throw new InvalidArgumentError(`expected ${withUnit}, such as ${number}s or ${number}m.`)
   if (durationMs > longestHours * 3_600_000) throw new InvalidArgumentError(`expected at most ${longestHours}h.`)
   return durationMs
 }

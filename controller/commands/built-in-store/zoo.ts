@@ -17,7 +17,7 @@ import { doPlanned } from '../../run/parallel/do-runs.ts'
 import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
-import { above0, countedSeed, duration, jobCount, whole } from '../options.ts'
+import { countedSeed, duration, durationOption, jobCount, whole } from '../options.ts'
 import { blindRows } from './zoo-blind.ts'
 
 interface ZooOptions {
@@ -49,7 +49,7 @@ export function zooCommand(): Command {
       `exit with 1 unless this many real runs find each bug; for ${noBug}, this many must be valid and no run may fail (default: no check)`,
       whole(1),
     )
-    .option('--time <s>', 'duration of a real run, in seconds (default: 30, unless set by the bug)', above0())
+    .addOption(durationOption('--time', 'duration of a real run (default: 30, unless set by the bug)'))
     .option(
       '--write <file>',
       'update the table of results in this file, such as cluster/raft-kv/known-bugs.md (default: none)',

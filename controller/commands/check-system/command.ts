@@ -17,7 +17,7 @@ import { asUsage, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
-import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
+import { addYes, durationOption, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
 import { Checklist } from './checklist.ts'
 import { checkSimulated } from './simulation.ts'
 import { runSteps } from './steps.ts'
@@ -30,7 +30,7 @@ export function checkSystemCommand(): Command {
     .argument('<system>', 'definition file, or the name of a built-in system')
     .option('--nodes <n>', 'number of nodes (default: set by the system)', whole(0))
     .addOption(setOption())
-    .option('--op-timeout <ms>', 'timeout of each operation (default: 1000, unless set by the system)', above0())
+    .addOption(durationOption('--op-timeout', 'timeout of each operation (default: 1000, unless set by the system)'))
     .option('--workload <name>', 'name or file of the workload whose operations are tried (default: set by the system)')
   return addYes(command).action(async (name: string, options: SetupOptions & { readonly yes: boolean }) => {
     const checklist = new Checklist()

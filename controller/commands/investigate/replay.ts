@@ -50,7 +50,7 @@ import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
 import { coloured, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
-import { finite, jobCount, setOption, whole } from '../options.ts'
+import { durationOption, jobCount, setOption, whole } from '../options.ts'
 import { OtherFindings } from '../store-findings.ts'
 import { type InspectOptions, simulateInDebugger } from './replay-inspect.ts'
 
@@ -83,9 +83,9 @@ export function replayCommand(): Command {
       whole(0, 65_535),
     )
     .addOption(
-      new Option('--at <s>', 'the second at which --inspect stops (default: before the failure)')
-        .argParser(finite)
-        .implies({ inspect: true }),
+      durationOption('--at', 'the time at which --inspect stops (default: before the failure)', {
+        isMoment: true,
+      }).implies({ inspect: true }),
     )
     .addOption(
       new Option('--node <id>', 'the node in which --inspect stops (default: that of the failure)').implies({

@@ -81,7 +81,7 @@ function someOutcomes(text: string): string[] {
 
 /** Converts a duration before now (`2h`) or a date to an ISO 8601 time. */
 function since(text: string): string {
-  if (/^[\d.]+[smhd]$/.test(text)) return new Date(Date.now() - duration(text)).toISOString()
+  if (/^[\d.]+[a-z]+$/.test(text)) return new Date(Date.now() - duration(text)).toISOString()
   const time = new Date(text)
   if (Number.isNaN(time.getTime()) || !/^\d{4}-/.test(text)) {
     throw new InvalidArgumentError('expected 90s, 10m, 2h, 7d, or a date such as 2026-01-31.')

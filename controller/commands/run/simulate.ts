@@ -30,7 +30,7 @@ import {
   addCampaign,
   addChanges,
   type CampaignOptions,
-  finite,
+  durationOption,
   jobCount,
   nameList,
   planOptionsFrom,
@@ -94,14 +94,14 @@ export function simulateCommand(): Command {
     .option('--trace', 'print the events of all nodes as a table; needs --seed or --plan', false)
     .option('--fail-fast', 'stop at the first violation; needs --seed or --plan', false)
     .addOption(
-      new Option('--from <s>', 'start the trace at this second; nodes boot before second 0 (default: the beginning)')
-        .argParser(finite)
-        .implies({ trace: true }),
+      durationOption('--from', 'start the trace at this time; nodes boot before second 0 (default: the beginning)', {
+        isMoment: true,
+      }).implies({ trace: true }),
     )
     .addOption(
-      new Option('--until <s>', 'end the trace at this second (default: the end)')
-        .argParser(finite)
-        .implies({ trace: true }),
+      durationOption('--until', 'end the trace at this time (default: the end)', { isMoment: true }).implies({
+        trace: true,
+      }),
     )
     .option(
       '--workload <name>',

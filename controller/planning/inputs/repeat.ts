@@ -4,6 +4,7 @@ import { relative } from 'node:path'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
+import { type DurationFlag, durationWord } from './durations.ts'
 import type { PlanOptions } from './options.ts'
 import { parseSeed, withVariation } from './seed.ts'
 
@@ -68,6 +69,8 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   const add = (flag: string, value: unknown): void => {
     if (value !== undefined) words.push(flag, quoted(String(value)))
   }
+  const addDuration = (flag: DurationFlag, durationMs: number | undefined): void =>
+    add(flag, durationMs === undefined ? undefined : durationWord(flag, durationMs))
   add('--system', options.system)
   add('--bug', options.bug)
   add('--nodes', options.nodes)
@@ -77,13 +80,13 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--scenario', options.scenarios?.join(',') || undefined)
   add('--start-with', options.startsWith?.join(',') || undefined)
   add('--clients', options.clients)
-  add('--time', options.durationMs === undefined ? undefined : options.durationMs / 1000)
-  add('--fault-length', options.faultLengthMs === undefined ? undefined : options.faultLengthMs / 1000)
-  add('--calm', options.calmMs === undefined ? undefined : options.calmMs / 1000)
-  add('--op-timeout', options.opTimeoutMs)
+  addDuration('--time', options.durationMs)
+  addDuration('--fault-length', options.faultLengthMs)
+  addDuration('--calm', options.calmMs)
+  addDuration('--op-timeout', options.opTimeoutMs)
   add('--sessions', options.sessionTtl)
   add('--availability', options.availability)
-  add('--recovery', options.recoveryMs)
+  addDuration('--recovery', options.recoveryMs)
   if (options.prefersLeader) words.push('--prefer-leader')
   if (options.isAudited !== undefined) words.push(options.isAudited ? '--audit' : '--no-audit')
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
