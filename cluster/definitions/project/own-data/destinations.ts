@@ -1,10 +1,12 @@
 /**
  * Decides whether a setting sends a node to something that it may change outside its own directory. Only the name and the
- * value are known, and not what the program does with them. So an unclear path counts as written, and the user decides.
+ * value are known, and not what the program does with them. So each destination says whether there is evidence for it, or
+ * only a resemblance. No host is contacted or resolved.
  */
-import { accessSync, constants, existsSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, type Stats, statSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { homedir } from 'node:os'
-import { basename, isAbsolute, relative, resolve } from 'node:path'
+import { basename, dirname, isAbsolute, relative, resolve } from 'node:path'
 
 export interface Setting {
   /** A variable such as `DATA_DIR`, or a flag such as `--data-dir`. Empty for an argument without a flag. */
@@ -20,9 +22,10 @@ export interface Surroundings {
   readonly hostnames: readonly string[]
 }
 
-export type Destination =
+export type Destination = { readonly hasEvidence: boolean } & (
   | { readonly kind: 'folder' | 'file'; readonly path: string }
   | { readonly kind: 'machine' | 'database'; readonly host: string }
+)
 
 /** Each matches whole words of a name, as in `RAFT_DATA_DIR`. */
 const wordIn = (words: string): RegExp => new RegExp(`_(${words})S?_`)
@@ -41,6 +44,8 @@ const onlyRead = wordIn(
 const description = wordIn('CONFIG|CONF|SETTING|SCHEMA|PEER|SEED|CLUSTER|MEMBER|TOPOLOGY')
 /** These name a machine that the nodes do not connect to. */
 const mention = wordIn('CORS|ORIGIN|ISSUER|AUDIENCE|HOMEPAGE|ALLOWED|EMAIL|DOC|CALLBACK|REDIRECT|(?<!HOST_)NAME')
+/** As the last word of a name, these say that the value is no address, although it may have that form. */
+const noAddress = wordIn('VERSION|RELEASE|BUILD|TAG|IMAGE|MASK|NETMASK|(ALLOW|DENY|BLOCK|WHITE|BLACK)LIST')
 const databaseHost = /^_(PG|POSTGRES|MYSQL|MARIADB|MONGO(DB)?|REDIS)_?HOST_$/
 const ofTools =
   /^(PATH|NODE_PATH|PYTHONPATH|LD_\w+|(JAVA|GO|NVM|PNPM|CARGO)_?(HOME|ROOT|PATH|DIR)|TS_NODE_\w+|TSX_\w+)$/
@@ -48,20 +53,33 @@ const network = wordIn(
   '\\w*HOST|DSN|HOSTNAME|ADDR|ADDRESS|IP|PEER|SERVER|ENDPOINT|URL|URI|NODE|SEED|BROKER|JOIN|CLUSTER|MEMBER|LEADER',
 )
 
+const explicitPath = /^(~|\.{0,2})(\/|$)/
 const dataFile = /\.(db|sqlite3?|log|wal|jsonl|ndjson|aof|rdb|dat|snap(shot)?|pid|sock)$/
 const certificateFile = /\.(pem|crt|cer|der|key|pub|p12|pfx|jks)$/
 const sourceFile = /\.(proto|ya?ml|toml|ini|conf|cfg|env|[cm]?[jt]sx?|py|sh|so|html|md)$/
 const database = /^(postgres(ql)?|mysql|mariadb|mongodb(\+srv)?|rediss?|amqps?|mssql|nats|couchdb)$/i
+const networkScheme = /^(https?|wss?|tcp|udp|tls|grpcs?|s?ftp|ssh|s3|gs)$/i
+const topLevelDomain = /\.(com|net|org|dev|app|cloud|internal|local|lan|svc|[a-z]{2})$/i
+/** A switch, or a number with an optional unit. */
+const scalar =
+  /^(true|false|yes|no|on|off|none|null|auto|default|any|all|(en|dis)abled|:memory:|\d+(\.\d+)?[a-z%]{0,3})$/i
 const loopback = /^(localhost|.*\.localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?|\*|)$/i
 
 /** Returns `undefined` if the setting is harmless. */
 export function destinationOf({ name, value }: Setting, surroundings: Surroundings): Destination | undefined {
-  if (ofTools.test(name) || value === '') return undefined
+  if (ofTools.test(name) || /(SEPARATOR|DELIMITER)$/i.test(name) || value === '') return undefined
   const words = `_${name.replace(/([a-z\d])([A-Z])/g, '$1_$2').replace(/\W+/g, '_')}_`.toUpperCase()
   const [, path] = /^(?:jdbc:)?(?:file|sqlite3?|level(?:db)?|unix):(?:\/\/)?([^?]+)/.exec(value) ?? []
   if (path !== undefined) return placeOf(`${words}FILE_`, path, surroundings)
-  const remote = (mention.test(words) ? [] : value.split(/[\s,;"()]+/)).map((part) => hostOf(words, part, surroundings))
-  return remote.find(Boolean) ?? (value.includes('://') ? undefined : placeOf(words, value, surroundings))
+  const parts = mention.test(words) ? [] : value.split(/[\s,;"()]+/)
+  const all = parts.map((part) => hostOf(words, part, surroundings))
+  if (!value.includes('://')) all.push(placeOf(words, value, surroundings))
+  return all.find((each) => each?.hasEvidence) ?? all.find(Boolean)
+}
+
+/** The last word of a name says what the value is: `NODE_IMAGE` is an image, and `SEED_NODE_2` is a node. */
+function lastWordOf(name: string): string {
+  return `_${name.match(/[A-Z]{2,}/g)?.at(-1) ?? ''}_`
 }
 
 function placeOf(
@@ -72,45 +90,92 @@ function placeOf(
   const path = resolve(workingDirectory, value.replace(/^~(?=\/|$)/, homedir()))
   if (!relative(nodeDirectory, path).startsWith('..') || /^\/(dev(?!\/shm)|proc|sys)\//.test(path)) return undefined
   const found = existsSync(path) ? statSync(path) : undefined
+  if (found === undefined && scalar.test(value)) return undefined
   const isData = storage.test(name) || dataFile.test(path)
   const isNamed = location.test(name) || (isData && (/_PATH_/.test(name) || dataFile.test(path)))
   // `/api/v1` is the path of a URL, `info` is the level of a log, and `/var/lib/store` may not exist yet.
-  const [, top = ''] = path.split('/')
   const looksLikePath = isAbsolute(value)
-    ? !/_(URL|ROUTE|PREFIX|ENDPOINT)_$/.test(name) && (isData || (top !== '' && existsSync(`/${top}`)))
-    : /^(~|\.\.?)(\/|$)/.test(value) || (isData && found !== undefined)
+    ? !/_(URL|ROUTE|PREFIX|ENDPOINT|REDIRECT)_$/.test(name) && (isData || existingDepthOf(path) > 0)
+    : explicitPath.test(value) || (isData && found !== undefined)
   if (!isNamed && !looksLikePath) return undefined
-  if (certificateFile.test(path) || (certificate.test(name) && !dataFile.test(path) && (!isData || found?.isFile())))
-    return undefined
   const isFile = found ? !found.isDirectory() : /\.\w+$/.test(path) || /FILE/.test(name)
-  const isSource = isFile && (sourceFile.test(path) || (found !== undefined && (found.mode & 0o111) !== 0))
+  const place = { name, value, path, found, isData, isFile }
+  return isOnlyRead(place) ? undefined : { kind: isFile ? 'file' : 'folder', path, hasEvidence: isSurelyPath(place) }
+}
+
+/** A setting, read as a path. */
+interface Place extends Setting {
+  readonly path: string
+  readonly found: Stats | undefined
+  readonly isData: boolean
+  readonly isFile: boolean
+}
+
+function isOnlyRead({ name, path, found, isData, isFile }: Place): boolean {
+  if (certificateFile.test(path)) return true
+  if (certificate.test(name) && !dataFile.test(path) && (!isData || found?.isFile())) return true
+  if (!isData && onlyRead.test(name)) return true
+  if (!isFile) return false
   const fileName = `_${basename(path).replace(/[^a-z]+/gi, '_')}_`.toUpperCase()
-  if (
-    isFile &&
-    !dataFile.test(path) &&
-    description.test(isData ? name.replace(/_(CLUSTER|PEER|MEMBER)S?(?=_)/, '') : name + fileName)
-  )
-    return undefined
-  if (!isData && (onlyRead.test(name) || isSource)) return undefined
-  if (isFile && found !== undefined && !isWritable(path)) return undefined
-  return { kind: isFile ? 'file' : 'folder', path }
+  const words = isData ? name.replace(/_(CLUSTER|PEER|MEMBER)S?(?=_)/, '') : name + fileName
+  if (!dataFile.test(path) && description.test(words)) return true
+  const isSource = sourceFile.test(path) || (found !== undefined && (found.mode & 0o111) !== 0)
+  return (!isData && isSource) || (found !== undefined && !isWritable(path))
+}
+
+/** The evidence is that the path or a folder above it exists, or that the name declares a folder for data. */
+function isSurelyPath({ name, value, path, found, isData }: Place): boolean {
+  if (path === '/') return location.test(name)
+  const last = lastWordOf(name)
+  if (isData && /(DIR|DIRECTORY|FOLDER)_/.test(last)) return true
+  // A route may begin like a folder of the system, as `/home/feed` does.
+  if (explicitPath.test(value)) return found !== undefined || existingDepthOf(path) > (isData ? 0 : 1)
+  if (found === undefined) return false
+  // A plain word may equal a folder by chance, as in `DB_NAME=test`.
+  return /[./]/.test(value) || location.test(name) || storage.test(last) || /_(PATH|ROOT|HOME|LOCATION)_/.test(name)
+}
+
+/** How many of the first parts of a path exist: 2 for `/var/lib/absent`. */
+function existingDepthOf(path: string): number {
+  if (path === '/') return 0
+  return existsSync(path) ? path.split('/').length - 1 : existingDepthOf(dirname(path))
 }
 
 function hostOf(name: string, part: string, { hostnames }: Surroundings): Destination | undefined {
-  const [, scheme = '', inUrl] = /([a-z][\w+]*):\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/?#]*)/i.exec(part) ?? []
+  const [, scheme = '', inUrl, port] = /([a-z][\w+]*):\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/?#]*)(:\d)?/i.exec(part) ?? []
+  // `myapp://login` and `http://<host>` name no machine.
+  const isServed = port !== undefined || networkScheme.test(scheme) || database.test(scheme)
+  const address =
+    inUrl === undefined
+      ? addressIn(name, part)
+      : { host: inUrl, hasEvidence: /[.:]/.test(inUrl) || (isServed && /^\w/.test(inUrl)) }
+  if (address === undefined || hostnames.includes(address.host.toLowerCase())) return undefined
+  if (!loopback.test(address.host)) return { kind: 'machine', ...address }
+  if (!database.test(scheme) && !databaseHost.test(name)) return undefined
+  return { kind: 'database', host: address.host || 'localhost', hasEvidence: true }
+}
+
+/** Reads an address that is no URL. The less its form proves, the more the name must say. */
+function addressIn(name: string, part: string): { host: string; hasEvidence: boolean } | undefined {
   // An entry of a list of peers may begin with a name, as in `n2=10.0.0.2:8001`.
-  const [, bare, port] =
-    /^(?:[\w-]+[=@:](?=[\w.-]+:\d))?(\[[^\]]*\]|[\w.-]+)(?:(:\d{2,5})(?:\/.*)?)?$/.exec(
+  const [, host, port] =
+    /^(?:[\w-]+[=@:](?=[\w.-]+:\d))?(\[[^\]]*\]|[\w.-]+)(?::(\d{2,5})(?:\/.*)?)?$/.exec(
       part.replace(/^[\w-]+(=|@(?=.*:))/, ''),
     ) ?? []
-  const isAddress = /^\d+(\.\d+){3}$|^\[.*:.*\]$/.test(bare ?? '') && !/_(VERSION|MASK|NETMASK)_/.test(name)
-  const isDomain = /\.[a-z]{2,}$/i.test(bare ?? '') && !sourceFile.test(bare ?? '') && !/\.(json|txt)$/.test(bare ?? '')
-  const isName = /^[a-z]/i.test(bare ?? '') && (port !== undefined || /(HOST|_ADDR|_ADDRESS)S?_$/.test(name))
-  const isHost = isAddress || (isDomain && port !== undefined) || (network.test(name) && (isDomain || isName))
-  const host = inUrl ?? (isHost && !/^(true|false)$/.test(part) ? bare : undefined)
-  if (host === undefined || hostnames.includes(host.toLowerCase())) return undefined
-  if (!loopback.test(host)) return { kind: 'machine', host }
-  return database.test(scheme) || databaseHost.test(name) ? { kind: 'database', host: host || 'localhost' } : undefined
+  const last = lastWordOf(name)
+  if (host === undefined || scalar.test(host) || noAddress.test(last)) return undefined
+  if (isIP(host.replace(/^\[|\]$/g, ''))) return { host, hasEvidence: !noAddress.test(name) || network.test(name) }
+  const isDomain = /\.[a-z]{2,}$/i.test(host) && !sourceFile.test(host) && !/\.(json|txt)$/.test(host)
+  if (isDomain && port !== undefined) return { host, hasEvidence: true }
+  if (!network.test(name)) return undefined
+  // `orders.created` and `raft.db` have the form of a domain too.
+  if (isDomain) return { host, hasEvidence: network.test(last) || (topLevelDomain.test(host) && !dataFile.test(host)) }
+  if (!/^[a-z]/i.test(host)) return undefined
+  const isHostOfService = databaseHost.test(name) || /(?<!^|BIND|LISTEN|VIRTUAL)(_|DB)(HOST|ADDR)S?_$/.test(name)
+  // `node:22` is an image and `burst:100` a limit. Servers rarely have such low ports.
+  if (port !== undefined)
+    return { host, hasEvidence: isHostOfService || Number(port) >= (network.test(last) ? 80 : 1024) }
+  return /(HOST|_ADDR|_ADDRESS)S?_$/.test(name) ? { host, hasEvidence: isHostOfService } : undefined
 }
 
 function isWritable(path: string): boolean {

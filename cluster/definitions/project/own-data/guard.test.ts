@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, test, vi } from 'vitest'
 import { isInstalled } from '../../check-definition.ts'
 import { projectWith, startsIn } from '../project.fixture.ts'
+import { destinationOf } from './destinations.ts'
 
 const files = {
   'a.js': '',
@@ -56,6 +57,11 @@ describe.each([
   ['DSN=me:made-up-pw@tcp(db.example.com:3306)/x', 'the machine db.example.com'],
   ['DSN="host=db.example.com user=a"', 'the machine db.example.com'],
   ['MONGO=mongodb://n1:27017,db.example.com:27017/x', 'the machine db.example.com'],
+  ['STORE_PATH=/var/lib/not-yet/kv', 'the folder'],
+  ['DB_HOST_PRIMARY=db.example.com', 'the machine db.example.com'],
+  ['PEER_LIST=limit:10,raft-7:8001', 'the machine raft-7'],
+  ['PRIMARY=192.0.2.7', 'the machine 192.0.2.7'],
+  ['BACKUP=s3://bucket/kv', 'the machine bucket'],
   ['DB_HOST=db', 'the machine db'],
   ['PEERS=localhost:1,192.0.2.7:8001', 'the machine 192.0.2.7'],
   ['CLUSTER=a=store.example.com:81', 'the machine store.example.com'],
@@ -111,6 +117,46 @@ test.each([
   'JWT_SECRET=/made+up/base64==',
 ])('%s in .env is harmless', (line) => {
   expect(refusalOf(project(line), start)).toBe('')
+})
+
+/** The names of the settings that would stop a node that runs in the project's directory. */
+function stoppedInProject(lines: string): string[] {
+  const surroundings = { nodeDirectory: '/nodes/n1', workingDirectory: project(''), hostnames: [] }
+  return Array.from(lines.matchAll(/(\w+)=(?:'(.*?)'|(\S*))/g)).flatMap(([, name = '', quoted, plain = '']) =>
+    destinationOf({ name, value: quoted ?? plain }, surroundings)?.hasEvidence ? name : [],
+  )
+}
+
+test.each([
+  'STORE_API_PATH=/api/kv RAFT_STATE_PATH=/raft/state UPLOAD_PATH=/v1/upload FEED_PATH=/home/feed STORE_BASE_PATH=/',
+  'LOGIN_REDIRECT=/home CACHE_KEY=/kv/a LOG_FILTER=/^raft/ SNAPSHOT_PATH=/v1/state.snap FILE_ROUTE=/files/:id',
+  'NODE_IMAGE=node:22 BASE_NODE=node:22 DB_SERVER=postgres:16 IMAGE=registry.example.com:5000/kv NODE_USER=node:1000',
+  'LOG_TO_FILE=false MAX_FILE_SIZE=10mb CLEAN_DATA_DIR=true DIR_MODE=0755 FILE_ENCODING=utf-8 LOG_FILE=stdout',
+  'FILE_TYPES=jpg,png FILE_TYPE=image/png LOG_FILE_PATTERN=%DATE%.log FILE_EXTENSION=.wal SORT_DIR=asc DEBUG=raft.log',
+  'DB_PATH=:memory: DATABASE_URL=sqlite::memory: DATABASE_URL=file::memory:?cache=shared CACHE_URL=memory://kv',
+  'DB_NAME=mine STORAGE_ENGINE=mine KEY_SEPARATOR=. STORE_DELIMITER=/ TZ=Europe/Berlin NODE_VERSION=~22.1',
+  'RELEASE=1.2.3.4 BROWSER=120.0.6099.109 SUBNET=10.0.0.0/8 IP_ALLOWLIST=192.0.2.7 WINDOW=[10:30] SERVER_LIMIT=burst:100',
+  'BROKER_TOPIC=orders.created NODE_LOG=raft.log CLUSTER_DB=raft.db SERVER_CLASS=kv.Main PEERS_FILE=peers.list',
+  "HOST=auto BIND_ADDR=eth0 TRUST_HOST=yes AMQP_VHOST=kv MAIL_HOST=null OFFICE_ADDRESS='1 Main Street'",
+  "APP_LINK=myapp://login PEER_URL=http://{host}:{port} BACKUP_CRON='*/5 * * * *' LOG_FORMAT=':method :url'",
+])('a resemblance is no evidence: %s', (lines) => {
+  expect(stoppedInProject(lines)).toEqual([])
+})
+
+test("in the project's directory, a plain word can name the user's data", () => {
+  const lines = 'DATA=mine DB_PATH=mine STORE_ROOT=mine WAL=mine/log DATA_DIR=not-yet STORE=.'
+  expect(stoppedInProject(lines)).toEqual(lines.match(/\w+(?==)/g))
+})
+
+test('a resemblance gives a warning without its value, until it is allowed or overridden', () => {
+  const directory = project('STORE_API_PATH=/api/kv\nDATA_DIR=@@/mine')
+  const started = (variable: string, field = '') =>
+    startsIn(directory, `start: env DATA_DIR={dir} ${variable} node a.js\n${field}`)[0]
+  expect(refusalOf(directory, start)).toContain("allowOutside: ['DATA_DIR']")
+  expect(started('')?.warnings).toEqual([expect.stringMatching(/^STORE_API_PATH in \.env resembles a path[^/]*$/)])
+  expect(readFileSync(started('')?.files.get('.env') ?? '', 'utf8').trim()).toBe('PORT=1\nSTORE_API_PATH=/api/kv')
+  expect(started('STORE_API_PATH=/kv')?.warnings).toEqual([])
+  expect(started('', 'allowOutside: [STORE_API_PATH]')?.warnings).toEqual([])
 })
 
 test('the names of a compose file get the advice to name the nodes, which is enough', () => {

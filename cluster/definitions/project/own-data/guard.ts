@@ -16,6 +16,7 @@ export interface Guard extends Surroundings {
   readonly allowed: readonly string[]
   /** Advice quotes the commands as the user has written them. */
   readonly written: Written
+  onWarning(text: string): void
 }
 
 export interface Escape extends Setting {
@@ -50,8 +51,9 @@ export function readEnvFile(path: string, env: Variables, guard: Guard): { path:
     if (typeof env[each.name] === 'string') return []
     return value === undefined ? each : escapeOf({ name: each.name, value }, 'your environment', guard)
   })
-  if (inFile.length === 0 || escapes.length > 0) return { path, escapes }
-  const names = inFile.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
+  const overridden = inFile.filter((each) => !escapes.includes(each))
+  if (overridden.length === 0 || escapes.some(({ destination }) => destination.hasEvidence)) return { path, escapes }
+  const names = overridden.map(({ name }) => name.replaceAll('.', '\\.')).join('|')
   const lines = new RegExp(String.raw`^\uFEFF?[ \t]*(export[ \t]+)?(${names})[ \t]*=.*$`, 'gm')
   return { path: scratchFile(basename(path), text.replace(lines, '')), escapes }
 }
