@@ -57,13 +57,24 @@ export function guarded<Op extends AnyOperation>(
   decide: (operations: readonly Op[]) => CheckResult<Op>,
 ): CheckResult<Op> {
   const signatures = signaturesOf(model)
-  const { operations, notes, allBlind } = inspect(given, signatures, signatures && fieldOf(model.init(), 'value'))
+  const { operations, notes, allBlind, doubtful } = inspect(
+    given,
+    signatures,
+    signatures && fieldOf(model.init(), 'value'),
+  )
   const result = decide(operations)
   const [blind] = allBlind
   if (result.verdict === 'valid' && signatures !== undefined && blind !== undefined) {
     // The history shows nothing. That is harmless only if it is also valid with `undefined` as a real result.
     const completed = asCompleted(operations, new Set(allBlind.map(({ id }) => id)), signatures)
     if (completed === undefined || decide(completed).verdict === 'illegal') throw provesNothing(blind)
+  }
+  if (result.verdict === 'illegal' && doubtful[0] !== undefined) {
+    // The verdict stands only if it also holds where those changes have failed.
+    const ids = new Set(doubtful.map(({ id }) => id))
+    const pending = { output: undefined, return: Number.POSITIVE_INFINITY }
+    const relaxed = operations.map((each) => (ids.has(each.id) ? { ...each, ...pending } : each))
+    if (decide(relaxed).verdict !== 'illegal') throw mayHaveFailed(doubtful[0])
   }
   return notes.length === 0 ? result : { ...result, notes: [...notes, ...(result.notes ?? [])] }
 }
@@ -109,6 +120,13 @@ function asCompleted<Op extends AnyOperation>(
     return signature.output(each.input, output).accepts(output) ? { ...each, output } : undefined
   })
   return completed.every((each) => each !== undefined) ? completed : undefined
+}
+
+function mayHaveFailed(change: AnyOperation): TypeError {
+  return new TypeError(
+    `${nameOf(change)}: output is ${shown(change.output)}, unlike that of other such operations, and the verdict depends ` +
+      "on whether this means a failure. Record 'ok' for a change that was made, and leave out one that failed",
+  )
 }
 
 function provesNothing(blind: AnyOperation): TypeError {

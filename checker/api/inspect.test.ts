@@ -1,7 +1,16 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import type { Model } from '../base/model.ts'
 import type { Operation } from '../base/operation.ts'
-import { casRegister, type InputOf, type OutputOf, objects, register, wholeKv, withInitial } from '../models/index.ts'
+import {
+  appendKv,
+  casRegister,
+  type InputOf,
+  type OutputOf,
+  objects,
+  register,
+  wholeKv,
+  withInitial,
+} from '../models/index.ts'
 import type { ObjectName } from '../models/objects.ts'
 import { check, minimize, recorder } from './index.ts'
 import { checkInWorker } from './threads/worker.ts'
@@ -48,8 +57,8 @@ test.each<[AnyModel, unknown, unknown, string]>([
   [register, read, 8, 'output is 8; expected an object like'],
   [register, read, Promise.resolve(), 'output is an instance of Promise; expected an object like'],
   [
-    objects.set,
-    { f: 'add', value: { a: 1 } },
+    appendKv,
+    { f: 'append', value: { a: 1 } },
     null,
     'input.value is { a: 1 }; expected a string, a number or a boolean. Record objects as JSON strings',
   ],
@@ -62,7 +71,10 @@ test.each<[AnyModel, unknown, unknown, string]>([
   [wholeKv(register), { f: 'txn', value: [] }, { results: [{}] }, 'output.results[0] is {}; expected no result'],
   [objects.counter, read, { value: 0 }, 'output is { value: 0 }; expected a number'],
   [objects.counter, { f: 'add', value: '1' }, null, "input.value is '1'"],
-  [objects.set, read, new Set([1]), 'output is an instance of Set; expected a list'],
+  [objects.set, read, new Map(), 'output is an instance of Map; expected a list'],
+  [objects.set, { f: 'add', value: 1 }, { ok: false }, 'output is { ok: false }'],
+  [objects['priority-queue'], { f: 'insert', value: '10' }, null, "input.value is '10'"],
+  [objects.bank, { f: 'transfer', from: 'a', to: 'b', amount: 0.1 }, null, 'input.amount is 0.1'],
   [objects.queue, { f: 'enqueue', value: null }, null, 'input.value is null'],
   [objects.mutex, { f: 'lock' }, true, `input.f is 'lock'; expected "acquire" or "release"`],
   [objects.bank, { f: 'transfer', from: 'a', to: 'b' }, null, 'input.amount is undefined'],
@@ -82,6 +94,8 @@ test.each<[AnyModel, Row, string | undefined]>([
   [register, [wrote[0], 'ok'], undefined],
   [register, [wrote[0], true], undefined],
   [register, [wrote[0], 8], undefined],
+  [register, [wrote[0], 0], 'output of write was not checked'],
+  [objects.set, [{ f: 'add', value: 1 }, 1], 'record true or false'],
   [register, [wrote[0], 1], 'output of write was not checked'],
   [casRegister, [{ f: 'delete' }, true], "whether a delete found its key, use objects['conditional-kv']"],
   [objects.queue, [{ f: 'enqueue', value: 8 }, 8], undefined],
@@ -91,8 +105,45 @@ test.each<[AnyModel, Row, string | undefined]>([
   expect([verdict, notes]).toEqual(['valid', note && [expect.stringContaining(note)]])
 })
 
+const added: Row = [{ f: 'add', value: 1n }, {}]
+const contains = { f: 'contains', value: 1n }
+const inserted = (value: unknown): Row => [{ f: 'insert', value }, null]
+const acquired: Row = [{ f: 'acquire' }, 2]
+const put: Row = [
+  { f: 'put', value: 1, version: 0 },
+  { f: 'put', result: 'applied' },
+]
+const got = (value: number) => ({ f: 'get', value, version: 1 })
+const transferred: Row = [{ f: 'transfer', from: 'a', to: 'b', amount: 0.5 }, null]
+
+test.each<[AnyModel, before: Row[], input: unknown, right: unknown, wrong: unknown]>([
+  [register, [[wrote[0], '']], read, { value: 8 }, { value: null }],
+  [register, [[wrote[0], 0]], read, { value: 8 }, { value: null }],
+  [register, [[wrote[0], new Error('timeout'), never]], read, { value: 8 }, { value: 7 }],
+  [register, [wrote, [read, null, never]], read, { value: 8 }, { value: 7 }],
+  [register, [[wrote[0], { revision: '9' }]], wrote[0], { revision: '10' }, { revision: 8n }],
+  [register, [[{ f: 'write', key: 1n, value: 8 }, {}]], { ...read, key: 1n }, { value: 8 }, { value: null }],
+  [objects.set, [added], contains, { value: true }, { value: false }],
+  [objects.set, [added], contains, 1, 0],
+  [objects.set, [added], read, new Set([1n]), new Set([1])],
+  [objects.list, [[{ f: 'append', value: null }, 0]], read, [null], { value: [] }],
+  [objects['priority-queue'], [10n, 9n].map(inserted), { f: 'remove-min' }, 9n, 10n],
+  [objects['priority-queue'], ['b', 'a'].map(inserted), { f: 'remove-min' }, 'a', 'b'],
+  [objects['fenced-lock'], [acquired, [{ f: 'release' }, null]], acquired[0], 3, 1],
+  [objects['versioned-kv'], [put], { f: 'get' }, got(1), got(2)],
+  [objects.bank, [[read, { a: 1, b: 1 }], transferred], read, { a: 0.5, b: 1.5 }, { a: 1, b: 1 }],
+])('a spelling with a clear meaning is checked (%#)', (model, before, input, ...outputs) => {
+  expect(outputs.map((output) => checked(model, ...before, [input, output]).verdict)).toEqual(['valid', 'illegal'])
+})
+
+test('a write that returned 0, unlike the others, is refused only if an accusation depends on it', () => {
+  const after = (value: unknown) => checked(register, [wrote[0], 1], [{ f: 'write', value: 9 }, 0], [read, { value }])
+  expect([after(9).verdict, after(null).verdict]).toEqual(['valid', 'illegal'])
+  expect(() => after(8)).toThrow(/^operation 1 .* whether this means a failure/)
+})
+
 test('times may be dates, and ids may repeat', () => {
-  for (const rest of [{ call: new Date(2), return: new Date(3) }, { id: 0 }]) {
+  for (const rest of [{ call: new Date(2), return: new Date(3) }, { return: new Date(3).toISOString() }, { id: 0 }]) {
     const verdicts = [8, null].map((value) => checked(register, wrote, [read, { value }, rest]).verdict)
     expect(verdicts).toEqual(['valid', 'illegal'])
   }
@@ -103,6 +154,7 @@ const instance = new URL('a:b')
 
 test.each<[unknown, unknown, unknown]>([
   [1n, 1n, '1n'],
+  [Symbol.for('a'), Symbol.for('a'), 'a'],
   [
     { a: 1, b: [2] },
     { b: [2], a: 1, c: undefined },
@@ -121,6 +173,10 @@ test.each<[unknown, unknown, unknown]>([
       checked(withInitial(casRegister, value as string), [{ f: 'cas', value: [seen, 1] }, { swapped: true }]),
       checked(objects.queue, [{ f: 'enqueue', value }, null], [{ f: 'dequeue' }, seen]),
       checked(objects['unordered-queue'], [{ f: 'enqueue', value }, null], [{ f: 'dequeue' }, seen]),
+      checked(objects.set, [{ f: 'add', value }, true], [{ f: 'contains', value: seen }, true]),
+      checked(objects.set, [{ f: 'add', value }, null], [read, [seen]]),
+      checked(objects.list, [{ f: 'append', value }, null], [read, [seen]]),
+      checked(objects.mutex, [{ f: 'acquire', owner: value }, true], [{ f: 'release', owner: seen }, true]),
       checked(objects.stack, [{ f: 'push', value }, null], [{ f: 'pop' }, seen]),
     ].map(({ verdict }) => verdict)
   expect([new Set(verdicts(equal)), new Set(verdicts(other))]).toEqual([new Set(['valid']), new Set(['illegal'])])

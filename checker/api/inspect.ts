@@ -7,6 +7,7 @@ import { isPending, type Operation } from '../base/operation.ts'
 import { plural } from '../base/text/plural.ts'
 import {
   fieldOf,
+  fits,
   functionOf,
   isAcknowledgement,
   isClean,
@@ -27,6 +28,8 @@ export interface Inspection<Op> {
   readonly notes: readonly string[]
   /** The completed operations that should show the state and do not, if no other operation shows it. Else empty. */
   readonly allBlind: readonly Op[]
+  /** The changes that returned `0` or `''`, unlike others of their function. They were taken as made, but may have failed. */
+  readonly doubtful: readonly AnyOperation[]
 }
 
 /** Throws a `TypeError` that names the first operation of a wrong shape. `initial` is a register's first value. */
@@ -36,7 +39,7 @@ export function inspect<Op extends AnyOperation>(
   initial?: unknown,
 ): Inspection<Op> {
   const { operations, notes } = withIds(given)
-  if (signatures === undefined) return { operations, notes, allBlind: [] }
+  if (signatures === undefined) return { operations, notes, allBlind: [], doubtful: [] }
   const shaped = withShapes(operations, signatures, initial)
   return { ...shaped, notes: [...notes, ...shaped.notes] }
 }
@@ -47,7 +50,7 @@ export function nameOf({ id, input }: AnyOperation): string {
 }
 
 /** Also refuses times that are not an interval. JavaScript programs may use dates, and leave out or repeat ids. */
-function withIds<Op extends AnyOperation>(given: readonly Op[]): Omit<Inspection<Op>, 'allBlind'> {
+function withIds<Op extends AnyOperation>(given: readonly Op[]): Pick<Inspection<Op>, 'operations' | 'notes'> {
   let isAscending = true
   let latest = Number.NEGATIVE_INFINITY
   for (let index = 0; index < given.length; index++) {
@@ -76,11 +79,11 @@ function withIds<Op extends AnyOperation>(given: readonly Op[]): Omit<Inspection
 }
 
 function isDate(time: unknown): boolean {
-  return time instanceof Date
+  return time instanceof Date || (typeof time === 'string' && /^\d{4}-\d\d-\d\dT[\d:]+(\.\d{1,3})?Z$/.test(time))
 }
 
 function withoutDates<Op extends AnyOperation>(each: Op): Op {
-  const inMs = (time: number) => (isDate(time) ? Number(time) : time)
+  const inMs = (time: number) => (isDate(time) ? Number(new Date(time)) : time)
   return isRecord(each) ? { ...each, call: inMs(each.call), return: inMs(each.return) } : each
 }
 
@@ -114,9 +117,11 @@ function withShapes<Op extends AnyOperation>(
     if (output !== undefined) {
       // An output is compared with the input as it was given, because a representative may be a stand-in.
       const wanted = signature.output(each.input, output)
-      if (!isClean(wanted, output)) output = walk.visitOutput(output, wanted, signature.done)
+      if (isPending(each) && saysSomething(output))
+        walk.ignore('output', ', because return: Infinity means that there was none')
+      if (isPending(each) && !fits(wanted, output)) output = undefined
+      else if (!isClean(wanted, output)) output = walk.visitOutput(output, wanted, signature.done)
       if (!isPending(each)) output = signature.normalOutput?.(output) ?? output
-      else if (saysSomething(output)) walk.ignore('output', ', because return: Infinity means that there was none')
     }
     if (input !== each.input || output !== each.output) {
       copy ??= [...given]
@@ -127,7 +132,19 @@ function withShapes<Op extends AnyOperation>(
     else isAnyShown ||= signature.isBlind(undefined, input)
   }
   const notes = [...blindNotes(blind), ...walk.notes()]
-  return { operations: copy ?? given, notes, allBlind: isAnyShown ? [] : blind }
+  return {
+    operations: copy ?? given,
+    notes,
+    allBlind: isAnyShown ? [] : blind,
+    doubtful: unlikeOthers(walk.falsy, given),
+  }
+}
+
+/** If all writes return 0, that is their acknowledgement. If others return 1, it may be a count of changed rows. */
+function unlikeOthers(falsy: readonly AnyOperation[], all: readonly AnyOperation[]): readonly AnyOperation[] {
+  if (falsy.length === 0) return falsy
+  const varying = new Set(all.filter((each) => each.output && !isPending(each)).map(({ input }) => fieldOf(input, 'f')))
+  return falsy.filter(({ input }) => varying.has(fieldOf(input, 'f')))
 }
 
 /** A shape that refuses the input of a function that the model lacks. */
@@ -153,6 +170,8 @@ const maxNotes = 10
 
 /** Compares values with their shapes, and counts the fields that the model ignores. */
 class Walk {
+  /** The changes whose bare result is `0`, `''` or the like. */
+  readonly falsy: AnyOperation[] = []
   #operation: AnyOperation | undefined
   #f = ''
   /** The path to the value that is being visited. It is only joined for a message. */
@@ -178,11 +197,18 @@ class Walk {
   /** Returns the value, or a copy in which equal data is identical. */
   visit(name: string | number, value: unknown, shape: Shape): unknown {
     if (isClean(shape, value)) return value
-    if (!shape.accepts(value)) throw this.#misfit(name, value, shape)
+    if (!shape.accepts(value)) return this.visit(name, this.#converted(name, value, shape), shape)
     if (shape.ignores?.(value)) this.ignore(name)
     if (!isData(value)) return value
     if (shape.holdsData) return this.#representativeOf(name, value)
-    return typeof value === 'bigint' ? value : this.#visitParts(name, value, shape)
+    return typeof value === 'object' ? this.#visitParts(name, value, shape) : value
+  }
+
+  #converted(name: string | number, value: unknown, shape: Shape): unknown {
+    const converted = shape.convert ? shape.convert(value) : value
+    if (!shape.accepts(converted)) throw this.#misfit(name, value, shape)
+    this.#note(name, converted === undefined ? 'was not checked' : `was read as ${shape.expected}`)
+    return converted
   }
 
   #visitParts(name: string | number, value: object, shape: Shape): object {
@@ -206,15 +232,16 @@ class Walk {
     return copy ?? value
   }
 
-  /** A change, which has `done`, may also have a bare result. One that may mean a failure, such as `false`, is refused. */
+  /** A change, which has `done`, may also have a bare result. One that reports a failure, such as `false`, is refused. */
   visitOutput(output: unknown, shape: Shape, done: unknown): unknown {
     if (done === undefined || shape.accepts(output)) return this.visit('output', output, shape)
     const advice = shape.adviceFor?.(output)
     const isEcho = isEqualValue(output, fieldOf(this.#operation?.input, 'value'))
     const isEmpty = isLiteral(output) && !saysSomething(output)
     if (advice === undefined && (isEcho || isEmpty || isAcknowledgement(output))) return done
-    const mayBeFailure = !output || output instanceof Error || fieldOf(output, 'ok') === false
-    if (advice === undefined && mayBeFailure) throw this.#misfit('output', output, shape)
+    const isFailure = output instanceof Error || fieldOf(output, 'ok') === false
+    if (isFailure || (advice === undefined && output === false)) throw this.#misfit('output', output, shape)
+    if (advice === undefined && !output && this.#operation) this.falsy.push(this.#operation)
     this.ignore('output', advice === undefined ? '' : `. ${advice}`)
     return done
   }
@@ -231,7 +258,11 @@ class Walk {
   }
 
   ignore(name: string | number, reason = ''): void {
-    const subject = `${this.#pathTo(name).replace(/\[\d+\]/g, '[]')} of ${this.#f} was not checked${reason}`
+    this.#note(name, `was not checked${reason}`)
+  }
+
+  #note(name: string | number, text: string): void {
+    const subject = `${this.#pathTo(name).replace(/\[\d+\]/g, '[]')} of ${this.#f} ${text}`
     const known = this.#ignored.get(subject)
     if (known === undefined) this.#ignored.set(subject, { count: 1, first: this.#operation?.id })
     else known.count++

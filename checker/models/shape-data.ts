@@ -34,7 +34,7 @@ export class DataValues {
   #textOf(value: unknown, parents: readonly unknown[]): string {
     if (typeof value === 'string') return JSON.stringify(value)
     if (typeof value === 'bigint') return `${value}n`
-    if (!isData(value) && typeof value !== 'function' && typeof value !== 'symbol') return String(value)
+    if (!isData(value) && typeof value !== 'function') return String(value)
     if (parents.includes(value)) return `cycle ${parents.indexOf(value)}`
     const inner = (each: unknown) => this.#textOf(each, [...parents, value])
     if (Array.isArray(value)) return `[${Array.from(value, inner)}]`
@@ -52,8 +52,8 @@ export class DataValues {
   }
 }
 
-export function isData(value: unknown): value is object | bigint {
-  return typeof value === 'bigint' || (typeof value === 'object' && value !== null)
+export function isData(value: unknown): value is object | bigint | symbol {
+  return typeof value === 'bigint' || typeof value === 'symbol' || (typeof value === 'object' && value !== null)
 }
 
 export function isEqualValue(a: unknown, b: unknown): boolean {

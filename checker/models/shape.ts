@@ -7,6 +7,8 @@ export interface Shape {
   /** What it accepts, for an error message: `a string`. */
   readonly expected: string
   accepts(value: unknown): boolean
+  /** Reads another spelling of a value that is not accepted, which gives a note. Returns any other value as it is. */
+  convert?(value: unknown): unknown
   /** The fields of an object that the model uses. Other fields are reported as unchecked. */
   readonly fields?: Readonly<Record<string, Shape>>
   /** The shape of each item of a list. */
@@ -123,7 +125,7 @@ export function fits(shape: Shape, value: unknown): boolean {
 export function isClean(shape: Shape, value: unknown): boolean {
   if (shape.ignores?.(value)) return false
   if (typeof value === 'object' && value !== null) return shape.isClean?.(value) === true
-  return typeof value !== 'bigint' && shape.accepts(value)
+  return typeof value !== 'bigint' && typeof value !== 'symbol' && shape.accepts(value)
 }
 
 export function shape(expected: string, accepts: (value: unknown) => boolean): Shape {
@@ -138,6 +140,11 @@ export function oneOf(...values: readonly unknown[]): Shape {
 export function or(main: Shape, ...values: readonly unknown[]): Shape {
   const expected = [main.expected, ...values.map(String)].join(' or ')
   return { ...main, expected, accepts: (value) => main.accepts(value) || values.includes(value) }
+}
+
+/** For a place whose values the engines only compare, so that bigints work as they are. */
+export function orBigint(main: Shape): Shape {
+  return { ...main, accepts: (value) => main.accepts(value) || typeof value === 'bigint' }
 }
 
 export function optional(main: Shape): Shape {
@@ -190,7 +197,7 @@ export function tuple(...items: readonly Shape[]): Shape {
 
 /** The input of a function: `f`, an optional key, and these fields. */
 export function inputWith(fields: Readonly<Record<string, Shape>> = {}): Shape {
-  return record({ f: text, key: optional(name), ...fields })
+  return record({ f: text, key, ...fields })
 }
 
 export const anything = shape('anything', () => true)
@@ -208,13 +215,14 @@ export const item: Shape = {
   adviceFor: (value) => (typeof value === 'object' && value !== null ? 'Record objects as JSON strings' : undefined),
 }
 export const itemOrNull = { ...or(item, null), expected: 'a string, a number, a boolean or null' }
+const key = optional(orBigint(itemOrNull))
 /** The value of a register. A promise or an error is a mistake of the recording. */
 export const stored: Shape = {
   expected: 'a string, a number, a boolean, null or an object with data',
   accepts: (value) =>
     typeof value === 'object'
       ? !(value instanceof Error || value instanceof Promise)
-      : item.accepts(value) || typeof value === 'bigint',
+      : item.accepts(value) || typeof value === 'bigint' || typeof value === 'symbol',
   holdsData: true,
 }
 export const storedItem: Shape = {

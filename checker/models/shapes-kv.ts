@@ -24,7 +24,12 @@ import {
 } from './shape.ts'
 import { isEqualValue } from './shape-data.ts'
 
-const counts = { version: optional(whole), revision: optional(whole) }
+/** Clients of etcd return 64-bit numbers as strings or bigints. */
+const revision: Shape = {
+  ...optional(shape('a number', (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER)),
+  convert: (value) => (typeof value !== 'object' && /^\d+$/.test(String(value)) ? Number(value) : (value ?? undefined)),
+}
+const counts = { version: optional(whole), revision }
 const changed = record(counts)
 const deleted: Shape = {
   ...changed,
@@ -103,7 +108,7 @@ export function wholeKvSignatures(each: Signatures): Signatures {
   return { by: 'f', functions: { ...each.functions, txn } }
 }
 
-const versionRead = record({ f: oneOf('get'), value: text, version: whole })
+const versionRead = record({ f: oneOf('get'), value: stored, version: whole })
 const putResult = record({ f: oneOf('put'), result: oneOf('applied', 'refused', 'perhaps') })
 
 export const versionedKvSignatures: Signatures = {
@@ -119,7 +124,7 @@ export const versionedKvSignatures: Signatures = {
       },
     },
     put: {
-      input: inputWith({ value: text, version: whole }),
+      input: inputWith({ value: stored, version: whole }),
       output: () => putResult,
       isBlind: (output) => output === undefined,
       outputOf(result) {

@@ -8,6 +8,7 @@ import {
   flag,
   inputWith,
   isAcknowledgement,
+  isLiteral,
   isRecord,
   item,
   itemOrNull,
@@ -16,6 +17,7 @@ import {
   oneOf,
   optional,
   or,
+  orBigint,
   record,
   type Shape,
   type Signature,
@@ -31,7 +33,7 @@ type Fields = Readonly<Record<string, Shape>>
 
 const nothing = oneOf(null)
 const isMissing = (output: unknown) => output === undefined || output === null
-const ofItem = { value: item }
+const ofItem = { value: stored }
 
 const amount = shape('a number with at most 6 decimals', (value) => Number.isFinite(value) && sumOf(value) === value)
 
@@ -42,20 +44,28 @@ export const counterSignatures = byFunction({
   read: { ...observer({}, finite, 0), normalOutput: sumOf },
 })
 
-const items = listOf(item)
+const items: Shape = {
+  ...listOf(stored),
+  convert: (output) => (output instanceof Set ? [...output] : unwrapped(output)),
+}
+const presence: Shape = {
+  ...or(flag, null),
+  convert: (output) => (output === 0 || output === 1 ? output === 1 : unwrapped(output)),
+}
 const itemsRead: Signature = {
   ...observer({}, items, []),
   outputOf: (result) => (result instanceof Set ? [...result] : (result ?? [])),
 }
 const setChange: Signature = {
-  ...change(ofItem, or(flag, null)),
+  ...change(ofItem, { ...or(flag, null), adviceFor: () => 'To check whether the set changed, record true or false' }),
+  done: null,
   outputOf: (result) => (result !== true && isAcknowledgement(result) ? null : result),
 }
 
 export const setSignatures = byFunction({
   add: setChange,
   remove: setChange,
-  contains: { ...observer(ofItem, or(flag, null), false), isBlind: isMissing },
+  contains: { ...observer(ofItem, presence, false), isBlind: isMissing },
   read: itemsRead,
 })
 
@@ -67,25 +77,45 @@ const take = observer({}, stored, null)
 export const queueSignatures = byFunction({ enqueue: put, dequeue: take })
 export const unorderedQueueSignatures = byFunction({ ...queueSignatures.functions, drain: put })
 export const stackSignatures = byFunction({ push: put, pop: take })
+
+/** A string of digits is refused, as `'10'` may come before or after `'9'`. */
+const priority = shape('a number, or a string that is no number', (value) =>
+  typeof value === 'string' ? Number.isNaN(Number(value)) : typeof value === 'number' && !Number.isNaN(value),
+)
+
 export const priorityQueueSignatures = byFunction({
-  insert: change({ value: or(finite, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY) }),
-  'remove-min': observer({}, itemOrNull, null),
+  insert: change({ value: orBigint(priority) }),
+  'remove-min': observer({}, orBigint(itemOrNull), null),
 })
 
+/** Owners are compared by their data, by which all empty objects would be one owner. */
+const owner: Shape = { ...stored, accepts: (value) => stored.accepts(value) && !isEmpty(value) }
 const attempt: Signature = {
-  ...observer({ owner: optional(item) }, flag, true),
+  ...observer({ owner: optional(owner) }, flag, true),
   // Some locks resolve to `null` if they are taken, and others if they succeed. So `null` is refused.
   outputOf: (result) => (result !== null && isAcknowledgement(result) ? true : result),
 }
 const token = or(whole, false)
+const released: Shape = {
+  ...flag,
+  convert: (output) => (isAcknowledgement(output) || isEmpty(output) || output === 1 ? true : output),
+}
 
 export const mutexSignatures = byFunction({ acquire: attempt, release: attempt })
-export const fencedLockSignatures = byFunction({ acquire: { ...attempt, output: () => token }, release: attempt })
+export const fencedLockSignatures = byFunction({
+  acquire: { ...attempt, output: () => token },
+  release: { ...attempt, output: () => released },
+})
 
-const balance = or(whole, null)
+/** Sums of halves and quarters are exact. Those of 0.1 are not, and would accuse a correct bank. */
+const money = shape(
+  'a whole number, such as cents',
+  (value) => typeof value === 'number' && (whole.accepts(value) || whole.accepts(value * 1024)),
+)
+const balance = or(money, null)
 
 export const bankSignatures = byFunction({
-  transfer: change({ from: name, to: name, amount: whole }),
+  transfer: change({ from: name, to: name, amount: money }),
   read: {
     ...observer({}, anything, null),
     output(_input, output) {
@@ -101,6 +131,7 @@ const parts: Readonly<Record<string, Shape>> = {
   w: record({ f: text, key: name, value: itemOrNull }),
   append: record({ f: text, key: name, value: item }),
 }
+const listSeen = listOf(item)
 const unknownPart = record({ f: oneOf(...Object.keys(parts)) })
 
 const txn: Signature<TxnInput, TxnOutput> = {
@@ -110,7 +141,7 @@ const txn: Signature<TxnInput, TxnOutput> = {
     parts: listOf((_index, part) => parts[String(fieldOf(part, 'f'))] ?? unknownPart),
   }),
   // `checkResponse` refuses outputs that do not belong to the parts.
-  output: () => listOf((_index, seen) => (Array.isArray(seen) ? items : optional(itemOrNull))),
+  output: () => listOf((_index, seen) => (Array.isArray(seen) ? listSeen : optional(itemOrNull))),
   isBlind: (output, input) => input.parts.some(({ f }, index) => f === 'r' && output?.[index] === undefined),
   outputOf(result, input) {
     if (result === undefined) return input.parts.map(() => null)
@@ -119,6 +150,15 @@ const txn: Signature<TxnInput, TxnOutput> = {
 }
 
 export const transactionSignatures: Signatures = { functions: { txn } }
+
+/** The content of `{ value }`, which is the form of a register's output. */
+function unwrapped(output: unknown): unknown {
+  return isLiteral(output) && Object.keys(output).join() === 'value' ? output.value : output
+}
+
+function isEmpty(value: unknown): boolean {
+  return isLiteral(value) && Object.keys(value).length === 0
+}
 
 function byFunction(functions: Signatures['functions']): Signatures {
   return { by: 'f', functions }
