@@ -51,7 +51,18 @@ function jsonIn(...path: readonly string[]) {
   return JSON.parse(readFileSync(join(...path), 'utf8'))
 }
 
-const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e']
+const archives = [
+  interrupted,
+  '6088cb4',
+  'b6601e8',
+  '43956cf',
+  '4cf280b',
+  'cef6248',
+  '934e25d',
+  'd69619b',
+  '70bc53e',
+  '72fc4df',
+]
 
 describe.each(archives)('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
@@ -113,7 +124,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  if (['cef6248', '934e25d', 'd69619b', '70bc53e'].includes(archive)) return // Their nodes write the formats of 4cf280b.
+  if (['cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df'].includes(archive)) return // Their nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -406,21 +417,24 @@ describe('the project that d69619b has left', { tags: ['slow'] }, () => {
   })
 })
 
-describe('the project that 70bc53e has left', { tags: ['slow'] }, () => {
-  const left = projectOf('70bc53e')
+describe.each([
+  ['70bc53e', 2, 'raft-try-109'],
+  ['72fc4df', 1, 'raft-try-12'],
+])('the project that %s has left', { tags: ['slow'] }, (release, findingCount, reproducer) => {
+  const left = projectOf(release)
   const { project, typedThere, command, runNamed } = left
   const staleRead = 'raft/illegal/stale-read-from-deposed-leader'
 
-  test('has findings, each with its reproducer', () => expectFindings(left, 2))
+  test('has findings, each with its reproducer', () => expectFindings(left, findingCount))
 
   test('has a Node.js simulation, which replays', async ({ skip }) => {
-    const dir = runNamed('raft-try-109')
+    const dir = runNamed(reproducer)
     requireNodeOf(dir, skip)
     expect(await command('replay', dir)).toMatchObject({ code: 1, out: expect.stringMatching(/^identical: /m) })
   })
 
   test('has a simulation whose printed command gives the same plan and history', () =>
-    expectRepeat(runNamed('blind-v5-11'), join(cwd, 'blind-v5-11'), typedThere))
+    expectRepeat(runNamed('blind-v5-11'), join(cwd, `repeated-${release}`), typedThere))
 
   test('has a real run, for which check exits with 0', async () => {
     expect(await command('check', runNamed('v5-plain-12'))).toMatchObject({ code: 0 })
@@ -463,7 +477,7 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e'])(
+test.for(['4cf280b', 'cef6248', '934e25d', 'd69619b', '70bc53e', '72fc4df'])(
   'a program written for %s, which also calls run, gets the same results',
   { tags: ['slow'] },
   async (release) => {
@@ -519,6 +533,16 @@ describe.each([
     finding: 'store/runaway/',
     valid: '20261230-125302-append-raft-kv-blind-v5-11',
     illegal: '20261230-134614-register-raft-try-109',
+  },
+  {
+    release: '72fc4df',
+    file: 'shapes-72fc4df.json',
+    bug: 'Stale read',
+    differs: 'name',
+    campaign: '20270101T020900',
+    finding: 'raft/illegal/',
+    valid: '20270101-021152-append-raft-kv-blind-v5-11',
+    illegal: '20270101-021055-register-raft-try-12',
   },
 ])(
   'other programs for $release find',
