@@ -138,10 +138,9 @@ describe('a campaign with a known bug', { tags: ['long'] }, () => {
 })
 
 test('with --for, a campaign begins no run after that time', { tags: ['long'] }, async () => {
-  const startMs = performance.now()
-  const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calmCampaign)
-  expect(performance.now() - startMs).toBeLessThan(20_000)
-  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v5-1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
+  // The first run always begins, and outlasts this limit.
+  const { code, out } = await typed('simulate', '--for', '0.001s', '--jobs', '1', ...calmCampaign)
+  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v5-1; .*\n(.*\n)*1 run: 1 valid/)])
 })
 
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {

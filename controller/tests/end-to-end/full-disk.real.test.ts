@@ -7,10 +7,12 @@ import { afterAll, expect, test } from 'vitest'
 import { readRows } from '../../../results/store/list/run-list.ts'
 import { readRun } from '../../../results/store/store.ts'
 import { killAll, processesOf } from '../fixtures/launch.ts'
+import { userNamespace } from '../fixtures/user-namespace.ts'
 
 /** Simulates a full disk: `ulimit` limits the size of files in KiB, for the controller and its nodes. */
 const cwd = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-full-')))
 const launcher = join(import.meta.dirname, '../../launch.js')
+const { namespaces, faultline } = userNamespace('-Urm')
 afterAll(() => {
   killAll(cwd)
   rmSync(cwd, { recursive: true })
@@ -30,14 +32,14 @@ const args = '--system single-copy --faults none --seed 1 --with rate=200'.split
 test('a history that cannot be written ends the run early, with the outcome harness and the reason', {
   tags: ['long'],
 }, async () => {
-  const startMs = performance.now()
   const { exitCode, stdout } = await typed(20, 'run', ...args, '--time', '60', '--quiet', '--root', 'run')
-  expect(performance.now() - startMs).toBeLessThan(40_000)
   expect(stdout.trim()).toMatch(/^harness: could not write \/.+\/history\.jsonl: EFBIG: file too large, write\n/)
   expect(exitCode).toBe(3)
   expect(processesOf(cwd)).toEqual([])
   const { outcome, history } = readRun(realpathSync(join(cwd, 'run', 'latest')))
-  expect(outcome).toMatchObject({ outcome: 'harness', verdict: 'valid' })
+  expect(outcome).toMatchObject({ outcome: 'harness', verdict: 'valid', isInterrupted: true })
+  // The plan has 12,000 operations, and the count includes those that were not written.
+  expect(outcome?.counts.ok).toBeLessThan(2000)
   expect(history.length).toBeGreaterThan(20)
   expect(readdirSync(realpathSync(join(cwd, 'run', 'latest'))).filter((name) => name.endsWith('.new'))).toEqual([])
 })
@@ -47,8 +49,8 @@ test('a run that fills the disk is still harness when there is space again', { t
   const mount = 'mount -t tmpfs -o size=300k tmpfs small'
   skip(spawnSync('unshare', ['-Urm', 'sh', '-c', mount], { cwd }).status !== 0, 'needs a mount namespace')
   const script = `${mount}; "$0" "$@"; echo $?; cp -r small/runs copied`
-  const command = [launcher, ...'run --nodes 3 --faults none --time 600 --seed 1 --quiet --root small/runs'.split(' ')]
-  const { stdout } = await execa('unshare', ['-Urm', 'sh', '-c', script, process.execPath, ...command], {
+  const command = 'run --nodes 3 --faults none --time 600 --seed 1 --quiet --root small/runs'.split(' ')
+  const { stdout } = await execa('unshare', [...namespaces, 'sh', '-c', script, ...faultline, ...command], {
     cwd,
     env: { FAULTLINE_TEST: cwd },
   })

@@ -5,22 +5,22 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { adminPath, whyNoNamespaces } from '../../../cluster/machine/namespaces.fixture.ts'
+import { userNamespace } from '../fixtures/user-namespace.ts'
 
 const noNamespaces = whyNoNamespaces('etcd')
 const directory = mkdtempSync(join(tmpdir(), 'faultline-running-'))
 cpSync(join(import.meta.dirname, '../fixtures/hosts'), directory, { recursive: true })
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
+const { namespaces, faultline } = userNamespace('-Urnm', '--pid', '--fork', '--kill-child', '--mount-proc')
 
 /** Runs a command beside three hosts that have an etcd each. Hosts and processes end with it. */
 function besideHosts(...command: readonly string[]) {
-  const namespaces = ['-Urnm', '--pid', '--fork', '--kill-child', '--mount-proc']
   return execa('unshare', [...namespaces, 'sh', 'hosts.sh', ...command], {
     cwd: directory,
     env: { PATH: adminPath, XDG_STATE_HOME: directory, NO_COLOR: '1' },
     reject: false,
   })
 }
-const faultline = [process.execPath, join(import.meta.dirname, '../../launch.js')]
 const run = [...faultline, 'run', '--system', './hosts.yaml', '--yes', '--quiet']
 const paced = ['--seed', '2', '--fault-length', '2', '--calm', '0.7']
 const allFaults = 'partition:isolate-one,kill:one,pause:one'

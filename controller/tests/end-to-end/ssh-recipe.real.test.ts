@@ -7,6 +7,7 @@ import { execa } from 'execa'
 import { test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { adminPath, whyNoNamespaces } from '../../../cluster/machine/namespaces.fixture.ts'
+import { userNamespace } from '../fixtures/user-namespace.ts'
 
 const noNamespaces = whyNoNamespaces('etcd', 'iptables', 'ssh', 'sshd')
 
@@ -20,11 +21,10 @@ const definition = {
   operations: recipe('docker').operations,
 }
 
-const namespaces = [
+const { namespaces, faultline } = userNamespace(
   ...['--user', '--map-user=1000', '--map-group=1000', '--keep-caps'],
   ...['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
-]
-const faultline = [process.execPath, join(import.meta.dirname, '../../launch.js')]
+)
 
 test.concurrent.for([
   { name: 'the recipe of the manual', changes: {}, blocks: false },
