@@ -17,8 +17,9 @@ export interface Obstacle {
   readonly remedy: string
 }
 
-/** The major versions of Node.js whose internals the simulation is tested with. */
-const supportedVersions = [22, 24, 26]
+/** A tested release of each major version of Node.js that the simulation supports, the recommended one first. */
+const testedVersions = ['24.24.0', '26.15.1', '22.24.0']
+const majorOf = (version: string): number => Number.parseInt(version, 10)
 
 const thisPlatform: Platform = {
   os: process.platform,
@@ -40,15 +41,25 @@ export function obstacleToProcesses({ os, hasProcessTable } = thisPlatform): Obs
 /** Concerns only a user's programs. The built-in stores can be simulated everywhere. */
 export function obstacleToNodeSimulation({ os, nodeVersion, hasModuleHooks } = thisPlatform): Obstacle | undefined {
   if (os === 'win32') return { why: 'Node.js programs cannot be simulated on Windows', remedy: useWsl }
-  if (supportedVersions.includes(Number.parseInt(nodeVersion, 10)) && hasModuleHooks) return undefined
+  if (testedVersions.map(majorOf).includes(majorOf(nodeVersion)) && hasModuleHooks) return undefined
   return {
     why: `the simulation needs Node.js 22.15 or later, 24 or 26, and this is ${nodeVersion}`,
     remedy: 'install Node.js 24 from https://nodejs.org, or with `nvm install 24`',
   }
 }
 
+/** The reason of a refusal on a Node.js that has failed the self-test. It names a release that works. */
+export function unsupportedNodeText(evidence: string, nodeVersion = thisPlatform.nodeVersion): string {
+  const others = testedVersions.filter((version) => version !== nodeVersion)
+  const working = others.find((version) => majorOf(version) === majorOf(nodeVersion)) ?? others[0]
+  return `faultline does not yet support Node.js ${nodeVersion} (${working} works): ${evidence}`
+}
+
 /** The remedy for a refused simulation, if the platform was the reason. */
 export function remedyFor(why: string): string | undefined {
+  // The reason may come from a worker with another Node.js.
+  const [, working] = /^faultline does not yet support Node\.js \S+ \((\S+) works\)/.exec(why) ?? []
+  if (working) return `install Node.js ${working}, for example with \`nvm install ${working}\`, or update faultline`
   const obstacle = obstacleToNodeSimulation()
   return obstacle?.why === why ? obstacle.remedy : undefined
 }

@@ -73,7 +73,15 @@ export interface SimulatedRuntime extends Runtime {
 }
 
 /** A program does something that cannot be simulated. Its message says what, as a clause. This is never a finding. */
-export class SimulationRefused extends Error {}
+export class SimulationRefused extends Error {
+  /** Describes a failure that the run had shown before its repetition was refused. A clause. */
+  readonly unrepeatedFailure: string | undefined
+
+  constructor(why: string, { unrepeatedFailure }: { readonly unrepeatedFailure?: string | undefined } = {}) {
+    super(why)
+    this.unrepeatedFailure = unrepeatedFailure
+  }
+}
 
 export interface Setup {
   readonly nodes: readonly NodeId[]

@@ -15,7 +15,7 @@ import { cluesOf, isOpen, rowOf, statusText } from '../../results/findings/rows.
 import { count, plural } from '../../results/report/wording/figures.ts'
 import { visible } from '../../results/report/wording/html.ts'
 import { SiteWriter } from '../../results/site/write.ts'
-import { reasonOf, StoreError } from '../../results/store/disk.ts'
+import { reasonOf, StoreError, wrapStoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
@@ -28,12 +28,14 @@ import type { FinishedRun } from '../run/parallel/finished-run.ts'
 import type { PlannedRuns } from '../run/parallel/planned-run.ts'
 import { clustersAtOnce } from '../run/parallel/real-runs.ts'
 import { isIsolated } from '../run/simulate/simulate.ts'
+import { withRemedy } from '../run/simulate/trial.ts'
 import { annotate, isOnGitHub, showProgress } from '../terminal/display.ts'
 import { DiskLimit } from './disk-limit.ts'
 import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
+import { freeReserve, growReserve, showsFullDisk } from './reserve.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { ValidExamples } from './valid-examples.ts'
 import { Budget, stopMs } from './work/budget.ts'
@@ -76,6 +78,8 @@ export class Campaign {
   #crash: unknown
   #writtenMs = 0
   #failed = 0
+  /** CI kills a cancelled job after some seconds, so the summaries do not wait for the runs to stop. */
+  readonly #onInterrupt = (): void => void this.#write()
 
   constructor(options: CampaignOptions) {
     this.#options = options
@@ -105,6 +109,7 @@ export class Campaign {
       this.results.write({ isCutShort: true })
       this.#write() // A disk that has no room for the site must not prevent the runs.
     }
+    options.signal.addEventListener('abort', this.#onInterrupt)
   }
 
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
@@ -265,6 +270,7 @@ export class Campaign {
 
   /** Keeps an error for `end`, so that the results of earlier runs are still reported. */
   fail(error: unknown): void {
+    if (error instanceof NotSimulated) this.results.unrepeatedFailure ??= error.unrepeatedFailure
     if (error instanceof StoreError) this.#report(error)
     else if (error instanceof NotSimulated && this.#options.modes.includes('real')) this.giveUpSimulation(error.why)
     else this.#crash ??= error
@@ -276,10 +282,13 @@ export class Campaign {
     this.#problems.add(`a result could not be stored: ${reasonOf(error)}`)
   }
 
-  /** Says why the system cannot be simulated. This changes no exit code. */
-  giveUpSimulation(why: string): void {
+  /** Says why the system cannot be simulated. This changes no exit code. `isExpected`: its definition or options rule it out. */
+  giveUpSimulation(reason: string, { isExpected = false }: { readonly isExpected?: boolean } = {}): void {
     if (this.results.notSimulated !== undefined) return
+    const why = withRemedy(reason)
     this.results.notSimulated = why
+    this.results.hasDroppedSimulation = !isExpected
+    if (!isExpected) annotate('warning', 'The simulation was dropped', why)
     console.log(pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n')))
   }
 
@@ -287,6 +296,7 @@ export class Campaign {
   #add(finished: FinishedRun): string | undefined {
     const { run } = finished
     this.results.add(run)
+    this.results.unrepeatedFailure ??= finished.unrepeatedFailure
     if (finished.functions) this.results.functions.add(finished.functions)
     this.#validExamples.add(finished)
     if (run.mode === 'real') this.#list([run], appendFileSync)
@@ -310,6 +320,7 @@ export class Campaign {
    */
   end(next?: string): number {
     const { root, signal, dir } = this.#options
+    signal.removeEventListener('abort', this.#onInterrupt)
     const { left } = this.results
     // A refused command would be refused again.
     const mayContinue =
@@ -327,7 +338,6 @@ export class Campaign {
       dir,
       root,
       continuation: mayContinue ? `${unfinished}; continue with ${next}` : undefined,
-      isInterrupted: signal.aborted,
       problems: this.#problems.size,
       diskWarning: this.#disk?.warning(),
     }
@@ -343,31 +353,50 @@ export class Campaign {
       .map(({ id, outcome, cause, signature, dir, seconds }) =>
         JSON.stringify({ id, outcome, cause, signature, dir, seconds }),
       )
+    const file = join(this.#options.dir, finishedFile)
     try {
-      write(join(this.#options.dir, finishedFile), lines.map((line) => `${line}\n`).join(''))
+      wrapStoreError(file, () => write(file, lines.map((line) => `${line}\n`).join('')))
     } catch (error) {
       this.#report(error)
     }
   }
 
   /** Writes the summaries and the site. An error is only reported, so that a full disk does not hide the results. */
-  #write({ isOver = false } = {}): CampaignSummary {
+  #write({ isOver = false, isRetry = false } = {}): CampaignSummary {
     this.#writtenMs = performance.now()
     const codes = [
       ...(this.#problems.size === 0 ? [] : [outcomes.harness.exitCode]),
       ...(this.#responses.mistake ? [this.#responses.mistake.exitCode] : []),
       ...(this.#crash === undefined ? [] : [crashExitCode]),
     ]
-    const isCutShort = !isOver || this.#options.signal.aborted
+    const { dir, signal } = this.#options
+    const isCutShort = !isOver || signal.aborted
+    if (isOver) freeReserve(dir)
     try {
-      const summary = this.results.write({ isCutShort, codes })
-      this.#site.write(summary, this.results.findings(), !isOver ? 'unfinished' : isCutShort ? 'interrupted' : 'ended')
+      const summary = this.results.write({ isCutShort, codes, incomplete: this.#incomplete(isOver) })
+      this.#site.write(
+        summary,
+        this.results.findings(),
+        signal.aborted ? 'interrupted' : isOver ? 'ended' : 'unfinished',
+      )
       if (isOver) this.results.recordPass(summary)
+      else growReserve(dir)
       return summary
     } catch (error) {
       this.#report(error)
-      return this.results.summary({ isCutShort, codes: [...codes, outcomes.harness.exitCode] })
+      // The summaries may still fit, even if the site does not.
+      freeReserve(dir)
+      if (!isRetry) return this.#write({ isOver, isRetry: true })
+      return this.results.summary({ isCutShort, codes, incomplete: this.#incomplete(isOver) })
     }
+  }
+
+  #incomplete(isOver: boolean): CampaignSummary['incomplete'] {
+    const causes = this.results.runs().flatMap(({ outcome, cause }) => (outcome === 'harness' ? cause : []))
+    if ([...this.#problems, ...causes].some(showsFullDisk)) return 'disk-full'
+    if (this.#options.signal.aborted) return 'interrupted'
+    if (!isOver) return 'unfinished'
+    return this.#crash !== undefined || this.#problems.size > 0 ? 'error' : undefined
   }
 }
 

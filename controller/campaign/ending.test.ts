@@ -23,7 +23,7 @@ function finding(at: number, fields: Partial<FindingRow> = {}): FindingRow {
   return { ...seen, ...example, signature: `store/illegal/cause-${at}`, outcome: 'illegal', ...fields }
 }
 
-function linesOf(facts: Partial<CampaignFacts>, columns: number, isInterrupted = false): string[] {
+function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
   const rows = [
     { kind: 'fault', name: 'kill', times: 7 },
     { kind: 'fault', name: 'pause', times: 0 },
@@ -40,10 +40,7 @@ function linesOf(facts: Partial<CampaignFacts>, columns: number, isInterrupted =
     hints: many(9, (at) => ({ name: `hint-${at}`, text: 'Odd.', id: '', runs: 1 })),
     ...facts,
   })
-  const text = endingText(
-    { summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0, isInterrupted },
-    columns,
-  )
+  const text = endingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0 }, columns)
   return stripVTControlCharacters(text).split('\n')
 }
 
@@ -60,7 +57,7 @@ test.each([1, 2, 5, 14, 300])('%i findings fit into 25 rows, and each is named o
 })
 
 test('an interrupted campaign does not read as a pass', () => {
-  expect(linesOf({ exitCode: 2 }, 80, true)[1]).toBe('The campaign was interrupted.')
+  expect(linesOf({ exitCode: 2, incomplete: 'interrupted' }, 80)[0]).toBe('The campaign was interrupted.')
 })
 
 const earlier = many(3, (at) => ({ name: `a${at}`, exitCode: at % 2, runs: 40, operations: 1000, faults: 7 }))

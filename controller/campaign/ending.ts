@@ -25,6 +25,7 @@ import { count, plural, shortened } from '../../results/report/wording/figures.t
 import { visible } from '../../results/report/wording/html.ts'
 import { siteFiles } from '../../results/site/files.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
+import { caveatsOf } from '../../results/summaries/caveats.ts'
 import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
 import { unstoredText } from '../../results/summaries/notable-runs.ts'
 import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
@@ -39,7 +40,6 @@ export interface Ending {
   readonly root: string
   /** Says how to continue a campaign that has runs left. */
   readonly continuation?: string | undefined
-  readonly isInterrupted?: boolean
   /** The number of problems outside of the runs. They are printed in full before these lines. */
   readonly problems: number
   readonly diskWarning?: string | undefined
@@ -76,11 +76,11 @@ export function endingText(ending: Ending, columns = process.stdout.columns || N
 
 /** The first gap matters more than a finding that needs no attention, and that matters more than the other gaps. */
 function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
-  const { summary, dir, isInterrupted } = ending
+  const { summary, dir } = ending
   const { findings = [] } = summary
   const linesWith = (gaps: number, listed: number): Line[] => [
     ...resultLines(ending, layout),
-    ...overviewLines(summary, layout, { gaps, hasOpen: false, isOver: !isInterrupted }),
+    ...overviewLines(summary, layout, { gaps, hasOpen: false, isOver: summary.incomplete === undefined }),
     ...hintLines(summary, layout, false),
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
     ...omittedLines(findings.slice(listed)),
@@ -97,13 +97,13 @@ function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
 }
 
 function linesWithFindings(ending: Ending, layout: Layout): Line[] {
-  const { summary, root, isInterrupted } = ending
+  const { summary, root } = ending
   const { findings = [] } = summary
   const open = findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
   const closed = findings.filter((row) => !isOpen(row))
   const head = [
     ...resultLines(ending, layout),
-    ...overviewLines(summary, layout, { gaps: 1, hasOpen: true, isOver: !isInterrupted }),
+    ...overviewLines(summary, layout, { gaps: 1, hasOpen: true, isOver: summary.incomplete === undefined }),
     ...hintLines(summary, layout, true),
   ]
   const foot = [
@@ -173,24 +173,27 @@ class Layout {
 
 /** The counts of the outcomes, and each reason for the exit code that is no finding. */
 function resultLines(ending: Ending, layout: Layout): Line[] {
-  const { summary, dir, continuation, isInterrupted, problems, diskWarning } = ending
+  const { summary, dir, continuation, problems, diskWarning } = ending
   const { finished, outcomes, canary, notSimulated, onlySimulated, mistake, setupWarnings } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
   const missing = missingText(summary)
   const unstored = unstoredText(summary)
   const warnings = [
-    isInterrupted && continuation === undefined && 'The campaign was interrupted.',
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
     setupWarnings && `${plural(setupWarnings.length, 'warning')} about the setup, listed in ${summaryFiles.markdown}`,
     summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `canary: ${canary.text}`,
-    notSimulated && `The system cannot be simulated: ${notSimulated}`,
+    notSimulated && !summary.hasDroppedSimulation && `The system cannot be simulated: ${notSimulated}`,
     onlySimulated && `No real runs: ${onlySimulated}`,
     diskWarning,
     problems > 0 && `${plural(problems, 'problem')} of the tester, as listed above`,
   ]
   return [
+    // The terminal shows an error itself.
+    ...caveatsOf(summary).flatMap(({ kind, text }) =>
+      kind === 'error' ? [] : { text: layout.oneLine(text, maxColumns), colour: pc.yellow },
+    ),
     ...(continuation === undefined ? [] : [{ text: continuation }]),
     { text: `${plural(finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}` },
     ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),

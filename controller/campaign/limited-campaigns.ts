@@ -12,6 +12,7 @@ import { writeAtomically } from '../../results/store/store.ts'
 import { lcovFile } from '../../results/summaries/functions.ts'
 import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
+import { freeReserve } from './reserve.ts'
 import { finishedFile } from './results.ts'
 import { definitionFile } from './schedule/planned-runs.ts'
 
@@ -45,6 +46,7 @@ export function limitedBytes(current: CampaignPlace): number {
 /** Earlier campaigns lose the reports of their sites. If that is not enough, the oldest ones are removed. */
 export function shrinkEarlier(current: CampaignPlace, maxBytes: number): void {
   const earlier = endedBeside(current)
+  earlier.forEach(freeReserve) // A killed campaign has left it.
   let bytes = ownBytes(earlier)
   for (const shrink of [removeReports, (dir: string) => removeCampaign({ dir, root: current.root })])
     for (const campaign of earlier) {

@@ -68,6 +68,7 @@ export interface SummaryOptions {
   readonly isCutShort: boolean
   /** The exit codes of problems outside of the runs. */
   readonly codes?: readonly number[]
+  readonly incomplete?: CampaignSummary['incomplete']
 }
 
 /** Has a line for each finished real run. */
@@ -91,6 +92,8 @@ export class CampaignResults implements Results {
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
+  hasDroppedSimulation = false
+  unrepeatedFailure: string | undefined
   onlySimulated: string | undefined
   /** The mistake in the definition that has ended the campaign. */
   mistake: string | undefined
@@ -266,9 +269,9 @@ export class CampaignResults implements Results {
     return campaignSummary(this.#facts(options))
   }
 
-  #facts({ isCutShort, codes = [] }: SummaryOptions): CampaignFacts {
+  #facts({ isCutShort, codes = [], incomplete }: SummaryOptions): CampaignFacts {
     const { root } = this.#options
-    const { notSimulated, onlySimulated } = this
+    const { notSimulated, onlySimulated, hasDroppedSimulation, unrepeatedFailure } = this
     const runs = this.runs()
     const modes = this.#options.modes.filter(
       (each) => each === 'real' || notSimulated === undefined || runs.some(({ mode }) => mode === 'sim'),
@@ -311,11 +314,15 @@ export class CampaignResults implements Results {
       exitCode: worstOf([
         ...codes,
         ...modes.map(codeOf),
+        ...(unrepeatedFailure === undefined ? [] : [outcomes.harness.exitCode]),
         ...(this.canary?.isCaught === false && this.finished > 0 ? [outcomes.harness.exitCode] : []),
         ...((isCutShort && this.left > 0) || lacksNamed ? [outcomes.vacuous.exitCode] : []),
       ]),
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       ...(notSimulated === undefined ? {} : { notSimulated }),
+      ...(hasDroppedSimulation && { hasDroppedSimulation }),
+      ...(unrepeatedFailure && { unrepeatedFailure }),
+      ...(incomplete && { incomplete }),
       ...(onlySimulated === undefined ? {} : { onlySimulated }),
       ...(tooFewResults !== '' && { tooFewResults }),
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),

@@ -65,7 +65,9 @@ export function servedCampaignPage(served: Served, name: string): string {
       )
     const findings = shownFindings(summary, readFindingsIfWhole(root))
     const links = { ...servedLinks(served), finding: findingFile }
-    const { title, body } = campaignPage({ summary, findings, state: isRunning ? 'running' : 'ended' }, { root, links })
+    const { incomplete } = summary
+    const ended = incomplete === 'interrupted' || incomplete === 'unfinished' ? incomplete : 'ended'
+    const { title, body } = campaignPage({ summary, findings, state: isRunning ? 'running' : ended }, { root, links })
     const files = [...Object.values(summaryFiles), ...(summary.functions ? [lcovFile] : [])].map((file) =>
       linked(`/campaigns/${encodeURIComponent(name)}/${file}`, file),
     )

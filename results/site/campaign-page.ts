@@ -9,6 +9,7 @@ import { count, plural } from '../report/wording/figures.ts'
 import { type Html, html, type Part } from '../report/wording/html.ts'
 import { outcomes } from '../store/outcome.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
+import { type Caveat, caveatsOf } from '../summaries/caveats.ts'
 import { functionsHeading, lcovFile, neverRanTexts } from '../summaries/functions.ts'
 import { hintText } from '../summaries/hints.ts'
 import {
@@ -45,7 +46,9 @@ export function campaignPage(campaign: ShownCampaign, place: Place): Page {
   const open = findings.filter(({ row }) => isOpen(row))
   const others = findings.filter(({ row }) => !isOpen(row))
   const overview = overviewOf(summary, { isOver: state === 'ended' })
-  const headline = headlineOf(campaign, open)
+  const headline = [...shownCaveats(summary).map(({ title }) => asSentence(title)), headlineOf(campaign, open)].join(
+    ' ',
+  )
   const body = html`${head(campaign, { overview, headline, links })}
 ${overviewPanels(summary, overview, links)}
 ${open.map((finding) => findingCard(finding, place))}
@@ -54,7 +57,7 @@ ${others.map((finding) => briefCard(finding, links))}
 <h2 class="group" id="details">Details</h2>
 ${inconclusivePanel(summary, links)}
 ${overview.gaps.length > gapsAtMost ? folded('Further gaps', gapList(overview.gaps.slice(gapsAtMost)), false) : undefined}
-${summary.notSimulated && folded('Not simulated', noticeOf(notSimulatedText(summary.notSimulated)), false)}
+${summary.hasDroppedSimulation ? undefined : summary.notSimulated && folded('Not simulated', noticeOf(notSimulatedText(summary.notSimulated)), false)}
 ${hintsPanel(summary, links)}
 ${passedPanel(summary, links)}
 ${coveragePanel(summary)}
@@ -130,6 +133,11 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
   return summary.passed ? text : `${text}, but the campaign proves too little`
 }
 
+/** The page has its own words for a campaign that runs or has crashed. */
+function shownCaveats(summary: CampaignSummary): Caveat[] {
+  return caveatsOf(summary).filter(({ kind }) => kind !== 'unfinished' && kind !== 'error')
+}
+
 function noticeOf(text: string): Html {
   return html`<p class="notice">${text.split('\n').map((line) => html`${withCode(line)}\n`)}</p>`
 }
@@ -140,7 +148,7 @@ function notices({ summary, state }: ShownCampaign): string[] {
   return [
     state === 'unfinished' &&
       `The campaign is still running, or was killed. This page is from ${timeText(endedAt)} UTC.`,
-    state === 'interrupted' && 'The campaign was interrupted.',
+    ...shownCaveats(summary).map(({ text }) => text),
     mistake,
     ...setupWarningLines(summary),
     summary.lacksFailover && noFailoverText,

@@ -71,7 +71,12 @@ export class SiteWriter {
         text: `Finding: ${findingTitle(row)}`,
       })),
     ]
-    const copied = this.#chooseReports(summary, findings).filter((run) => this.#copy(run, linksOf(run, folder)))
+    // On a full disk, the space that is left goes to the pages.
+    const copied = this.#chooseReports(summary, findings).filter((run) =>
+      summary.incomplete === 'disk-full'
+        ? statOf(join(this.#dir, reportFile(run)))
+        : this.#copy(run, linksOf(run, folder)),
+    )
     const linksFrom = (from: string): Links => ({
       finding: (signature) => this.#href(from, findingFile(signature)),
       report: (run) => (copied.includes(run) ? this.#href(from, reportFile(run)) : undefined),

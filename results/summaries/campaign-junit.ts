@@ -16,6 +16,7 @@ import {
 import { plural } from '../report/wording/figures.ts'
 import { outcomes } from '../store/outcome.ts'
 import { blindSpotLines } from './blind-spots.ts'
+import { caveatsOf } from './caveats.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
 import { type CampaignSummary, noFailoverText, setupWarningLines } from './of-campaign.ts'
 
@@ -68,6 +69,7 @@ export function campaignJunit(summary: CampaignSummary): string {
   }
   const hasFailure = [...found, ...others].some(({ outcome }) => ['failure', 'error'].includes(resultOf(outcome)))
   const output = [
+    ...caveatsOf(summary).map(({ text }) => text),
     ...setupWarningLines(summary),
     ...(summary.lacksFailover ? [noFailoverText] : []),
     ...blindSpotLines(summary.blindSpots),
@@ -83,6 +85,9 @@ export function campaignJunit(summary: CampaignSummary): string {
 function failureOf(summary: CampaignSummary): Case {
   const { name, canary, exitCode, finished } = summary
   const base = { name, group: 'faultline.campaign' }
+  const caveat = caveatsOf(summary).find(({ kind }) => kind !== 'dropped' && kind !== 'error')
+  if (caveat)
+    return { ...base, outcome: exitCode === outcomes.vacuous.exitCode ? 'none' : 'harness', title: caveat.text }
   if (exitCode === outcomes.vacuous.exitCode)
     return {
       ...base,

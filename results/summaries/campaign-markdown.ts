@@ -25,6 +25,7 @@ import { outcomes } from '../store/outcome.ts'
 import { campaignIndex, files } from '../store/run.ts'
 import { defaultRoot } from '../store/store.ts'
 import { blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
+import { caveatsOf } from './caveats.ts'
 import { type FunctionSummary, functionsHeading, neverRanTexts } from './functions.ts'
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
@@ -44,6 +45,8 @@ import { gapsAtMost, overviewOf } from './overview.ts'
 export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, artifacts?: string): string {
   const { name, passed, findings = [], runs, planned, finished, onlyCounted = 0, canary } = summary
   const tested = tableRows(summary).map((row) => row.map(escapeAroundCode))
+  const caveats = caveatsOf(summary)
+  const titles = caveats.map(({ title }) => `${title}; `).join('')
   const missing = missingText(summary)
   const rows = [...Map.groupBy(runs, ({ group }) => group)].map(([group, members]) => [
     escapeMarkdown(group),
@@ -52,7 +55,8 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     tallyText(tallyOf(members)),
   ])
   return `${[
-    `# ${passed ? '✓' : '✕'} ${escapeMarkdown(name)}: ${count(finished)} of ${plural(planned, 'run')}, ${finished === 0 ? 'no run finished' : tallyText(tallyOf(runs, onlyCounted))}`,
+    `# ${passed ? '✓' : '✕'} ${escapeMarkdown(name)}: ${titles}${count(finished)} of ${plural(planned, 'run')}, ${finished === 0 ? 'no run finished' : tallyText(tallyOf(runs, onlyCounted))}`,
+    ...caveats.flatMap(({ text }) => ['', escapeMarkdown(text)]),
     ...(summary.startedAt === undefined
       ? []
       : ['', escapeMarkdown(originText(summary)), '', pageLink(name, artifacts)]),
@@ -62,7 +66,9 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
-    ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
+    ...(summary.notSimulated === undefined || summary.hasDroppedSimulation
+      ? []
+      : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
     ...(summary.onlySimulated === undefined ? [] : ['', escapeMarkdown(onlySimulatedText(summary.onlySimulated))]),
     ...overviewMarkdown(summary),
     ...(findings.length === 0

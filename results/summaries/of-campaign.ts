@@ -84,6 +84,12 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly canary?: Canary
   /** Why a nightly campaign did not simulate its system, or stopped doing so. A clause. */
   readonly notSimulated?: string
+  /** The definition allows a simulation, but a run or the version of Node.js has ruled it out. */
+  readonly hasDroppedSimulation?: true
+  /** The first simulated failure that did not repeat. It is no finding, but the campaign does not pass. A clause. */
+  readonly unrepeatedFailure?: string
+  /** Why results may be missing. `unfinished`: the campaign was running when this was written. */
+  readonly incomplete?: 'disk-full' | 'interrupted' | 'unfinished' | 'error'
   /** Why a nightly campaign ran no real processes. A clause. */
   readonly onlySimulated?: string
   /** Says that too many runs were vacuous, or that one part finished none. A clause. */

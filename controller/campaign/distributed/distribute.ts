@@ -42,7 +42,7 @@ export async function distribute(queue: Queue, options: RunsOptions): Promise<vo
   let atOnce = mode === 'real' ? 1 : firstRuns
   const onResult = async (result: Result): Promise<void> => {
     if ('crashed' in result) throw new RunError(result.crashed, result.crashed.cause)
-    if ('refused' in result) throw new NotSimulated(result.refused.system, result.refused.why)
+    if ('refused' in result) throw new NotSimulated(result.refused.system, result.refused.why, result.refused)
     if (mode === 'sim') atOnce = (jobMs * result.finished.length) / result.ms
     for (const { run, ...others } of result.finished) {
       await onFinished({

@@ -20,7 +20,13 @@ export type Result =
       readonly packed?: PackedRun
     }
   | { readonly crashed: Pick<PlannedRun, 'id' | 'repeat'> & { readonly cause: string } }
-  | { readonly refused: { readonly system: string; readonly why: string } }
+  | {
+      readonly refused: {
+        readonly system: string
+        readonly why: string
+        readonly unrepeatedFailure?: string | undefined
+      }
+    }
 
 export interface WorkOptions {
   /** Ends the work. A job that is not done is given to another worker. */
@@ -109,7 +115,14 @@ async function resultOf(
     if (finished.length < runs.length || run === undefined) return undefined
     return { finished, ms, ...(run.dir === undefined ? {} : { packed: packRun(run.dir) }) }
   } catch (error) {
-    if (error instanceof NotSimulated) return { refused: { system: runs[0]?.plan.system.name ?? '', why: error.why } }
+    if (error instanceof NotSimulated)
+      return {
+        refused: {
+          system: runs[0]?.plan.system.name ?? '',
+          why: error.why,
+          unrepeatedFailure: error.unrepeatedFailure,
+        },
+      }
     if (!(error instanceof RunError)) throw error
     return { crashed: { ...error.planned, cause: String(error.cause) } }
   } finally {

@@ -46,7 +46,7 @@ import { relocated } from '../../planning/inputs/relocate.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import { doRuns } from '../../run/parallel/do-runs.ts'
 import { differences, differenceText } from '../../run/simulate/differences.ts'
-import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
+import { checkNodeSupport, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../../run/simulate/store-simulated.ts'
 import { coloured, showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
@@ -159,6 +159,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: F
     console.log(`the logs of this replay are in ${dir}`)
   }
   if (different.length > 0) {
+    await checkNodeSupport(run.plan)
     console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
     if (fingerprint) {

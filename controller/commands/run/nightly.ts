@@ -1,7 +1,7 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
 
 import { Command, Option } from 'commander'
-import { type Obstacle, obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { type Obstacle, obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { canaryFor } from '../../../cluster/systems/index.ts'
@@ -22,8 +22,8 @@ import { NotSimulated, systemNamed } from '../../planning/inputs/parts.ts'
 import { seedText } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
-import { isIsolated } from '../../run/simulate/simulate.ts'
-import { whyNotSimulated, withRemedy } from '../../run/simulate/trial.ts'
+import { checkSimulable, isIsolated } from '../../run/simulate/simulate.ts'
+import { type Trial, trialOf, whyNotSimulated } from '../../run/simulate/trial.ts'
 import {
   addChanges,
   addDatabase,
@@ -79,11 +79,12 @@ async function nightly(options: NightlyOptions): Promise<number> {
     const leftMs = (): number => timeLeft(options.for)
     const real = campaignRuns(definition)
     const seeds = sim === undefined || sim.isImitation ? undefined : seedsOf(options)
-    const obstacle = seeds && sim?.isolation && (await obstacleTo(seeds))
-    const isSimulated = seeds !== undefined && obstacle === undefined
+    const trial = seeds && sim?.isolation ? await firstTrial(seeds, signal) : {}
+    const isSimulated = seeds !== undefined && trial.why === undefined
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
     const night = await beginNight(real, { ...place, modes, maxBytes: options.limit })
-    if (obstacle !== undefined) night.giveUpSimulation(withRemedy(obstacle))
+    night.results.unrepeatedFailure = trial.unrepeatedFailure
+    if (trial.why !== undefined) night.giveUpSimulation(trial.why, trial)
     if (isSimulated && !signal.aborted) {
       const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
       await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
@@ -157,11 +158,14 @@ function seedsOf(options: NightlyOptions): PlannedRuns {
 }
 
 /** A store that does not even work without faults would otherwise fail each simulated run. */
-async function obstacleTo(seeds: PlannedRuns): Promise<string | undefined> {
+async function firstTrial(seeds: PlannedRuns, signal: AbortSignal): Promise<Trial & { readonly isExpected?: boolean }> {
   try {
-    return await whyNotSimulated(seeds.at(0).plan)
+    const { plan } = seeds.at(0)
+    checkSimulable(plan)
+    return await trialOf(plan, signal)
   } catch (error) {
-    if (error instanceof NotSimulated) return error.why
+    if (error instanceof NotSimulated)
+      return { why: error.why, isExpected: error.why !== obstacleToNodeSimulation()?.why }
     throw error
   }
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
-import { obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { obstacleToNodeSimulation, obstacleToProcesses, remedyFor } from '../../../cluster/base/platform.ts'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
@@ -230,20 +230,29 @@ export function runtimeOf<Of extends Mode>(
 export class NotSimulated extends UsageError {
   /** The reason, as a clause. */
   readonly why: string
+  /** See `SimulationRefused`. */
+  readonly unrepeatedFailure: string | undefined
 
-  constructor(name: string, why: string) {
+  constructor(
+    name: string,
+    why: string,
+    { unrepeatedFailure }: { readonly unrepeatedFailure?: string | undefined } = {},
+  ) {
     super({
       given: `a simulation of ${name}, but ${why}`,
-      expected: 'Node.js programs within the limits of docs/node-simulation.md',
+      expected: remedyFor(why)
+        ? 'a platform that the simulation supports'
+        : 'Node.js programs within the limits of docs/node-simulation.md',
       type: remedyForRefusal(why) ?? realRunAdvice(name),
     })
     this.why = why
+    this.unrepeatedFailure = unrepeatedFailure
   }
 }
 
 /** Turns the refusal of a simulated runtime into a `UsageError`, and returns other errors as they are. */
 export function asSimulationUsage(name: string, error: unknown): unknown {
-  return error instanceof SimulationRefused ? new NotSimulated(name, masked(error.message)) : error
+  return error instanceof SimulationRefused ? new NotSimulated(name, masked(error.message), error) : error
 }
 
 /** Throws a `UsageError` on a machine that cannot test real processes. */

@@ -34,6 +34,7 @@ export interface FinishedRun {
   readonly responses?: ResponseCounts
   /** See `SimulatedRun`. */
   readonly branchFingerprint?: string
+  readonly unrepeatedFailure?: string
   readonly functions?: SimulatedRun['functions']
   /** A simulated run that can be stored without another simulation. Only the first failure of a kind has it. */
   readonly recorded?: SimulatedRun
@@ -65,12 +66,13 @@ export async function simulate(
     situations,
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
-  const { branchFingerprint, functions } = run
+  const { branchFingerprint, functions, unrepeatedFailure } = run
   const isRecorded = options.keepsInterrupted && (run.messages !== undefined || run.isUnrepeated)
   return {
     ...withFaults(finished, run),
     responses: responseCountsOf(run.history),
     ...(branchFingerprint && { branchFingerprint }),
+    ...(unrepeatedFailure && { unrepeatedFailure }),
     ...(functions && { functions }),
     ...(isRecorded && { recorded: run }),
   }

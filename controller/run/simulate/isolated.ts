@@ -71,11 +71,15 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
   const isKept = !isDiscarded || keepsInterrupted
   const again = { ...job, cutoff: first.run.cutoff, isDiscarded: !isKept, takesStacks: isKept && needsStacks }
   const repetition = async (): Promise<Simulated> => {
+    const unrepeatedFailure = failureText(plan, first.run.outcome)
     try {
-      return await confirmed(first, again, inNewProcess)
+      const second = await confirmed(first, again, inNewProcess)
+      // Leaks and endless loops are measured, and the repetition is there to refute a wrong measurement.
+      const isLost = !isFailure(second.run.outcome.outcome) && first.run.outcome.outcome !== 'runaway'
+      return unrepeatedFailure && isLost ? { ...second, run: { ...second.run, unrepeatedFailure } } : second
     } catch (error) {
       if (error instanceof Interrupted && keepsInterrupted) return unrepeated(first, stopped)
-      throw error
+      throw error instanceof SimulationRefused ? new SimulationRefused(error.message, { unrepeatedFailure }) : error
     }
   }
   const whyUnrepeated = isCutShort ? stopped : repeats !== 'never' && isCostlyStorm(first.run) ? costly : undefined
@@ -108,6 +112,10 @@ export function isCostlyStorm({ cpuSeconds = 0, events, outcome }: SimulatedRun)
     (event) => event.type === 'node-dead' && event.cause === 'runaway' && storms.includes(event.error ?? ''),
   )
   return outcome.outcome === 'runaway' && isStorm && cpuSeconds > repeatedStormS
+}
+
+function failureText({ seed }: Plan, { outcome, cause }: Outcome): string | undefined {
+  return outcomes[outcome].exitCode === 1 ? `seed ${seed} was ${outcome}: ${readable(cause, 300)}` : undefined
 }
 
 function unrepeated({ run, ...others }: Simulated, why: string): Simulated {

@@ -15,7 +15,7 @@ import { differences, differenceText } from './differences.ts'
 import { type Archive, baseOf, mirrorOf, unpacked } from './kept-code/archive.ts'
 import { isKept, keptAs } from './kept-code/cache.ts'
 import { archiveOfCommit, hasCommit } from './kept-code/commit.ts'
-import { isIsolated, runSimulated, type SimulatedRun } from './simulate.ts'
+import { checkNodeSupport, isIsolated, runSimulated, type SimulatedRun } from './simulate.ts'
 
 /** The code of a stored run, in a temporary directory. */
 export interface OldCode {
@@ -71,6 +71,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     const different = differences(readRun(run.dir), again)
     if (different.length === 0)
       return { run, archive, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
+    await checkNodeSupport(run.plan)
     warn(
       `the old code ${source.text} is not used, because it needs a file that has changed. ${differenceText(different)}`,
     )

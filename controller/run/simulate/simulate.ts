@@ -1,6 +1,8 @@
 /** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
+import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test/self-test.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { asSimulationUsage, asUsage, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
+import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
 import { simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
@@ -23,6 +25,15 @@ export function checkSimulable({ system }: Plan): void {
   }
 }
 
+/** Call this before a program is blamed. Throws `NotSimulated` if the simulation itself fails on this Node.js. */
+export async function checkNodeSupport(
+  { system: { name } }: Plan,
+  { signal, refusal }: { readonly signal?: AbortSignal | undefined; readonly refusal?: SimulationRefused } = {},
+): Promise<void> {
+  const why = isIsolated(name) ? await whyNodeIsUnsupported(signal) : undefined
+  if (why !== undefined) throw new NotSimulated(name, why, refusal)
+}
+
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
   const { name } = plan.system
@@ -33,9 +44,12 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
     const run = await (isolation
       ? simulateIsolated({ plan, flags: isolation.flags }, options)
       : simulateHere(plan, options))
+    // A changed internal can also crash each node, or fail each request, in a way that repeats.
+    if (isolation && !run.history.some(({ type }) => type === 'ok')) await checkNodeSupport(plan, options)
     const codeFingerprint = fingerprintOfRun(atStart, codeFingerprintOf(plan.system, 'sim'))
     return { ...run, ...(codeFingerprint && { codeFingerprint }) }
   } catch (error) {
+    if (error instanceof SimulationRefused) await checkNodeSupport(plan, { signal: options.signal, refusal: error })
     throw isolation ? asSimulationUsage(name, error) : error
   }
 }

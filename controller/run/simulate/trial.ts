@@ -4,29 +4,35 @@ import { readable } from '../../../cluster/machine/processes/program-output.ts'
 import { remedyForRefusal } from '../../../cluster/runtimes/nodejs/remedies.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
-import { runSimulated } from './simulate.ts'
+import { Interrupted, runSimulated } from './simulate.ts'
 
 const trialMs = 3000
 
-/** Both are absent if the nodes have served requests. */
+/** `why` and `runaway` are absent if the nodes have served requests. */
 export interface Trial {
   /** What stands in the way of the simulation, as a clause. */
   readonly why?: string
   /** How a node has run wild. That is a result of the simulation, and no obstacle. */
   readonly runaway?: string
+  /** See `SimulationRefused`. */
+  readonly unrepeatedFailure?: string | undefined
 }
 
-/** Simulates a few seconds of a plan without faults, in two processes. */
-export async function trialOf({ scenarios, sweep, ...plan }: Plan): Promise<Trial> {
+/** Simulates a few seconds of a plan without faults, in two processes. Finds nothing if the signal ends it. */
+export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: AbortSignal): Promise<Trial> {
   try {
-    const { history, outcome } = await runSimulated({ ...plan, faults: [], durationMs: trialMs }, { repeats: 'always' })
+    const { history, outcome, unrepeatedFailure } = await runSimulated(
+      { ...plan, faults: [], durationMs: trialMs },
+      { repeats: 'always', signal },
+    )
     const runaway = outcome.problems?.find((problem) => problem.outcome === 'runaway')
     if (runaway) return { runaway: readable(runaway.cause, 3000) }
     // A store that needs a server outside its definition starts, but serves nothing.
     const works = outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok')
-    return works ? {} : { why: `in simulation, ${readable(outcome.cause, 3000)}` }
+    return works ? { unrepeatedFailure } : { why: `in simulation, ${readable(outcome.cause, 3000)}` }
   } catch (error) {
-    if (error instanceof NotSimulated) return { why: error.why }
+    if (error instanceof NotSimulated) return { why: error.why, unrepeatedFailure: error.unrepeatedFailure }
+    if (error instanceof Interrupted) return {}
     throw error
   }
 }

@@ -90,3 +90,26 @@ test('a simulated campaign that cannot store a failure still reports it, and how
   expect(stdout).toMatch(/^a result could not be stored: .*EFBIG.*$/m)
   expect(exitCode).toBe(1)
 })
+
+test('a campaign whose disk stays full says so in its summary and on its page', { tags: ['slow'] }, async ({
+  skip,
+}) => {
+  mkdirSync(join(cwd, 'filled'))
+  const mount = 'mount -t tmpfs -o size=8m tmpfs filled'
+  skip(spawnSync('unshare', ['-Urm', 'sh', '-c', mount], { cwd }).status !== 0, 'needs a mount namespace')
+  const dir = 'filled/campaigns/c'
+  const script = `${mount}; "$0" "$@" &
+    until [ -s ${dir}/finished.jsonl ] || ! kill -0 $!; do sleep 0.1; done
+    cat /dev/zero > filled/other; wait $!; echo "exit $?"; head -1 ${dir}/summary.md; grep '<h1>' ${dir}/index.html`
+  const words =
+    'campaign --system single-copy --nodes 1 --faults none --time 1 --for 100s --jobs 1 --name c --root filled/runs'
+  const { stdout } = await execa(
+    'unshare',
+    ['-Urm', 'sh', '-c', script, process.execPath, launcher, ...words.split(' ')],
+    {
+      cwd,
+      env: { FAULTLINE_TEST: cwd },
+    },
+  )
+  expect(stdout).toMatch(/^The disk was full.*^exit 3\n# ✕ c: the disk was full;.*<h1>The disk was full/ms)
+})

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Machines } from './machines.fixture.ts'
+import { Machines } from './machines.ts'
 import { onTwo } from './programs.fixture.ts'
 
 const nodes = [1, 2].map((number) => ({ id: `n${number}`, host: `127.1.0.${number}`, hostname: `raft-${number}` }))

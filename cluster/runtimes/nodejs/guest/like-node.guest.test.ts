@@ -10,7 +10,7 @@ import { deathAfter, stopOf } from '../../exits.ts'
 import { lastWordsIn } from '../../last-words.ts'
 import { programOf } from '../command.ts'
 import { guestFlags } from './flags.ts'
-import { Machines } from './machines.fixture.ts'
+import { Machines } from './machines.ts'
 import { endingProbes } from './probes/ending.fixture.ts'
 import { fileProbes } from './probes/file.fixture.ts'
 import { http2Probes } from './probes/http2.fixture.ts'
@@ -44,7 +44,7 @@ async function inSimulation(...words: string[]) {
 
 /** HTTP/2 turns the real event loop, so the callbacks of a test runner would belong to the program. */
 function inOwnSimulation(script: string) {
-  return onNode(...guestFlags, '--no-warnings', join(import.meta.dirname, 'probes/alone.fixture.ts'), script)
+  return onNode(...guestFlags, '--no-warnings', join(import.meta.dirname, '../self-test/simulate-script.ts'), script)
 }
 
 test.each(Object.entries({ ...processProbes, ...fileProbes, ...socketProbes }))('%s', async (_name, probe) => {

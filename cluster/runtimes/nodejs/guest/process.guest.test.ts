@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
-import { Machines } from './machines.fixture.ts'
+import { Machines } from './machines.ts'
 import { type Main, onTwo, projectWith, simulated, sourceOf } from './programs.fixture.ts'
 
 describe('time', () => {

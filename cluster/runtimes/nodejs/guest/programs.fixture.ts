@@ -1,7 +1,7 @@
 /** Runs small programs on simulated machines. */
 import { join } from 'node:path'
 import { projectWith } from '../../../definitions/project/project.fixture.ts'
-import { Machines, type Started } from './machines.fixture.ts'
+import { Machines, type Started } from './machines.ts'
 
 export { projectWith }
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { remedyForRefusal } from '../remedies.ts'
-import { Machines } from './machines.fixture.ts'
+import { Machines } from './machines.ts'
 import { onTwo, projectWith } from './programs.fixture.ts'
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Machines } from '../guest/machines.fixture.ts'
+import { Machines } from '../guest/machines.ts'
 import { onTwo } from '../guest/programs.fixture.ts'
 
 const read = "fs.existsSync('file') && fs.readFileSync('file')"

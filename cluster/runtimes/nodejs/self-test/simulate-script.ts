@@ -1,5 +1,5 @@
-/** Simulates one script in a process without a test runner, and passes on its output and exit code. */
-import { Machines } from '../machines.fixture.ts'
+/** Simulates the script in its argument on one machine, and passes on its output and exit code. It needs the guest's flags. */
+import { Machines } from '../guest/machines.ts'
 
 const machines = new Machines()
 const started = machines.start(process.argv[2] ?? '')
