@@ -24,6 +24,7 @@ export function simulateHttp2(): void {
     if (path) self.budget?.onHttp2Request(self, path.slice(0, path.indexOf('\0')))
     return request.apply(this, given)
   })
+  simulateRoundTrips(sessions)
   const wrappers = builtin<{ prototype: object }>('internal/js_stream_socket').prototype
   // The wrapper reads at once, and would claim to be connected.
   const read: Original = replace(wrappers, 'read', function (this: Wrapper, _self, ...given: unknown[]) {
@@ -45,4 +46,18 @@ export function simulateHttp2(): void {
       return own.call(this.stream && name in this.stream ? this.stream : this)
     })
   }
+}
+
+/** Node.js times pings and settings by the real clock, which is also the default payload of a ping. */
+function simulateRoundTrips(sessions: object): void {
+  const timed = (self: Process, done: Original): Original => {
+    const sentUs = self.uptimeUs
+    return (isAcknowledged, _realMs, ...others) => done(isAcknowledged, (self.uptimeUs - sentUs) / 1000, ...others)
+  }
+  const ping: Original = replace(sessions, 'ping', function (self, payload: unknown, done: Original) {
+    return ping.call(this, payload ?? Buffer.from(Float64Array.of(self.uptimeUs).buffer), timed(self, done))
+  })
+  const settings: Original = replace(sessions, 'settings', function (self, done: Original) {
+    return settings.call(this, timed(self, done))
+  })
 }

@@ -9,6 +9,7 @@ import type { Exit } from '../../../machine/processes/children.ts'
 import { deathAfter, stopOf } from '../../exits.ts'
 import { lastWordsIn } from '../../last-words.ts'
 import { programOf } from '../command.ts'
+import { whyNodeIsUnsupported } from '../self-test/self-test.ts'
 import { guestFlags } from './flags.ts'
 import { Machines } from './machines.ts'
 import { endingProbes } from './probes/ending.fixture.ts'
@@ -96,6 +97,10 @@ test.for(endingProbes)('the end of $probe is judged as on Node.js', { tags: ['sl
 test.each(Object.entries(http2Probes))('%s', { tags: ['slow'] }, (_name, probe) => {
   const script = scriptOf(probe)
   expect(inOwnSimulation(script)).toEqual(onNode(script))
+})
+
+test('this Node.js passes the self-test', async () => {
+  expect(await whyNodeIsUnsupported()).toBeUndefined()
 })
 
 test('the environment wins over --env-file, and a later file over an earlier one', async () => {

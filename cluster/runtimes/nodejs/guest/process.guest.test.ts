@@ -13,6 +13,8 @@ describe('time', () => {
         Date.now(),
         Date.parse(new Date().toISOString()),
         performance.now(),
+        performance.eventLoopUtilization().idle,
+        process.getBuiltinModule('node:os').uptime() * 1000,
         Number(process.hrtime.bigint()) / 1e6,
         Date.parse(new Intl.DateTimeFormat('en-US', { dateStyle: 'short', timeStyle: 'medium' }).format()),
         Reflect.get(globalThis, 'Temporal')?.Now.zonedDateTimeISO().epochMilliseconds ?? Date.now(),
@@ -28,7 +30,7 @@ describe('time', () => {
         86_400_000,
       )
     })
-    expect(output).toBe('86400,86400,86400,86400,86400,86400\n')
+    expect(output).toBe('86400,86400,86400,86400,86400,86400,86400,86400\n')
   })
 
   test('the Date header of HTTP has the simulated time', async () => {

@@ -173,7 +173,15 @@ export function simulateClocks(): void {
     get: () => (Process.current ? (wallUs(Process.current) - Process.current.uptimeUs) / 1000 : timeOrigin),
   })
   replace(process, 'uptime', (self) => uptimeUs(self) / 1e6)
-  replace(binding('os'), 'getUptime', (self) => monotonicUs(self) / 1e6)
+  const os = builtin<{ uptime: object }>('node:os')
+  replace(os.uptime, Symbol.toPrimitive, (self) => monotonicUs(self) / 1e6)
+  replace(os, 'uptime', (self) => monotonicUs(self) / 1e6)
+  // Code takes no time, so the event loop is always idle.
+  for (const owner of [performances, builtin<object>('node:perf_hooks')])
+    replace(owner, 'eventLoopUtilization', (self, first?: { idle: number }, second?: { idle: number }) => {
+      const idle = first && second ? first.idle - second.idle : self.uptimeUs / 1000 - (first?.idle ?? 0)
+      return { idle, active: 0, utilization: 0 }
+    })
   replace(process.hrtime, 'bigint', (self) => BigInt(monotonicNs(self)))
   replace(process, 'hrtime', (self, [seconds, nanoseconds]: [number, number] = [0, 0]) => {
     const ns = monotonicNs(self) - seconds * 1e9 - nanoseconds

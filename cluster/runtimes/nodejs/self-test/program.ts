@@ -8,6 +8,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises'
 import http from 'node:http'
 import http2 from 'node:http2'
 import { connect } from 'node:net'
+import { uptime } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
@@ -25,6 +26,7 @@ function checkDate(date: unknown): void {
 await sleep(10)
 await setImmediate()
 print('clocks', Date.now(), new Date(), process.hrtime(), process.uptime(), performance.timeOrigin)
+print('the machine', uptime(), performance.eventLoopUtilization())
 print('random numbers', Math.random(), randomBytes(4), randomInt(1e9), randomUUID(), crypto.randomUUID())
 
 await writeFile('new', 'a', { flush: true })
@@ -56,8 +58,11 @@ for (const pauseMs of [0, 3000]) {
   print('fetch', [...fetched.headers], await fetched.text())
 }
 
-const stream = http2.connect(`http://${host}:8002`).request()
+const session = http2.connect(`http://${host}:8002`)
+const stream = session.request()
 const [headers] = await once(stream, 'response')
 checkDate(headers.date)
 print('HTTP/2', headers, await text(stream))
+print('HTTP/2', await new Promise((resolve) => session.ping((...result) => resolve(result))))
+print('HTTP/2', await new Promise((resolve) => session.settings({}, (...result) => resolve(result))))
 process.exit(0)
