@@ -2,23 +2,26 @@
  * A private directory that all processes of one faultline command share. The records of scripts are kept there, so a build
  * runs once, however many runs, nodes and child processes follow. The next command starts with an empty directory.
  */
+import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { accessSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 
-/** Child processes inherit the directory through this variable. */
+/** Only the child processes of a command have this variable. */
 export const scratchVariable = 'FAULTLINE_SCRATCH'
 
+let inherited = process.env[scratchVariable]
 let ownDirectory: string | undefined
-let isUsed = false
+/** Exists as long as the own directory does. */
+let remover: ChildProcess | undefined
 let activeCommands = 0
 
 /** Calls of the library that overlap count as one command, because a second build would replace the files of running nodes. */
 export async function asOneCommand<Result>(work: () => Promise<Result>): Promise<Result> {
   if (activeCommands++ === 0) {
     removeOwnDirectory()
-    useOwnDirectory()
+    inherited = undefined
   }
   try {
     return await work()
@@ -27,16 +30,44 @@ export async function asOneCommand<Result>(work: () => Promise<Result>): Promise
   }
 }
 
+/** The variables that make a child process a part of this command. */
+export function scratchVariables(): Record<string, string> {
+  return hasScratch() ? { [scratchVariable]: scratchPath() } : {}
+}
+
+export function isChildOfCommand(): boolean {
+  return inherited !== undefined
+}
+
+/** Creates the directory if possible. Most commands also work without a writable temporary directory. */
+export function hasScratch(): boolean {
+  try {
+    createOwnDirectory()
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** The path of the directory, which may not exist yet. It identifies the command. */
+export function scratchPath(): string {
+  ownDirectory ??= resolve(tmpdir(), `faultline-scratch-${randomUUID()}`)
+  return inherited ?? ownDirectory
+}
+
 /** Returns the folder for this key, which is any JSON value. The folder exists afterwards. */
 export function scratchFolder(key: unknown): string {
-  const name = createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 24)
-  const folder = join(process.env[scratchVariable] ?? useOwnDirectory(), name)
-  if (!isUsed && dirname(folder) === ownDirectory) {
-    isUsed = true
-    process.once('exit', removeOwnDirectory)
-  }
+  createOwnDirectory()
+  // A child that outlives a killed command must not create the directory again.
+  accessSync(scratchPath())
+  const folder = join(scratchPath(), nameFor(key))
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   return folder
+}
+
+/** A short hash of a JSON value. */
+export function nameFor(key: unknown): string {
+  return createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 24)
 }
 
 /** Computes a JSON value once for each key and command. */
@@ -54,21 +85,33 @@ export function scratchFile(name: string, content: string): string {
 }
 
 /** Another process never sees a part of the file. */
-function writeWhole(file: string, content: string): void {
+export function writeWhole(file: string, content: string): void {
   const temporary = join(dirname(file), randomUUID())
   writeFileSync(temporary, content, { mode: 0o700 })
   renameSync(temporary, file)
 }
 
-function useOwnDirectory(): string {
-  ownDirectory ??= resolve(tmpdir(), `faultline-scratch-${randomUUID()}`)
-  process.env[scratchVariable] = ownDirectory
-  return ownDirectory
+/** The directory holds secrets of `.env` and of scripts. If this process is killed, a shell sees its input end, and removes it. */
+function createOwnDirectory(): void {
+  if (inherited !== undefined) return
+  mkdirSync(scratchPath(), { recursive: true, mode: 0o700 })
+  if (remover !== undefined) return
+  const script = 'trap "" HUP INT TERM; read -r _; command -p rm -rf "$1"; command -p sleep 1; command -p rm -rf "$1"'
+  remover = spawn('/bin/sh', ['-c', script, 'faultline-remover', scratchPath()], {
+    cwd: '/',
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+  })
+  remover.on('error', () => undefined).unref() // This process usually removes the directory itself.
+  process.once('exit', removeOwnDirectory)
 }
 
-/** A call of the library leaves no listener behind. */
+/** A call of the library leaves no listener and no process behind. */
 function removeOwnDirectory(): void {
-  if (ownDirectory !== undefined) rmSync(ownDirectory, { recursive: true, force: true })
+  if (remover === undefined) return
+  rmSync(scratchPath(), { recursive: true, force: true })
   process.off('exit', removeOwnDirectory)
-  isUsed = false
+  remover.kill('SIGKILL')
+  remover.stdin?.destroy()
+  remover = undefined
 }

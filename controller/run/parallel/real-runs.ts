@@ -2,9 +2,11 @@
  * Does real runs, also side by side. A run that begins beside another one gets a child process. Its clients then do not
  * wait for the other's checker, and the user's code shares no variables and no uncaught errors between clusters.
  */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { setting, UsageError, type UsageFacts } from '../../../cluster/base/usage.ts'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { StoreError } from '../../../results/store/disk.ts'
@@ -127,6 +129,7 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
 function startChild(): ChildProcess {
   const child = fork(fileURLToPath(new URL('./real-child.ts', import.meta.url)), process.argv.slice(2), {
     execArgv: process.execArgv.filter((flag) => !flag.startsWith('--inspect')),
+    env: { ...process.env, ...scratchVariables() },
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })

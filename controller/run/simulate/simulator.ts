@@ -1,10 +1,12 @@
 /** The child processes that simulate, as the tester sees them. They stay for later plans. */
+
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import module from 'node:module'
 import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { scratchVariables } from '../../../cluster/base/scratch.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { type EndlessLoop, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { channelFd, frameOf, frameReader, isLast, type Job, type Request, type Response, watchdogFd } from './frames.ts'
@@ -39,7 +41,7 @@ export function takeSimulator(flags: readonly string[], { coversFunctions = fals
 }
 
 function keyOf(flags: readonly string[]): string {
-  return JSON.stringify([flags, process.cwd(), process.env])
+  return JSON.stringify([flags, process.cwd(), process.env, scratchVariables()])
 }
 
 /** Frees the memory of the processes that wait, except for so many. */
@@ -69,7 +71,7 @@ export class Simulator {
     const cache = module.getCompileCacheDir?.()
     this.#child = spawn(process.execPath, [...flags, '--no-warnings', ...heapFlags, entry], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'pipe'],
-      env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env },
+      env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env, ...scratchVariables() },
     })
     const { 2: errors, [channelFd]: channel, [watchdogFd]: watchdog } = this.#child.stdio as unknown as Socket[]
     if (!errors || !channel || !watchdog) throw new Error('the simulating process has no pipes')
