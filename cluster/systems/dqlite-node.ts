@@ -2,11 +2,13 @@
  * dqlite and cowsql are libraries, so a node needs a program around them. This one loads either library at its start, and
  * therefore compiles without their headers. It is compiled once in each process that needs it.
  */
+
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { execaSync } from '../base/lazy-packages.ts'
+import { programDirectory } from '../base/program-directory.ts'
 import type { DefinedNode } from '../definitions/definition.ts'
 import { checkNeeds } from '../definitions/programs.ts'
 
@@ -119,7 +121,7 @@ function loaderFor(path: string): readonly string[] {
 }
 
 function compile(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'faultline-dqlite-'))
+  const directory = mkdtempSync(join(programDirectory() ?? tmpdir(), 'faultline-dqlite-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   const file = join(directory, 'dqlite-node')
   const { failed, stderr } = execaSync('cc', ['-o', file, '-x', 'c', '-', '-ldl'], { input: source, reject: false })

@@ -1,10 +1,13 @@
 /** A program that takes the place of another one, and reports how it was called. */
+
 import { spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { closeSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DefinitionError } from '../../../base/definition-error.ts'
-import { scratchFile, scratchFolder } from '../../../base/scratch.ts'
+import { programDirectory } from '../../../base/program-directory.ts'
+import { nameFor, remembered, scratchFile, scratchFolder, writeWhole } from '../../../base/scratch.ts'
 import { masked } from '../../../base/secrets.ts'
 
 /** Changes to the tester's environment. `null` removes a variable. */
@@ -45,8 +48,17 @@ printf '%s\\000' "$(pwd -P)" $# "$@"
 /usr/bin/env -0 && printf '\\000%s\\000' faultline-end
 `
 
+/** Throws `NotRecordable` if it cannot be executed anywhere. */
 export function recorderPath(): string {
-  return scratchFile('recorder', program)
+  const directory = remembered('programs', programDirectory)
+  if (!directory)
+    throw new NotRecordable(
+      `faultline cannot execute its recorder in ${tmpdir()} (set TMPDIR to a folder without noexec)`,
+    )
+  if (directory === tmpdir()) return scratchFile('recorder', program)
+  const file = join(directory, `recorder-${nameFor(program)}`)
+  if (!existsSync(file)) writeWhole(file, program)
+  return file
 }
 
 /** Runs a command to its end. Throws a `DefinitionError` if its program is not installed. */
