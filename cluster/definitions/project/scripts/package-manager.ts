@@ -2,12 +2,14 @@
  * Asks npm, pnpm or Yarn what it would run for a script. The package manager gets the recorder as its shell, so it finds the
  * package, appends the arguments and sets its variables as always, but runs nothing.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { remembered } from '../../../base/scratch.ts'
 import { type Invocation, NotRecordable, record, recorderPath, type Variables } from './recorder.ts'
+import { withoutBinFolder, type YarnShell } from './yarn-shell.ts'
 
 /** A package manager that is asked to run a script, or a program of `node_modules/.bin`. */
 export interface ManagerCall {
@@ -29,6 +31,8 @@ export interface Script {
   /** Its name in `package.json`. */
   readonly name: string
   readonly shell: string
+  /** Exists if Yarn's own shell runs the script. `shell` then only splits and previews it, and `text` has no arguments. */
+  readonly yarn?: YarnShell
   /** The main script has `argumentsMark` in place of the arguments. */
   readonly text: string
   /** The variables that the package manager adds. */
@@ -157,7 +161,8 @@ function ask(call: ManagerCall, place: Place): Script[] {
     { npm: '--prefix', pnpm: '--dir' }[tool] ?? '--cwd',
     directoryWith('package.json', prefix) ?? prefix,
   ]
-  if (tool === 'yarn' && /^[2-9]\./.test(print(...toPrefix, '--version'))) return askModernYarn(call, place)
+  const yarnVersion = tool === 'yarn' ? Number.parseInt(print(...toPrefix, '--version'), 10) : 0
+  if (yarnVersion >= 2) return [askModernYarn(call, place, yarnVersion)]
   if (tool === 'npm' && [...manager, ...flags].some((word) => word.startsWith('--script-shell')))
     throw new NotRecordable('its command has --script-shell')
   const chosen = print(...toPrefix, 'config', 'get', 'script-shell').replace(/^(null|undefined)$/, '')
@@ -196,25 +201,25 @@ function isAskedFor(variable: string): boolean {
 
 /**
  * Yarn 2 and later have a built-in shell, which cannot be replaced, and run no `pre` scripts. So Yarn is asked only for the
- * directory and the variables, and `sh` runs the script.
+ * directory and the variables, and the script is read from `package.json`. `exec` of Yarn 2 has no shell, so `sh` stands in.
  */
-function askModernYarn(call: ManagerCall, place: Place): Script[] {
+function askModernYarn(call: ManagerCall, place: Place, version: number): Script {
   const { args, flags, manager, name } = call
-  const { calls, output } = record({ ...place, words: [...manager, 'exec', recorderPath()] })
+  const { calls, output } = record({ ...place, words: [...manager, 'exec', 'env', recorderPath()] })
   const [found] = calls
+  // `yarn run` has flags that `yarn exec` lacks, such as `--top-level`.
+  if (found === undefined && manager.some((word) => word.startsWith('-') && !prefixFlag.test(word)))
+    throw new NotRecordable('`yarn exec` fails with its flags')
   if (found === undefined) throw refusal(call, output)
-  const { directory, env } = found
+  const directory = directoryWith('package.json', found.directory) ?? found.directory
+  const { env } = withoutBinFolder(found, directory, 'yarn')
   const text = manifestAbove(directory).scripts?.[name]
+  if (text === undefined && name.includes(':')) throw new NotRecordable('Yarn looks for it in other workspaces')
   if (typeof text !== 'string') throw refusal(call, `${join(directory, 'package.json')} has no script '${name}'`)
   if (env.NODE_OPTIONS?.includes('.pnp.')) throw new NotRecordable("its packages need Yarn's Plug'n'Play")
-  // Yarn has removed the folder with its links to programs by now.
-  const { BERRY_BIN_FOLDER: removed, ...others } = env
-  const bins = [directory, env.PROJECT_CWD ?? directory].map((each) => join(each, 'node_modules/.bin'))
-  const PATH = [...new Set(bins), ...(env.PATH ?? '').split(delimiter).filter((each) => each !== removed)].join(
-    delimiter,
-  )
-  const variables = { ...others, PATH, npm_lifecycle_event: name, npm_execpath: null, npm_node_execpath: null }
-  return [{ name, shell: 'sh', text: [text, ...flags, ...args].join(' '), env: variables, directory }]
+  const script = { name, shell: 'sh', env: { ...env, npm_lifecycle_event: name }, directory }
+  if (version === 2) return { ...script, text: [text, ...flags, ...args].join(' ') }
+  return { ...script, text, yarn: { manager, flags, directory: place.directory } }
 }
 
 function refusal({ manager, name }: ManagerCall, output: string): DefinitionError {

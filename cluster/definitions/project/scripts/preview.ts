@@ -26,7 +26,9 @@ export function previewOf(script: Script, given: Given): Invocation[] {
     if (step.command !== undefined && !isBuild(step) && !isLast) return `{ ${step.text}\n}${separator}`
     return `${lastStepVariable}=${isLast} ${quote(recorderPath())} ${firstWords.exec(step.text)?.[0]}${separator}`
   })
-  const command = invocationOf({ ...script, text: lines.join(' ') }, given)
+  const args = script.yarn ? given.args.map(quote) : []
+  const text = args.length > 0 ? [lines.join(' ').trimEnd(), ...args].join(' ') : lines.join(' ')
+  const command = invocationOf({ ...script, text }, given)
   return remembered(['preview', command], () => [...record(command).calls])
 }
 
@@ -37,7 +39,9 @@ export function isLastStep({ env }: Invocation): boolean {
 
 /** The names in the file that a step executes, or in the scripts that it calls. A build may read these variables. */
 export function namesReadBy(words: readonly string[], directory: string, depth = 0): string[] {
-  const [program = '', ...args] = words.filter((word) => !/^\w+=|^-|^(npx|run|run-script)$/.test(word))
+  const [program = '', ...args] = (words[0] === 'run' ? ['yarn', ...words] : words).filter(
+    (word) => !/^\w+=|^-|^(npx|run|run-script)$/.test(word),
+  )
   if (/^(npm|pnpm|yarn)$/.test(program) && depth < 5) {
     const { scripts = {} } = manifestAbove(directory)
     const text = [`pre${args[0]}`, args[0] ?? ''].map((name) => scripts[name] ?? '').join(';')

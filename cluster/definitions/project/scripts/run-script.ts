@@ -5,6 +5,7 @@
  * runs the script again for each node, but every *build*, which is a step that runs a program, runs only the first time.
  * Later it only repeats its exit code. Steps that set variables, change the directory or test something always run.
  */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { quote } from 'shlex'
@@ -12,9 +13,18 @@ import { DefinitionError } from '../../../base/definition-error.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
 import { type Given, invocationOf, type Script } from './package-manager.ts'
 import { isLastStep, namesReadBy, previewOf } from './preview.ts'
-import { type Invocation, NotRecordable, overridesVariable, record, recorderPath, type Variables } from './recorder.ts'
+import {
+  type Invocation,
+  NotRecordable,
+  overridesVariable,
+  type Recording,
+  record,
+  recorderPath,
+  type Variables,
+} from './recorder.ts'
 import { isBuild, type SimpleCommand, type Step, stepsOf } from './steps.ts'
 import { isNpxTool, nodeOrWatcher } from './watchers.ts'
+import { inYarnShell, withoutBinFolder } from './yarn-shell.ts'
 
 export interface ScriptOptions {
   /** The directory of the node. It may not exist, so builds get another one in its place. */
@@ -43,12 +53,9 @@ export function lastCommandOf(scripts: readonly Script[], given: Given, options:
   const builds = [...previews.flat(), ...main.filter((step) => !isLastStep(step))]
   const overridden = options.beforeBuilds(builds)
   const run = (env: Variables): Invocation | { readonly problem: string } => {
-    const overrides = overridden.map((name) => `export ${name}=${quote(env[name] ?? '')};`).join(' ')
     let last: Invocation | undefined
     for (const script of rewritten) {
-      const { calls, failure, output } = record(
-        invocationOf(script, { ...given, env: { ...env, [overridesVariable]: overrides } }),
-      )
+      const { calls, failure, output } = recordScript(script, { ...given, env }, overridden)
       last = calls[0]
       if (failure) return { problem: `the script '${script.name}' has failed (${failure})${output && `:\n${output}`}` }
     }
@@ -80,13 +87,27 @@ export function lastCommandOf(scripts: readonly Script[], given: Given, options:
   return result
 }
 
+/** The builds get the given values of the `overridden` variables. */
+function recordScript(script: Script, given: Given, overridden: readonly string[]): Recording {
+  const assignments = overridden.map((name) => `${name}=${quote(given.env[name] ?? '')};`)
+  const { directory, yarn } = script
+  if (yarn === undefined) {
+    const overrides = assignments.map((each) => `export ${each}`).join(' ')
+    return record(invocationOf(script, { ...given, env: { ...given.env, [overridesVariable]: overrides } }))
+  }
+  // Yarn's shell has no `eval`, and exports each assignment.
+  const text = script.text.replaceAll(overriding, () => assignments.join(' '))
+  const { calls, ...end } = record(inYarnShell(yarn, { ...script, text }, given))
+  return { ...end, calls: calls.map((call) => withoutBinFolder(call, directory, yarn.manager[0] ?? 'yarn')) }
+}
+
 interface Rewritten extends Script {
   /** The builds whose failure the script ignores have a `statusFile`. */
   readonly builds: readonly { readonly text: string; readonly statusFile: string }[]
 }
 
 function rewrite(script: Script, { isMain, onWarning }: ScriptOptions & { readonly isMain: boolean }): Rewritten {
-  const { directory, shell, text } = script
+  const { directory, shell, text, yarn } = script
   const all = stepsOf(text, shell)
   if (all.some(({ separator }) => separator === '&')) throw new NotRecordable('it starts a command in the background')
   // A `pre` script has its own shell, so all of it is one build.
@@ -95,37 +116,41 @@ function rewrite(script: Script, { isMain, onWarning }: ScriptOptions & { readon
   const last = isMain ? steps.pop() : undefined
   if (isMain && (last?.command === undefined || steps.at(-1)?.separator === '||'))
     throw new NotRecordable('its last command has a pipe, a redirection or a condition')
-  const ending = last?.command ? withRecorder(last.command) : ''
+  const ending = last?.command ? withRecorder(last.command, script) : ''
   const builds: Rewritten['builds'][number][] = []
   const lines = steps.map((step, at) => {
     if (/^(ulimit|umask)\s/.test(step.text))
       onWarning(`\`${step.text}\` in the script '${script.name}' has no effect on the nodes.`)
     if (isMain && /^exec\s/.test(step.text)) throw new NotRecordable('it has `exec` before its last command')
-    if (isMain && !isBuild(step)) return `{ ${step.text}\n}${step.separator}`
+    if (isMain && !isBuild(step)) return `${yarn ? `${step.text} ` : `{ ${step.text}\n}`}${step.separator}`
+    if (yarn && /\$\{?[\d@#]/.test(step.text.replace(/'[^']*'/g, '')))
+      throw new NotRecordable(`\`${step.text}\` reads the arguments of the node`)
     const folder = scratchFolder(['step', directory, shell, text.replace(last?.text ?? '', ''), at])
     const isIgnored = step.separator === ';' || step.separator === '\n'
     builds.push({ text: step.text, statusFile: join(folder, isIgnored ? 'status' : 'none') })
-    const once = onlyOnce(step.text, { code: isMain ? `${overriding} ${step.text}` : whole, folder })
-    return `${isMain ? unlessInShell(step.text, once) : once}${step.separator}`
+    const code = `${isMain ? `${overriding} ${step.text}` : whole || ':'}${yarn ? '' : '\n'}`
+    const once = onlyOnce(step.text, { code, folder })
+    return `${isMain && !yarn ? unlessInShell(step.text, once) : once}${step.separator}`
   })
   return { ...script, text: [...lines, ending].join(' '), builds }
 }
 
 /**
  * A build that reads a variable may depend on the node. It fails if the value differs from that of its one run. Nodes get
- * their own directory from faultline, so `mkdir` is exempt.
+ * their own directory from faultline, so `mkdir` is exempt. The result uses only syntax that Yarn's shell has too.
  */
 function onlyOnce(step: string, { code, folder }: { readonly code: string; readonly folder: string }): string {
   const read = /^mkdir [^;&|]*$/.test(step) ? [] : step.matchAll(/\$\{?([A-Za-z_]\w*)|\$\(\((.*?)\)\)/g)
   const names = [...read].flatMap(([, name, formula = '']) => name ?? formula.match(/[A-Za-z_]\w*/g) ?? [])
-  const values = `"${names.map((name) => `\${${name}-}`).join(' ')}"`
+  const values = `"${names.map((name) => `\${${name}:-}`).join(' ')}"`
   const [status, inputs] = ['status', 'inputs'].map((name) => quote(join(folder, name)))
   const complaint = `\`${step}\` depends on the node`.replaceAll('\n', ' ')
-  return `{
-    if [ ! -e ${status} ]; then printf %s ${values} >${inputs}; ( ${code || ':'}\n); echo $? >${status}; fi
-    [ "$(cat ${inputs})" = "$(printf %s ${values})" ] || { echo ${quote(complaint)}; exit 1; }
-    (exit "$(cat ${status})")
-  }`
+  const lines = [
+    `test -e ${status} || { printf %s ${values} >${inputs}; ( ${code} ); echo $? >${status}; }`,
+    `test "x$(cat ${inputs})" = "x$(printf %s ${values})" || { echo ${quote(complaint)}; exit 1; }`,
+    `(exit "$(cat ${status})")`,
+  ]
+  return `{ ${lines.join('; ')}; }`
 }
 
 /** A function or a built-in command such as `read` may set variables, so it runs for each node. */
@@ -136,10 +161,11 @@ function unlessInShell(step: string, once: string): string {
 }
 
 /** The recorder comes after the variables of the command, and after the programs that set more of them. */
-function withRecorder({ assignments, words: given }: SimpleCommand): string {
+function withRecorder({ assignments, words: given }: SimpleCommand, { yarn }: Script): string {
   const words = given.slice(given[0] === 'exec' ? 1 : 0)
   const program = basename(words.find(isNpxTool) ?? '')
-  const isEnd = (word: string): boolean => nodeOrWatcher.test(word) || manager.test(word)
+  const isEnd = (word: string): boolean =>
+    nodeOrWatcher.test(word) || manager.test(word) || (yarn !== undefined && word === 'run')
   const inner = words.findIndex(
     (word, at) => at > 0 && !word.includes('=') && (word === 'npx' || isEnd(basename(word))),
   )

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { isInstalled } from '../../check-definition.ts'
 import { words } from '../../command-words.ts'
 import { projectWith, startsIn } from '../project.fixture.ts'
@@ -128,6 +128,40 @@ for (const manager of ['npm', 'pnpm', 'yarn'] as const) {
     }
   })
 }
+
+/** The folder with the program `yarn` of the package @yarnpkg/cli-dist. Yarn 1 has the same name on the path. */
+const yarn4 = process.env.FAULTLINE_YARN_4
+
+describe.skipIf(!yarn4)("a node starts as in Yarn's own shell (needs Yarn 4)", { tags: ['slow'] }, () => {
+  const useYarn4 = (): void => {
+    vi.stubEnv('PATH', `${yarn4}${delimiter}${process.env.PATH}`)
+    onTestFinished(() => void vi.unstubAllEnvs())
+  }
+  test.for<Case>([
+    ['A=$NODE_ID; node a.js $1 $0 $#', `start {id} 'two words'`],
+    [{ start: 'run build && run serve one', build: 'cp a.js built.js', serve: 'node built.js' }, 'start --id {id} ""'],
+    ['ls missing && A=found || A=missing; cp sub/**/b.js sub/c.cjs && cd sub && "$npm_node_execpath" c.cjs', 'start -- x'],
+    ['node a.js', 'workspace sub start {id}'],
+  ])('%j', (each) => {
+    useYarn4()
+    compare('yarn', each)
+  })
+
+  test.for([
+    ['cp a.js $ID.js; node a.js', /depends on the node/],
+    ['cp a.js $0.js && node a.js', /reads the arguments/],
+  ] as const)('unless its build depends on the node: %s', ([start, why]) => {
+    useYarn4()
+    const directory = projectWith({
+      'a.js': '',
+      ...settingsOf('yarn'),
+      'package.json': JSON.stringify({ scripts: { start } }),
+    })
+    execFileSync('yarn', ['install'], { cwd: directory, stdio: 'ignore' })
+    const [, second] = startsIn(directory, 'start: env ID={id} yarn start {id}', ['n1', 'n2'])
+    expect(second?.commands['']?.managed?.why).toMatch(why)
+  })
+})
 
 function compare(manager: keyof typeof differing, [script, call, more]: Case): void {
   const scripts = typeof script === 'string' ? { start: script } : script
