@@ -1,4 +1,5 @@
 /** Locks between the processes of one machine. */
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 
 /**
@@ -12,4 +13,15 @@ export function tryLock(name: string): (() => void) | undefined {
   server.on('error', () => undefined).unref() // The lock does not keep the process running.
   // A local socket listens at once or never; the event comes later.
   return server.listen({ path: `\0faultline-${name}` }).listening ? () => void server.close() : undefined
+}
+
+/** The names with this prefix that any process has locked. Only names of letters, digits and dashes are found. */
+export function heldLocks(prefix: string): string[] {
+  try {
+    // The list is no snapshot: a socket that closes meanwhile can hide another from one reading.
+    const sockets = [1, 2].map(() => readFileSync('/proc/net/unix', 'latin1')).join('')
+    return [...new Set(sockets.match(/(?<= @faultline-)[\w-]+/g))].filter((name) => name.startsWith(prefix))
+  } catch {
+    return [] // Only Linux has the list.
+  }
 }

@@ -2,6 +2,7 @@
  * Tests a definition before its first anomaly is reported. A failed test may also show a bug of the store, such as a
  * compare-and-set that ignores its condition. So an anomaly is withheld only if a response itself shows the mistake.
  */
+
 import pc from 'picocolors'
 import { masked } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -14,6 +15,7 @@ import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/s
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { misreadNotes } from '../run/judge/notes.ts'
+import { inProjectTurn } from '../run/project-turn.ts'
 import { testOnProcesses } from '../run/responses/own-cluster.ts'
 import { type Finding, firstMisread } from '../run/responses/verdicts.ts'
 import { Interrupted, testResponsesIsolated } from '../run/simulate/isolated.ts'
@@ -65,9 +67,9 @@ export class ResponseTests {
     if (this.#signal?.aborted) return []
     const flags = systemNamed(plan.system.name).runtimes.sim?.isolation?.flags ?? []
     try {
-      return await (mode === 'real'
-        ? testOnProcesses(plan, this.#signal)
-        : testResponsesIsolated({ plan, flags }, this.#signal))
+      return await inProjectTurn<readonly Finding[]>(plan, { signal: this.#signal }, () =>
+        mode === 'real' ? testOnProcesses(plan, this.#signal) : testResponsesIsolated({ plan, flags }, this.#signal),
+      )
     } catch (error) {
       // A test that cannot run must not cost the finding.
       if (error instanceof Interrupted || error instanceof SimulationRefused || error instanceof UsageError) return []

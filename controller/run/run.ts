@@ -1,4 +1,5 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
+
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { TimeSpent } from '../../results/coverage/time-spent.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
@@ -6,6 +7,7 @@ import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
 import type { SessionResult } from './judge/session-result.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
+import { inProjectTurn } from './project-turn.ts'
 import { type Recording, record } from './record.ts'
 import { type Report, storeRun } from './store-run.ts'
 
@@ -21,7 +23,11 @@ export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shor
   stop(): Promise<void>
 }
 
-export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun> {
+export function runReal(plan: Plan, options: RunOptions): Promise<EndedRun> {
+  return inProjectTurn(plan, { kind: options.parts?.system, signal: options.signal }, () => runNow(plan, options))
+}
+
+async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
   const beganMs = performance.now()
   const run = await prepareRun(plan, options)
   const { nodes, display } = run

@@ -1,4 +1,5 @@
 /** Decides how a node of a definition starts, for real processes and the simulation alike. */
+
 import { basename } from 'node:path'
 import { writtenOf } from '../clients/advice.ts'
 import type { CommandLine, DefinedNode, SystemDefinition } from '../definition.ts'
@@ -10,6 +11,7 @@ import { argumentsOf, withoutVariables, withPathsInOptions, withProjectPaths } f
 import { checkBuilds, checkManaged } from './script-checks.ts'
 import { recordedCommand } from './scripts/last-command.ts'
 import { type Invocation, NotRecordable, type Variables } from './scripts/recorder.ts'
+import { useProject } from './turns/turns.ts'
 
 export interface NodeCommand {
   readonly words: readonly string[]
@@ -48,6 +50,7 @@ export function startOf(definition: Definition, node: DefinedNode, given = defin
       files: new Map(),
       warnings: [],
     }
+  useProject(project)
   const warnings: string[] = []
   const context = { definition, node, project, onWarning: (text: string) => void warnings.push(text) }
   const commands = Object.fromEntries(lines.map(([name, words]) => [name, commandFor(words, context)]))
@@ -87,12 +90,14 @@ function commandFor(given: readonly string[], context: Context): NodeCommand {
   } catch (error) {
     if (!(error instanceof NotRecordable)) throw error
     checkManaged(steps, own, guardOf(context))
+    useProject(steps.at(-1)?.directory ?? project, 'managed')
     onWarning(managedWarning(error.message))
     return { words, managed: { directory: project, why: error.message } }
   }
   if (recorded === undefined) {
     if (words[1] === '-c' && scriptInShell.test(words[2] ?? '')) {
       checkManaged([], own, guardOf(context))
+      useProject(project, 'managed')
       onWarning(managedWarning('a line for a shell calls it'))
     }
     return { words: withProjectPaths({ words, env: {}, directory: project }, written) }

@@ -9,12 +9,15 @@ import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { systems } from '../../../cluster/systems/index.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { cleanDirectory } from '../../../results/store/clean.ts'
 import { withGuardedResults } from '../../../workloads/definition/guard.ts'
 import { refuseUnknownLevels } from '../../planning/inputs/expected-isolation.ts'
+import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { asUsage, partsOf, runtimeOf } from '../../planning/inputs/parts.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { inProjectTurn } from '../../run/project-turn.ts'
 import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { addYes, durationOption, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
@@ -39,7 +42,6 @@ export function checkSystemCommand(): Command {
   })
 }
 
-/** Creates the system, runs the steps on it, and stops it. Keeps the logs of the nodes unless the check has passed. */
 async function checkSystem(
   checklist: Checklist,
   name: string,
@@ -49,13 +51,24 @@ async function checkSystem(
   const obstacle = obstacleToProcesses()
   if (obstacle) return checkSimulated(checklist, { seed, ...given }, obstacle)
   const plan = planOf({ seed, ...given, faults: [] })
+  await inProjectTurn(plan, {}, () => checkProcesses(checklist, plan, { given, yes: options.yes }))
+}
+
+/** Creates the system, runs the steps on it, and stops it. Keeps the logs of the nodes unless the check has passed. */
+async function checkProcesses(
+  checklist: Checklist,
+  plan: Plan,
+  { given, yes }: { readonly given: Omit<PlanOptions, 'seed'>; readonly yes: boolean },
+): Promise<void> {
+  const { seed } = plan
+  const { name } = plan.system
   const { system: kind, workload } = partsOf(plan)
   refuseUnknownLevels(kind, plan.system)
   const runtime = runtimeOf(name, kind, 'real')
   const version = asUsage(name, () => runtime.prepare?.(plan.system))
   checklist.pass(`the definition is complete${version === undefined ? '' : `; ${version}`}`)
   if (runtime.network) checklist.pass(runtime.network([]))
-  await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: options.yes, mayAsk: true })
+  await requireConsent(name, runtime.consent?.(plan.system.options), { isGiven: yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
   const directory = join(logDirectory, 'nodes')
   const clock = realClock()

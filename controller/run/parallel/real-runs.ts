@@ -14,6 +14,7 @@ import { outcomes } from '../../../results/store/outcome.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { mayLackOnlyTime } from '../judge/reasons.ts'
 import type { RunOptions } from '../prepare.ts'
+import { WaitInterrupted } from '../project-turn.ts'
 import { runReal } from '../run.ts'
 import { type FinishedRun, finishedRun, storedCounts, withFaults } from './finished-run.ts'
 import { Load } from './load.ts'
@@ -38,7 +39,7 @@ export interface RealOptions {
 export type ToChild = { readonly planned: PlannedRun; readonly options: Omit<RealOptions, 'signal'> } | 'abort'
 
 export type FromChild = { readonly warnings: readonly string[] } & (
-  | { readonly finished: FinishedRun }
+  | { readonly finished: FinishedRun | undefined }
   | { readonly usage: UsageFacts }
   | { readonly path: string; readonly cause: unknown }
   | { readonly crash: unknown }
@@ -72,7 +73,16 @@ export async function doReal(planned: PlannedRun, options: RealOptions): Promise
   }
 }
 
-export async function doRealHere(planned: PlannedRun, options: RealOptions): Promise<FinishedRun> {
+export async function doRealHere(planned: PlannedRun, options: RealOptions): Promise<FinishedRun | undefined> {
+  try {
+    return await finishReal(planned, options)
+  } catch (error) {
+    if (error instanceof WaitInterrupted && options.signal.aborted) return undefined
+    throw error
+  }
+}
+
+async function finishReal(planned: PlannedRun, options: RealOptions): Promise<FinishedRun> {
   const { root, signal, removesInterrupted, consent } = options
   const startMs = performance.now()
   const { outcome, dir, systemVersion, codeFingerprint, evidence, shortened, spent } = await runReal(planned.plan, {

@@ -4,7 +4,8 @@ import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
 import { codeFingerprintOf, fingerprintOfRun } from '../code-fingerprint.ts'
-import { simulateIsolated } from './isolated.ts'
+import { inProjectTurn, WaitInterrupted } from '../project-turn.ts'
+import { Interrupted, simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
 export { closeIdleProcesses, Interrupted } from './isolated.ts'
@@ -36,6 +37,14 @@ export async function checkNodeSupport(
 
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
+  try {
+    return await inProjectTurn(plan, options, () => simulateNow(plan, options))
+  } catch (error) {
+    throw error instanceof WaitInterrupted && options.signal?.aborted ? new Interrupted() : error
+  }
+}
+
+async function simulateNow(plan: Plan, options: SimulateOptions): Promise<SimulatedRun> {
   const { name } = plan.system
   const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
   if (isolation) checkSimulable(plan)

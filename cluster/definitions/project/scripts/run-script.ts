@@ -11,6 +11,8 @@ import { basename, join } from 'node:path'
 import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
+import { buildGeneration } from '../turns/last-build.ts'
+import { buildInTurn, projectOf, useProject } from '../turns/turns.ts'
 import { type Given, invocationOf, type Script } from './package-manager.ts'
 import { isLastStep, namesReadBy, previewOf } from './preview.ts'
 import {
@@ -46,10 +48,16 @@ const overriding = `eval "$${overridesVariable}";`
  * and a `DefinitionError` with the output if a build fails.
  */
 export function lastCommandOf(scripts: readonly Script[], given: Given, options: ScriptOptions): Invocation {
+  const home = scripts.at(-1)?.directory ?? '.'
+  useProject(home)
+  const project = projectOf(home) ?? home
+  const generation = buildGeneration(project)
   const previews = scripts.map((script) => previewOf(script, given))
   const main = previews.pop() ?? []
   options.onPreview(main)
-  const rewritten = scripts.map((script, at) => rewrite(script, { isMain: at === scripts.length - 1, ...options }))
+  const rewritten = scripts.map((script, at) =>
+    rewrite(script, { isMain: at === scripts.length - 1, generation, ...options }),
+  )
   const builds = [...previews.flat(), ...main.filter((step) => !isLastStep(step))]
   const overridden = options.beforeBuilds(builds)
   const run = (env: Variables): Invocation | { readonly problem: string } => {
@@ -66,8 +74,11 @@ export function lastCommandOf(scripts: readonly Script[], given: Given, options:
     const standIn = join(scratchFolder(['node', key]), basename(options.nodeDirectory))
     mkdirSync(standIn, { recursive: true })
     const env = withPathReplaced(given.env, { from: options.nodeDirectory, to: standIn })
-    const read = builds.flatMap(({ directory, words }) => namesReadBy(words, directory)).filter((name) => name in env)
-    const result = run(env)
+    const names = builds.flatMap(({ directory, words }) => namesReadBy(words, directory))
+    const read = names.filter((name) => name in env)
+    const steps = rewritten.flatMap(({ builds, directory }) => builds.map(({ text }) => [directory, text]))
+    const recipe = [steps, builds.map(({ words }) => words), names.map((name) => env[name] ?? process.env[name])]
+    const result = steps.length > 0 ? buildInTurn(project, recipe, () => run(env)) : run(env)
     const hasWritten = existsSync(standIn) && readdirSync(standIn).length > 0
     return { ...('problem' in result && result), hasWritten, inputs: read.map((name) => [name, env[name]] as const) }
   })
@@ -106,7 +117,13 @@ interface Rewritten extends Script {
   readonly builds: readonly { readonly text: string; readonly statusFile: string }[]
 }
 
-function rewrite(script: Script, { isMain, onWarning }: ScriptOptions & { readonly isMain: boolean }): Rewritten {
+interface RewriteOptions extends ScriptOptions {
+  readonly isMain: boolean
+  /** The builds run once for each value of `buildGeneration`. */
+  readonly generation: number
+}
+
+function rewrite(script: Script, { generation, isMain, onWarning }: RewriteOptions): Rewritten {
   const { directory, shell, text, yarn } = script
   const all = stepsOf(text, shell)
   if (all.some(({ separator }) => separator === '&')) throw new NotRecordable('it starts a command in the background')
@@ -125,7 +142,7 @@ function rewrite(script: Script, { isMain, onWarning }: ScriptOptions & { readon
     if (isMain && !isBuild(step)) return `${yarn ? `${step.text} ` : `{ ${step.text}\n}`}${step.separator}`
     if (yarn && /\$\{?[\d@#]/.test(step.text.replace(/'[^']*'/g, '')))
       throw new NotRecordable(`\`${step.text}\` reads the arguments of the node`)
-    const folder = scratchFolder(['step', directory, shell, text.replace(last?.text ?? '', ''), at])
+    const folder = scratchFolder(['step', generation, directory, shell, text.replace(last?.text ?? '', ''), at])
     const isIgnored = step.separator === ';' || step.separator === '\n'
     builds.push({ text: step.text, statusFile: join(folder, isIgnored ? 'status' : 'none') })
     const code = `${isMain ? `${overriding} ${step.text}` : whole || ':'}${yarn ? '' : '\n'}`

@@ -1,0 +1,50 @@
+/**
+ * Tells a command whether its build is still in the project. Another command may have run a different build since, or one
+ * that failed halfway. Each build therefore leaves a note in the user's cache.
+ */
+import { randomUUID } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { nameFor, scratchFolder, writeWhole } from '../../../base/scratch.ts'
+import { userDirectory } from '../../../base/user-directories.ts'
+
+/** `recipe` is equal for builds that can replace each other. It is absent if the result is unknown. */
+export function noteBuild(project: string, recipe: unknown = randomUUID()): void {
+  const note = nameFor(recipe)
+  writeFileSync(join(ownNotes(project), note), '')
+  for (const file of notePaths(project)) {
+    try {
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
+      writeWhole(file, note)
+      return
+    } catch {
+      // Without a note, the commands still take turns.
+    }
+  }
+}
+
+export function isBuildReplaced(project: string): boolean {
+  const own = readdirSync(ownNotes(project))
+  const file = notePaths(project).find(existsSync)
+  return own.length > 0 && file !== undefined && !own.includes(readFileSync(file, 'utf8'))
+}
+
+/** Is part of the key of each remembered build. */
+export function buildGeneration(project: string): number {
+  return readdirSync(scratchFolder(['generations', project])).length
+}
+
+export function forgetBuilds(project: string): void {
+  writeFileSync(join(scratchFolder(['generations', project]), randomUUID()), '')
+}
+
+function ownNotes(project: string): string {
+  return scratchFolder(['notes', project, buildGeneration(project)])
+}
+
+/** The second path is for a user without a writable home. */
+function notePaths(project: string): string[] {
+  const places = [userDirectory('XDG_CACHE_HOME') ?? [], join(tmpdir(), `faultline-${process.getuid?.()}`)].flat()
+  return places.map((place) => join(place, 'builds', nameFor(project)))
+}

@@ -1,0 +1,178 @@
+/**
+ * Lets the commands in one project take turns, so that no build removes the program of another command's nodes. A build
+ * waits for the runs in progress, and a run waits for the builds before it. Runs do not wait for each other, unless a
+ * package manager starts their nodes.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { spawnSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { DefinitionError } from '../../../base/definition-error.ts'
+import { hasScratch, isChildOfCommand, nameFor, scratchFolder, scratchPath, writeWhole } from '../../../base/scratch.ts'
+import { UsageError } from '../../../base/usage.ts'
+import { warn } from '../../../base/warnings.ts'
+import { forgetBuilds, isBuildReplaced, noteBuild } from './last-build.ts'
+import { type Access, Claim, type Entry } from './queue.ts'
+
+/** The run has not begun, because it was interrupted while it waited for its turn. */
+export class WaitInterrupted extends UsageError {
+  constructor(project: string) {
+    super({
+      given: `an interruption while another command used ${project}`,
+      expected: 'time to wait for its run or build',
+    })
+  }
+}
+
+export interface TurnOptions {
+  /** Calls `startOf` for the nodes, which finds their projects and builds them. */
+  prepare(): unknown
+  readonly signal?: AbortSignal | undefined
+}
+
+const pollMs = 100
+/** A blocked thread handles no signals, so its wait has a limit. */
+const limitMinutes = 30
+
+/** The claims of this thread's runs in progress. */
+const ofRuns = new Set<Claim>()
+/** The claims of synchronous code outside of runs, such as the checks of a plan. They end with that code. */
+const brief = new Map<string, Claim>()
+/** The projects that `inTurn` is building again. */
+const rebuilding = new Set<string>()
+/** A turn within a turn would wait for a build that waits for the outer one. */
+const outerClaims = new AsyncLocalStorage<readonly Claim[]>()
+
+/** Does work that starts nodes, while no other command builds in their projects. */
+export async function inTurn<Result>(options: TurnOptions, work: () => Promise<Result>): Promise<Result> {
+  if (outerClaims.getStore()?.some((claim) => ofRuns.has(claim))) return work()
+  for (;;) {
+    const projects = [...usedProjects()]
+    const claims: Claim[] = []
+    try {
+      for (const [project, access] of projects) claims.push(await claimForRun(project, access, options))
+      options.prepare()
+      if (String([...usedProjects()]) !== String(projects)) continue
+      return await (claims.length > 0 ? outerClaims.run(claims, work) : work())
+    } finally {
+      claims.forEach(release)
+    }
+  }
+}
+
+/** Declares that this command runs code of this directory, and waits until no other command builds there. */
+export function useProject(directory: string, access: Exclude<Access, 'build'> = 'read'): void {
+  const project = projectOf(directory)
+  if (project === undefined || !hasScratch()) return
+  const file = join(scratchFolder('projects'), `${nameFor(project)}.${access}`)
+  if (!existsSync(file)) writeWhole(file, project)
+  // A child process starts nodes only within a turn.
+  if (isChildOfCommand() || [...ofRuns].some((each) => each.project === project)) return
+  if (access === 'read' && brief.has(project)) return
+  const claim = claimBriefly(project, access)
+  // A run that is in the queue builds again by itself.
+  if (claim.isOnlyOfCommand() && isBuildReplaced(project)) forgetBuilds(project)
+}
+
+/** Runs a build while no other command uses its project. `recipe` is as in `noteBuild`. A failed build has a `problem`. */
+export function buildInTurn<Result extends object>(project: string, recipe: unknown, build: () => Result): Result {
+  const claim = rebuilding.has(project) || isChildOfCommand() ? undefined : claimBriefly(project, 'build')
+  try {
+    noteBuild(project)
+    const result = build()
+    if (!('problem' in result)) noteBuild(project, recipe)
+    return result
+  } finally {
+    claim?.reduceTo('read')
+  }
+}
+
+/** The outermost package of the checkout, because the build of one workspace may replace the files of another. */
+export function projectOf(directory: string): string | undefined {
+  let found: string | undefined
+  for (let each = existsSync(directory) ? realpathSync(directory) : directory; ; each = dirname(each)) {
+    if (existsSync(join(each, 'package.json'))) found = each
+    if (dirname(each) === each || existsSync(join(each, '.git'))) return found
+  }
+}
+
+/** All commands claim their projects in the same order. */
+function usedProjects(): Map<string, Access> {
+  if (!existsSync(scratchPath())) return new Map()
+  const folder = scratchFolder('projects')
+  const names = readdirSync(folder).sort()
+  const accessOf = (name: string): Access => (names.includes(name.replace('.read', '.managed')) ? 'managed' : 'read')
+  const used = names.filter((name) => /\.(read|managed)$/.test(name))
+  return new Map(used.map((name) => [readFileSync(join(folder, name), 'utf8'), accessOf(name)]))
+}
+
+async function claimForRun(project: string, access: Access, { prepare, signal }: TurnOptions): Promise<Claim> {
+  let claim = new Claim(project, access)
+  try {
+    await granted(claim, signal)
+    if (isBuildReplaced(project)) {
+      release(claim)
+      claim = new Claim(project, 'build')
+      await granted(claim, signal)
+      // Another run of this command may have been first.
+      if (isBuildReplaced(project)) forgetBuilds(project)
+      rebuilding.add(project)
+      prepare()
+      claim.reduceTo(access)
+    }
+    if (access === 'managed') noteBuild(project)
+    return claim
+  } catch (error) {
+    release(claim)
+    throw error
+  } finally {
+    rebuilding.delete(project)
+  }
+}
+
+async function granted(claim: Claim, signal: AbortSignal | undefined): Promise<void> {
+  announce(claim, claim.obstacleOfBlocked())
+  while (claim.obstacle() !== undefined) {
+    if (signal?.aborted) throw new WaitInterrupted(claim.project)
+    await sleep(pollMs)
+  }
+  ofRuns.add(claim)
+}
+
+function release(claim: Claim): void {
+  claim.release()
+  ofRuns.delete(claim)
+}
+
+/** Blocks the thread until the claim is granted. */
+function claimBriefly(project: string, access: Access): Claim {
+  brief.get(project)?.release()
+  brief.delete(project)
+  const claim = new Claim(project, access)
+  queueMicrotask(() => {
+    claim.release()
+    if (brief.get(project) === claim) brief.delete(project)
+  })
+  const endMs = performance.now() + limitMinutes * 60_000
+  let other = claim.obstacleOfBlocked()
+  announce(claim, other)
+  for (; other !== undefined; other = claim.obstacleOfBlocked()) {
+    // Ctrl-C reaches the child, also while the handlers of this process cannot run.
+    if (spawnSync('sleep', ['0.25']).signal) throw new WaitInterrupted(project)
+    if (performance.now() > endMs)
+      throw new DefinitionError(
+        `process ${other.pid} has used ${project} for ${limitMinutes} minutes. Stop it, or use another checkout`,
+      )
+  }
+  brief.set(project, claim)
+  return claim
+}
+
+function announce({ project }: Claim, other: Entry | undefined): void {
+  if (other === undefined) return
+  const what = other.access === 'build' ? 'build' : 'run'
+  warn(
+    `Waiting for a ${what} of another faultline command (process ${other.pid}) in ${project}, as builds replace its files.`,
+  )
+}

@@ -1,0 +1,146 @@
+/**
+ * Whole commands in a project whose script deletes and rebuilds the program.
+ * @module-tag slow
+ */
+import { spawnSync } from 'node:child_process'
+import { existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { execa } from 'execa'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { asOneCommand } from '../../cluster/base/scratch.ts'
+import { isInstalled } from '../../cluster/definitions/check-definition.ts'
+import { projectWith, startsIn } from '../../cluster/definitions/project/project.fixture.ts'
+import { inTurn } from '../../cluster/definitions/project/turns/turns.ts'
+import { run } from '../library/run.ts'
+
+const store = `import { existsSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { json } from 'node:stream/consumers'
+if (process.env.MARKS) process.chdir(process.env.DATA)
+const data = new Map()
+createServer(async (request, response) => {
+  const { key, value } = await json(request).catch(() => ({}))
+  if (process.env.MARKS && data.size > 3) writeFileSync('served', '')
+  if (process.env.MARKS && existsSync('crash')) throw new Error('a real bug')
+  if (request.url === '/write') data.set(key, value)
+  response.end(JSON.stringify({ value: data.get(key) ?? null }))
+}).listen(Number(process.env.PORT))`
+
+function project(start = 'node dist/kv.mjs'): string {
+  const prestart = 'echo >>builds; rm -rf dist && sleep 0.5 && test ! -e broken && mkdir dist && cp kv.mjs dist'
+  return projectWith({
+    builds: '',
+    'kv.mjs': store,
+    'package.json': JSON.stringify({ scripts: { prestart, start } }),
+    'kv.yaml': `nodes: 1
+ports: { http: clients }
+start: env DATA={dir} PORT={port.http} npm start
+operations:
+  read: { request: POST /read, body: { key: '{key}' }, value: value }
+  write: { request: POST /write, body: { key: '{key}', value: '{value}' } }`,
+  })
+}
+
+const launcher = fileURLToPath(new URL('../launch.js', import.meta.url))
+const patient = { timeout: 100_000 }
+const servingIn = (cwd: string): string | undefined => globSync('**/served', { cwd })[0]
+const buildsIn = (cwd: string): number => readFileSync(join(cwd, 'builds')).length
+
+function faultline(cwd: string, line: string, env: Record<string, string> = {}, prefix: string[] = []) {
+  const [file = '', ...args] = [
+    ...prefix,
+    process.execPath,
+    launcher,
+    ...`${line} --system ./kv.yaml --faults none`.split(' '),
+  ]
+  const child = execa(file, args, { cwd, env, all: true, reject: false })
+  let output = ''
+  child.all.on('data', (chunk) => {
+    output += chunk
+  })
+  onTestFinished(async () => {
+    child.kill('SIGKILL')
+    await child
+  })
+  return { child, output: () => output }
+}
+
+describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
+  test.for([
+    ['node dist/kv.mjs', 'simulate --seed 1 --time 2'],
+    ['node dist/kv.mjs 2>&1', 'run --time 1'],
+  ] as const)('a run of `%s` makes `%s` wait, and still reports a real crash', async ([start, line]) => {
+    const cwd = project(start)
+    const first = faultline(cwd, 'run --time 110', { MARKS: 'yes' })
+    await expect.poll(() => servingIn(cwd), patient).toBeDefined()
+    const builds = buildsIn(cwd)
+    const second = faultline(cwd, line)
+    await expect.poll(second.output, patient).toContain('Waiting for a run')
+    expect(buildsIn(cwd)).toBe(builds)
+    writeFileSync(join(cwd, dirname(servingIn(cwd) ?? ''), 'crash'), '')
+    const [events = ''] = globSync(join(cwd, 'results/runs/*/events.jsonl'))
+    await expect.poll(() => readFileSync(events, 'utf8')).toContain('node-dead')
+    first.child.kill('SIGINT')
+    expect(await first.child).toMatchObject({ exitCode: 1, all: expect.stringMatching(/NODE-CRASH.*a real bug/s) })
+    expect((await second.child).exitCode, second.output()).toBe(0)
+  })
+
+  test('simulations stay valid while another command builds, and leave the environment alone', async () => {
+    const cwd = project()
+    const options = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'own'), isSimulated: true, faults: [], seed: 1 }
+    const outcomes = new Set<string>()
+    await asOneCommand(async () => {
+      outcomes.add((await run(options)).outcome)
+      const second = faultline(cwd, 'run --time 1')
+      while (second.child.exitCode === null) outcomes.add((await run(options)).outcome)
+      expect(second.child.exitCode, second.output()).toBe(0)
+    })
+    expect([...outcomes, buildsIn(cwd)]).toEqual(['valid', 2])
+    expect(process.env.FAULTLINE_SCRATCH).toBeUndefined()
+  })
+
+  test('a command builds again after the build of another has failed', async () => {
+    const cwd = project()
+    const prepare = () => startsIn(cwd, 'start: npm start')
+    const hasProgram = () => inTurn({ prepare }, async () => existsSync(join(cwd, 'dist/kv.mjs')))
+    await asOneCommand(async () => {
+      await hasProgram()
+      writeFileSync(join(cwd, 'broken'), '')
+      expect((await faultline(cwd, 'run').child).all).toContain("'prestart' has failed")
+      rmSync(join(cwd, 'broken'))
+      expect(await Promise.all([hasProgram(), hasProgram()])).toEqual([true, true])
+    })
+    expect(buildsIn(cwd)).toBe(3)
+  })
+
+  test('a killed command leaves no records, and holds up no build', async () => {
+    const [cwd, TMPDIR] = [project(), projectWith({})]
+    const records = () => readdirSync(TMPDIR).filter((name) => name.includes('scratch'))
+    const { child } = faultline(cwd, 'run --time 110', { MARKS: 'yes', TMPDIR })
+    await expect.poll(() => servingIn(cwd), patient).toBeDefined()
+    expect(records()).toHaveLength(1)
+    child.kill('SIGKILL')
+    await expect.poll(records).toEqual([])
+    await asOneCommand(async () => startsIn(cwd, 'start: npm start'))
+    expect(buildsIn(cwd)).toBe(2)
+  })
+
+  const mayMount = spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', '/tmp']).status === 0
+  test.skipIf(!mayMount).for([
+    ['simulate --seed 1 --time 2', 'elsewhere', 0, /valid/i],
+    ['run --time 1', 'there too', 0, /The package manager runs the script.*noexec/],
+    ['simulate --seed 1 --time 2', 'there too', 254, /needs its package manager.*noexec/],
+  ] as const)(
+    '`%s` with a noexec TMPDIR and the cache %s exits with %i (needs unshare)',
+    async ([line, cache, exitCode, text]) => {
+      const TMPDIR = projectWith({})
+      const env = { TMPDIR, XDG_CACHE_HOME: cache === 'elsewhere' ? projectWith({}) : TMPDIR }
+      const mount = ['unshare', '-rm', 'sh', '-c', 'mount -t tmpfs -o noexec none "$TMPDIR" && exec "$@"', 'sh']
+      expect(await faultline(project(), line, env, mount).child).toMatchObject({
+        exitCode,
+        all: expect.stringMatching(text),
+      })
+    },
+  )
+})
