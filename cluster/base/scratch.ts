@@ -91,7 +91,7 @@ export function writeWhole(file: string, content: string): void {
   renameSync(temporary, file)
 }
 
-/** The directory holds secrets of `.env` and of scripts. If this process is killed, a shell sees its input end, and removes it. */
+/** The directory holds secrets of `.env` and of scripts. If this process dies first, a shell sees its input end, and removes it. */
 function createOwnDirectory(): void {
   if (inherited !== undefined) return
   mkdirSync(scratchPath(), { recursive: true, mode: 0o700 })
@@ -103,14 +103,12 @@ function createOwnDirectory(): void {
     stdio: ['pipe', 'ignore', 'ignore'],
   })
   remover.on('error', () => undefined).unref() // This process usually removes the directory itself.
-  process.once('exit', removeOwnDirectory)
 }
 
-/** A call of the library leaves no listener and no process behind. */
+/** A call of the library leaves no process behind. */
 function removeOwnDirectory(): void {
   if (remover === undefined) return
   rmSync(scratchPath(), { recursive: true, force: true })
-  process.off('exit', removeOwnDirectory)
   remover.kill('SIGKILL')
   remover.stdin?.destroy()
   remover = undefined
