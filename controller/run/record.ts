@@ -39,6 +39,8 @@ export interface Recording {
 
 /** How often the delay of the tester's event loop is measured. */
 const lagResolutionMs = 10
+/** An interrupted run waits this long for its open ops. GitHub kills a cancelled job after ten seconds. */
+const openOpsMs = 2000
 
 /** An abort of `failure` ends the run as a failure of the tester. Its reason is the cause. */
 export async function record(run: PreparedRun, options: RunOptions, failure: AbortSignal): Promise<Recording> {
@@ -80,7 +82,11 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     },
     done: ended.resolve,
   })
-  const interrupt = (): void => session.interrupt()
+  let abandon: NodeJS.Timeout | undefined
+  const interrupt = (): void => {
+    session.interrupt()
+    abandon = setTimeout(() => session.abandonOps(), openOpsMs)
+  }
   signal.addEventListener('abort', interrupt)
   failure.addEventListener('abort', () => session.fail(failure.reason))
   const { faultsEndMs } = options
@@ -111,6 +117,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     signal.removeEventListener('abort', interrupt)
     clearTimeout(windDown)
+    clearTimeout(abandon)
     lag.disable()
     logs.stop()
   }

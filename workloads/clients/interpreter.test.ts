@@ -61,6 +61,14 @@ test('ops are recorded before they are sent and after they were answered', () =>
   expect(done()).toBe(1)
 })
 
+test('an abandoned op is indeterminate at once, and its own timeout adds nothing', () => {
+  const { clock, history, run, done } = begin({ generator: writes(2), answer: () => 'silent' })
+  clock.after(10_000, () => run.abandon())
+  clock.runUntil(1_000_000)
+  expect(lines(history)).toEqual(['0 p0 n1 invoke write 0', '10 p0 n1 info write 0'])
+  expect(done()).toBe(1)
+})
+
 test('after an info the client opens a new connection to the next node as a new process', () => {
   const { clock, history, system } = begin({
     generator: writes(2),

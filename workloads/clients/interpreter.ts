@@ -38,6 +38,8 @@ export interface InterpretOptions {
 export interface Interpretation {
   /** Begins no further ops; open ops end or time out. May be called twice. */
   stop(): void
+  /** Like `stop`, but the open ops time out now. Their responses are ignored. */
+  abandon(): void
   /** Begins no op until the returned function is called. Silences may overlap. */
   silence(): Cancel
 }
@@ -61,6 +63,8 @@ interface Client {
   state: 'pending' | 'scheduled' | 'open' | 'done'
   /** Cancels the client's timer. */
   cancel: Cancel
+  /** Ends the latest op as timed out, if it is open. */
+  abandon?: () => void
 }
 
 class Interpreter implements Interpretation {
@@ -89,6 +93,11 @@ class Interpreter implements Interpretation {
     }))
     for (const client of this.#clients) this.#takeOpAfter(client, 0)
     if (clients === 0) this.#finishIfOver()
+  }
+
+  abandon(): void {
+    this.stop()
+    for (const client of this.#clients) client.abandon?.()
   }
 
   stop(): void {
@@ -156,9 +165,16 @@ class Interpreter implements Interpretation {
     const invocation = history.invoke(client.number, { ...request, node })
     this.#update(invocation)
     let isOpen = true
+    let isAbandoned = false
+    client.abandon = () => {
+      if (!isOpen || isAbandoned) return
+      isAbandoned = true
+      this.#ended(client, node, { type: 'info', error: 'time-out' })
+    }
     connection.call(request, timeoutFor?.(client.number, request) ?? opTimeoutMs, (reply, response) => {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)
       isOpen = false
+      if (isAbandoned) return
       if (repeats?.offer({ request, node, invocation }, reply, response)) disconnect(client, node)
       this.#ended(client, node, reply, response)
     })

@@ -116,6 +116,11 @@ export class Clients {
     this.endMain()
   }
 
+  /** Lets the open ops time out now. */
+  abandon(): void {
+    this.#interpreter?.abandon()
+  }
+
   /** Ends cues, silences, patience and repetitions. The ordinary clients continue. */
   endMain(): void {
     this.#isMain = false

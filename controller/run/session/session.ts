@@ -161,6 +161,11 @@ export class Session {
     else this.#stopClients()
   }
 
+  /** Ends the wait for open ops after an interrupt. Their results are indeterminate. */
+  abandonOps(): void {
+    if (this.phase !== 'over') this.#parts?.clients.abandon()
+  }
+
   /** For how long the run has been waiting for the system, in a liveness check or after its faults. */
   #waitedUs(): number {
     const isAfterFaults = this.phase === 'recover' || this.phase === 'final'
