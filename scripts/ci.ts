@@ -133,6 +133,10 @@ async function installPackageManagers(): Promise<void> {
   const folder = join(tmpdir(), 'faultline-package-managers')
   await sh`npm install --silent --prefix ${folder} pnpm@10 yarn@1`
   process.env.PATH += delimiter + join(folder, 'node_modules/.bin')
+  // Its command has the same name as that of Yarn 1, so it stays off PATH.
+  const yarn4 = join(tmpdir(), 'faultline-yarn-4')
+  await sh`npm install --silent --prefix ${yarn4} @yarnpkg/cli-dist@4`
+  process.env.FAULTLINE_YARN_4 = join(yarn4, 'node_modules/.bin')
 }
 
 /** The simulation uses internals of Node.js, so its tests also run on the newest release of each version. */

@@ -2,6 +2,7 @@
 import { appendFileSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const [port, dir, bug] = process.argv.slice(2)
 const journal = `${dir}/journal`
@@ -27,9 +28,9 @@ function append({ key, value }) {
 }
 
 /** If polls are still catching up when a run ends, no check can tell whether the last entries exist. */
-function poll(key, from) {
-  const visible = bug === 'lags' ? 3 + process.uptime() : undefined
-  return [...valuesOf(key).entries()].slice(from, visible)
+async function poll({ key, from }) {
+  const rest = [...valuesOf(key).entries()].slice(from)
+  return hasAfterRestart('lags') ? sleep(400, { value: rest.slice(0, 1) }) : { value: rest }
 }
 
 const routes = {
@@ -38,7 +39,7 @@ const routes = {
     value: (valuesOf(key).at(-1) ?? null) === from && Boolean(append({ key, value })),
   }),
   '/read': ({ key }) => ({ value: valuesOf(key).at(-1) }),
-  '/poll': ({ key, from }) => ({ value: poll(key, from) }),
+  '/poll': poll,
   '/status': () => ({ leads: true, term: bug === 'falling-term' ? 100 - starts : starts }),
 }
 
@@ -47,5 +48,5 @@ createServer(async (request, response) => {
   if (body === undefined || hasAfterRestart('hangs')) return
   if (hasAfterRestart('throws')) throw new Error('the journal is damaged')
   if (hasAfterRestart('refuses-cas') && request.url === '/cas') return response.writeHead(409).end()
-  response.end(JSON.stringify(routes[request.url](body)))
+  response.end(JSON.stringify(await routes[request.url](body)))
 }).listen(Number(port))

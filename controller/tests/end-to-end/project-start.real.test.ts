@@ -51,7 +51,7 @@ const withNpm = test.skipIf(!isInstalled('npm'))
 
 withNpm.for(['run', 'simulate'])(
   '%s starts the script of a package with its files, and stores none of them (needs npm)',
-  { tags: ['long'], timeout: 120_000 },
+  { tags: ['slow'], timeout: 120_000 },
   async (command) => {
     const cwd = project('projectFiles: [config]\n')
     const { stderr, stdout } = await launch([command, ...flags], { cwd })

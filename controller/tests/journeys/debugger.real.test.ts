@@ -1,4 +1,4 @@
-/** docs/node-simulation.md, "Debug a failure", with the bug of the README. */
+/** docs/node-simulation.md, "Attach a debugger", with the bug of the README. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
@@ -12,7 +12,7 @@ test.for(simulatingMajors)('on Node.js %i, a debugger stops just before the stal
   const loop = await describeStore(user)
   const found = await user.type(`${loop.command('simulate')} --runs 1`, 1)
   const [, key, node] = /Stale read on key (\w+)\..*? Afterwards .*? on (n\d) /.exec(found)!
-  const inspect = user.page('docs/node-simulation.md').section('## Debug a failure').command('--inspect')
+  const inspect = user.page('docs/node-simulation.md').command('--inspect')
   await user.type(`${inspect.replace(' --inspect', '')} || cat /proc/$$/stat >plain.stat`)
 
   const replay = user.start(inspect)
