@@ -13,12 +13,12 @@ test.for(simulatingMajors)('on Node.js %i, a debugger stops just before the stal
   const found = await user.type(`${loop.command('simulate')} --runs 1`, 1)
   const [, key, node] = /Stale read on key (\w+)\..*? Afterwards .*? on (n\d) /.exec(found)!
   const inspect = user.page('docs/node-simulation.md').command('--inspect')
-  await user.type(`${inspect.replace(' --inspect', '')} || cat /proc/$$/stat >plain.stat`)
+  const plainTicks = await cpuTicksUntil(user.type(inspect.replace(' --inspect', ''), 1), user)
 
   const replay = user.start(inspect)
-  const [address] = await replay.printed(/ws:\/\/127\.0\.0\.1:\S+(?=\s)/)
-  const ticksUntilReady = cpuTicks(processesOf(user.home).map((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8')))
-  const editor = await attachDebugger(address)
+  const ready = replay.printed(/ws:\/\/127\.0\.0\.1:\S+(?=\s)/)
+  const ticksUntilReady = await cpuTicksUntil(ready, user)
+  const editor = await attachDebugger((await ready)[0])
   const frame = await editor.paused()
   expect(frame.url).toContain(`${user.cwd}/raft.mjs`)
   expect(await frame.evaluate('({ id, role })')).toEqual({ id: node, role: 'leader' })
@@ -33,14 +33,27 @@ test.for(simulatingMajors)('on Node.js %i, a debugger stops just before the stal
   await editor.detach()
   expect(await replay.exited).toEqual({ exitCode: 1, output: expect.stringMatching(/^identical: /m) })
 
-  // Unlike the time on the clock, CPU time does not depend on the other work of the machine.
-  const ratio = ticksUntilReady / cpuTicks([user.read('plain.stat')])
+  // Unlike the time on the clock, CPU time hardly depends on the other work of the machine.
+  const ratio = ticksUntilReady / plainTicks
   console.log(`The debugger was ready after ${ratio.toFixed(2)} times the CPU time of a plain replay.`)
   expect(ratio).toBeLessThan(3)
 })
 
-/** Adds up the CPU time in these files `/proc/PID/stat`, including that of children which have exited. */
-function cpuTicks(stats: readonly string[]): number {
-  const times = stats.flatMap((stat) => stat.split(') ').at(-1)!.split(' ').slice(11, 15))
-  return times.reduce((sum, ticks) => sum + Number(ticks), 0)
+/** Samples the CPU time of each of the user's processes. A shell's `time` would miss those that no parent waits for. */
+async function cpuTicksUntil(end: Promise<unknown>, { home }: Terminal): Promise<number> {
+  const ticks = new Map<number, number>()
+  const sample = () => {
+    for (const pid of processesOf(home)) {
+      try {
+        const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ').slice(11)
+        ticks.set(pid, Number(user) + Number(system))
+      } catch {
+        // The process has just exited, and keeps its last sample.
+      }
+    }
+  }
+  const timer = setInterval(sample, 200)
+  await end.finally(() => clearInterval(timer))
+  sample()
+  return [...ticks.values()].reduce((sum, each) => sum + each, 0)
 }

@@ -13,8 +13,9 @@ test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`,
   const isolations =
     '--faults partition:isolate-leader --time 15 --fault-length 3 --calm 1 --with rate=20 --with keys=2'
   expect(await user.type(`npx faultline run --system ./my-store.yaml ${isolations}`, 1)).toMatch(/^ILLEGAL: /m)
-  const brief = '--for 90s --jobs 2'
-  await user.type(`npx faultline shrink ${brief}`)
+  await user.type('npx faultline shrink --for 90s --jobs 2')
   await fixStore(user)
-  expect(await verified(user, `${loop.command('verify')} ${brief}`)).toMatch(/^fixed: my-store\/illegal\/stale-read/m)
+  expect(await verified(user, `${loop.command('verify')} --for 2m --jobs 2`)).toMatch(
+    /^fixed: my-store\/illegal\/stale-read/m,
+  )
 })

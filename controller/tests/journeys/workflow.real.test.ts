@@ -1,5 +1,5 @@
 /** docs/nightly.md, "GitHub Actions": the workflow of the manual, with short nights and a store of one node. */
-import { existsSync, globSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
 import type { FindingRow } from '../../../results/findings/rows.ts'
@@ -63,8 +63,8 @@ test('a cancelled job stops its campaign, and publishes that', async (context) =
   const developer = await inRepository(context)
   await commit(developer, '2m')
   const job = await new GitHubRunner(context, developer).run(workflow, async (step, { cwd, home }) => {
-    const finished = join(cwd, 'results/campaigns/night-1-1/summary.md')
-    await eventually('a finished run', () => existsSync(finished), 600_000)
+    const night = join(cwd, 'results/campaigns/night-1-1')
+    await eventually('a finished run', () => Boolean(readCampaign(night)?.finished), 600_000)
     await cancel(step)
     await eventually('no process outlives the step', () => processesOf(home).length === 0, 20_000)
   })
