@@ -43,7 +43,9 @@ const onlyRead = wordIn(
 /** These are only read if they are files. */
 const description = wordIn('CONFIG|CONF|SETTING|SCHEMA|PEER|SEED|CLUSTER|MEMBER|TOPOLOGY')
 /** These name a machine that the nodes do not connect to. */
-const mention = wordIn('CORS|ORIGIN|ISSUER|AUDIENCE|HOMEPAGE|ALLOWED|EMAIL|DOC|CALLBACK|REDIRECT|(?<!HOST_)NAME')
+const mention = wordIn(
+  'CORS|ORIGIN|ISSUER|AUDIENCE|HOMEPAGE|ALLOWED|EMAIL|DOC|CALLBACK|REDIRECT|(NO|TRUST)_PROXY|USER_AGENT|(?<!HOST_)NAME',
+)
 /** As the last word of a name, these say that the value is no address, although it may have that form. */
 const noAddress = wordIn('VERSION|RELEASE|BUILD|TAG|IMAGE|MASK|NETMASK|(ALLOW|DENY|BLOCK|WHITE|BLACK)LIST')
 const databaseHost = /^_(PG|POSTGRES|MYSQL|MARIADB|MONGO(DB)?|REDIS)_?HOST_$/
@@ -52,6 +54,8 @@ const ofTools =
 const network = wordIn(
   '\\w*HOST|DSN|HOSTNAME|ADDR|ADDRESS|IP|PEER|SERVER|ENDPOINT|URL|URI|NODE|SEED|BROKER|JOIN|CLUSTER|MEMBER|LEADER',
 )
+/** Unlike `NODE` and `CLUSTER`, these say anywhere in a name that its value is an address. */
+const declaresAddress = wordIn('\\w*HOST|HOSTNAME|ADDR|ADDRESS|DSN|ENDPOINT|URL|URI|PEER|SEED|JOIN')
 
 const explicitPath = /^(~|\.{0,2})(\/|$)/
 const dataFile = /\.(db|sqlite3?|log|wal|jsonl|ndjson|aof|rdb|dat|snap(shot)?|pid|sock)$/
@@ -59,10 +63,9 @@ const certificateFile = /\.(pem|crt|cer|der|key|pub|p12|pfx|jks)$/
 const sourceFile = /\.(proto|ya?ml|toml|ini|conf|cfg|env|[cm]?[jt]sx?|py|sh|so|html|md)$/
 const database = /^(postgres(ql)?|mysql|mariadb|mongodb(\+srv)?|rediss?|amqps?|mssql|nats|couchdb)$/i
 const networkScheme = /^(https?|wss?|tcp|udp|tls|grpcs?|s?ftp|ssh|s3|gs)$/i
-const topLevelDomain = /\.(com|net|org|dev|app|cloud|internal|local|lan|svc|[a-z]{2})$/i
-/** A switch, or a number with an optional unit. */
+/** A switch, a standard stream, or a number with an optional unit. */
 const scalar =
-  /^(true|false|yes|no|on|off|none|null|auto|default|any|all|(en|dis)abled|:memory:|\d+(\.\d+)?[a-z%]{0,3})$/i
+  /^(true|false|yes|no|on|off|none|null|auto|default|any|all|(en|dis)abled|:memory:|std(out|err)|-|\d+(\.\d+)?[a-z%]{0,3})$/i
 const loopback = /^(localhost|.*\.localhost|127(\.\d+){3}|0\.0\.0\.0|\[?::1?\]?|\*|)$/i
 
 /** Returns `undefined` if the setting is harmless. */
@@ -128,9 +131,12 @@ function isSurelyPath({ name, value, path, found, isData }: Place): boolean {
   if (path === '/') return location.test(name)
   const last = lastWordOf(name)
   if (isData && /(DIR|DIRECTORY|FOLDER)_/.test(last)) return true
-  // A route may begin like a folder of the system, as `/home/feed` does.
-  if (explicitPath.test(value)) return found !== undefined || existingDepthOf(path) > (isData ? 0 : 1)
-  if (found === undefined) return false
+  const isDeclared = /(PATH|FILE|FILENAME)_/.test(last)
+  // A route may be or begin with a folder of the system, as `/home` and `/home/feed` do.
+  const mayBeRoute = isAbsolute(value) && !isData && !location.test(last) && (found === undefined || last === '_PATH_')
+  if (explicitPath.test(value)) return existingDepthOf(path) > (mayBeRoute ? 1 : 0)
+  // A relative path leads into the project. The program may add an ending, so `data/kv` can name a file that exists.
+  if (found === undefined) return isData && (isDeclared || value.includes('/'))
   // A plain word may equal a folder by chance, as in `DB_NAME=test`.
   return /[./]/.test(value) || location.test(name) || storage.test(last) || /_(PATH|ROOT|HOME|LOCATION)_/.test(name)
 }
@@ -143,8 +149,10 @@ function existingDepthOf(path: string): number {
 
 function hostOf(name: string, part: string, { hostnames }: Surroundings): Destination | undefined {
   const [, scheme = '', inUrl, port] = /([a-z][\w+]*):\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/?#]*)(:\d)?/i.exec(part) ?? []
-  // `myapp://login` and `http://<host>` name no machine.
-  const isServed = port !== undefined || networkScheme.test(scheme) || database.test(scheme)
+  // `APP_LINK=myapp://login`, `CACHE_URL=memory://kv` and `http://<host>` name no machine.
+  const isDeclared = declaresAddress.test(name) && scheme !== 'memory'
+  const isServed =
+    isDeclared || part.includes('@') || port !== undefined || networkScheme.test(scheme) || database.test(scheme)
   const address =
     inUrl === undefined
       ? addressIn(name, part)
@@ -163,19 +171,22 @@ function addressIn(name: string, part: string): { host: string; hasEvidence: boo
       part.replace(/^[\w-]+(=|@(?=.*:))/, ''),
     ) ?? []
   const last = lastWordOf(name)
-  if (host === undefined || scalar.test(host) || noAddress.test(last)) return undefined
+  if (host === undefined || scalar.test(host) || (noAddress.test(last) && !declaresAddress.test(name))) return undefined
   if (isIP(host.replace(/^\[|\]$/g, ''))) return { host, hasEvidence: !noAddress.test(name) || network.test(name) }
   const isDomain = /\.[a-z]{2,}$/i.test(host) && !sourceFile.test(host) && !/\.(json|txt)$/.test(host)
   if (isDomain && port !== undefined) return { host, hasEvidence: true }
   if (!network.test(name)) return undefined
+  const isDeclared = declaresAddress.test(name) && !location.test(last)
   // `orders.created` and `raft.db` have the form of a domain too.
-  if (isDomain) return { host, hasEvidence: network.test(last) || (topLevelDomain.test(host) && !dataFile.test(host)) }
+  if (isDomain) return { host, hasEvidence: network.test(last) || isDeclared || host.split('.').length > 2 }
   if (!/^[a-z]/i.test(host)) return undefined
-  const isHostOfService = databaseHost.test(name) || /(?<!^|BIND|LISTEN|VIRTUAL)(_|DB)(HOST|ADDR)S?_$/.test(name)
+  const isHostOfService =
+    databaseHost.test(name) ||
+    /(?<!^|BIND|LISTEN|VIRTUAL)(_|DB)(HOST|ADDR)S?_(\d+_)?$|_(DB|DATABASE)_(ADDRESS|HOSTNAME)_$/.test(name)
   // `node:22` is an image and `burst:100` a limit. Servers rarely have such low ports.
   if (port !== undefined)
     return { host, hasEvidence: isHostOfService || Number(port) >= (network.test(last) ? 80 : 1024) }
-  return /(HOST|_ADDR|_ADDRESS)S?_$/.test(name) ? { host, hasEvidence: isHostOfService } : undefined
+  return isHostOfService || /(HOST|_ADDR|_ADDRESS)S?_$/.test(name) ? { host, hasEvidence: isHostOfService } : undefined
 }
 
 function isWritable(path: string): boolean {

@@ -139,12 +139,17 @@ test.each([
   'BROKER_TOPIC=orders.created NODE_LOG=raft.log CLUSTER_DB=raft.db SERVER_CLASS=kv.Main PEERS_FILE=peers.list',
   "HOST=auto BIND_ADDR=eth0 TRUST_HOST=yes AMQP_VHOST=kv MAIL_HOST=null OFFICE_ADDRESS='1 Main Street'",
   "APP_LINK=myapp://login PEER_URL=http://{host}:{port} BACKUP_CRON='*/5 * * * *' LOG_FORMAT=':method :url'",
+  'LOGIN_PATH=/home RUN_PATH=/run NODE_ID=kv.eu CLUSTER_DOMAIN=cluster.local TRUST_PROXY=192.0.2.7 NO_PROXY=192.0.2.7',
 ])('a resemblance is no evidence: %s', (lines) => {
   expect(stoppedInProject(lines)).toEqual([])
 })
 
-test("in the project's directory, a plain word can name the user's data", () => {
-  const lines = 'DATA=mine DB_PATH=mine STORE_ROOT=mine WAL=mine/log DATA_DIR=not-yet STORE=.'
+test.each([
+  'DATA=mine DB_PATH=mine STORE_ROOT=mine WAL=mine/log DATA_DIR=not-yet STORE=.',
+  'DB_PATH=mine/kv WAL_PATH=wal LOG_FILE=logs/app.log DB=mine/kv.db DATABASE_URL=file:dev.db RAFT_DIR=/var/not-yet',
+  'DATABASE_URL=postgresql+psycopg2://u:p@db/app BROKER_URL=mqtt://broker SQL=mysql2://u:p@db/app',
+  'DB_HOST_RELEASE=192.0.2.7 DB_HOST_BUILD=db.example.com DB_ADDRESS=prod DB_HOSTNAME=prod DB_HOST_1=prod',
+])("in the project's directory, each of these is evidence: %s", (lines) => {
   expect(stoppedInProject(lines)).toEqual(lines.match(/\w+(?==)/g))
 })
 
