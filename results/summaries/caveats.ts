@@ -29,7 +29,7 @@ export function caveatsOf(summary: CampaignSummary): Caveat[] {
     caveats.push({
       kind: 'dropped',
       title: 'the simulation was dropped',
-      text: `The simulation was dropped. The system cannot be simulated: ${notSimulated}`,
+      text: `The simulation was dropped. The system cannot be simulated: ${notSimulated?.replaceAll(/\s*\n\s*/g, ' ')}`,
     })
   return caveats
 }

@@ -163,10 +163,10 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: F
     console.log(`${pc.red('not the same')}: ${visible(differenceText(different))}`)
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
     if (fingerprint) {
-      const why =
-        node === process.version ? 'The store or its definition may have changed' : `It ran on Node.js ${node}`
+      if (node !== process.version)
+        console.log(`It ran on Node.js ${node}, and this is ${process.version}. For an exact replay, use ${node}.`)
       console.log(
-        `${why}. This time the outcome was ${again.outcome.outcome}. To test a fix, run ${commandOn('verify', run.name, options.root)}`,
+        `The store or its definition may have changed. This time the outcome was ${again.outcome.outcome}. To test a fix, run ${commandOn('verify', run.name, options.root)}`,
       )
     }
     return outcomes.harness.exitCode
