@@ -86,6 +86,17 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
     expect((await second.child).exitCode, second.output()).toBe(0)
   })
 
+  test('a second command uses the build of a run in progress, but not after an edit', async () => {
+    const cwd = project()
+    const first = faultline(cwd, 'run --time 110', { MARKS: 'yes', VITEST_WORKER_ID: '1' })
+    await expect.poll(() => servingIn(cwd), patient).toBeDefined()
+    const second = () => faultline(cwd, 'run --time 2', { MARKS: 'yes', VITEST_WORKER_ID: '2' })
+    const { all, exitCode } = await second().child
+    expect([exitCode, buildsIn(cwd), first.child.exitCode], all).toEqual([0, 1, null])
+    writeFileSync(join(cwd, 'kv.mjs'), `${store}\n// An edit.`)
+    await expect.poll(second().output, patient).toContain('Waiting for a run')
+  })
+
   test('simulations stay valid while another command builds, and leave the environment alone', async () => {
     const cwd = project()
     const options = { system: join(cwd, 'kv.yaml'), root: join(cwd, 'own'), isSimulated: true, faults: [], seed: 1 }

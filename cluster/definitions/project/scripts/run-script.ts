@@ -7,7 +7,7 @@
  */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { quote } from 'shlex'
 import { DefinitionError } from '../../../base/definition-error.ts'
 import { remembered, scratchFolder } from '../../../base/scratch.ts'
@@ -78,7 +78,9 @@ export function lastCommandOf(scripts: readonly Script[], given: Given, options:
     const read = names.filter((name) => name in env)
     const steps = rewritten.flatMap(({ builds, directory }) => builds.map(({ text }) => [directory, text]))
     const recipe = [steps, builds.map(({ words }) => words), names.map((name) => env[name] ?? process.env[name])]
-    const result = steps.length > 0 ? buildInTurn(project, recipe, () => run(env)) : run(env)
+    const stepFolders = rewritten.flatMap(({ builds }) => builds.map(({ statusFile }) => dirname(statusFile)))
+    const build = { project, recipe, env: given.env, stepFolders, standIn }
+    const result = steps.length > 0 ? buildInTurn(build, () => run(env)) : run(env)
     const hasWritten = existsSync(standIn) && readdirSync(standIn).length > 0
     return { ...('problem' in result && result), hasWritten, inputs: read.map((name) => [name, env[name]] as const) }
   })

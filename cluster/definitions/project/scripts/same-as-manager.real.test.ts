@@ -140,7 +140,10 @@ describe.skipIf(!yarn4)("a node starts as in Yarn's own shell (needs Yarn 4)", {
   test.for<Case>([
     ['A=$NODE_ID; node a.js $1 $0 $#', `start {id} 'two words'`],
     [{ start: 'run build && run serve one', build: 'cp a.js built.js', serve: 'node built.js' }, 'start --id {id} ""'],
-    ['ls missing && A=found || A=missing; cp sub/**/b.js sub/c.cjs && cd sub && "$npm_node_execpath" c.cjs', 'start -- x'],
+    [
+      'ls missing && A=found || A=missing; cp sub/**/b.js sub/c.cjs && cd sub && "$npm_node_execpath" c.cjs',
+      'start -- x',
+    ],
     ['node a.js', 'workspace sub start {id}'],
   ])('%j', (each) => {
     useYarn4()

@@ -9,14 +9,14 @@ import { dirname, join } from 'node:path'
 import { nameFor, scratchFolder, writeWhole } from '../../../base/scratch.ts'
 import { userDirectory } from '../../../base/user-directories.ts'
 
-/** `recipe` is equal for builds that can replace each other. It is absent if the result is unknown. */
-export function noteBuild(project: string, recipe: unknown = randomUUID()): void {
+/** `recipe` is that of a `Build`, and is absent if the result is unknown. Only a build that others may use has a `stamp`. */
+export function noteBuild(project: string, recipe: unknown = randomUUID(), stamp = ''): void {
   const note = nameFor(recipe)
   writeFileSync(join(ownNotes(project), note), '')
   for (const file of notePaths(project)) {
     try {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-      writeWhole(file, note)
+      writeWhole(file, `${note} ${stamp}`)
       return
     } catch {
       // Without a note, the commands still take turns.
@@ -26,8 +26,15 @@ export function noteBuild(project: string, recipe: unknown = randomUUID()): void
 
 export function isBuildReplaced(project: string): boolean {
   const own = readdirSync(ownNotes(project))
+  const last = lastBuild(project)
+  return own.length > 0 && last !== undefined && !own.includes(last.note)
+}
+
+export function lastBuild(project: string): { readonly note: string; readonly stamp: string } | undefined {
   const file = notePaths(project).find(existsSync)
-  return own.length > 0 && file !== undefined && !own.includes(readFileSync(file, 'utf8'))
+  if (file === undefined) return undefined
+  const [note = '', stamp = ''] = readFileSync(file, 'utf8').split(' ')
+  return { note, stamp }
 }
 
 /** Is part of the key of each remembered build. */

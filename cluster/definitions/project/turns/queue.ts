@@ -58,6 +58,10 @@ export class Claim {
     )
   }
 
+  isBesideOtherCommand(): boolean {
+    return this.#others().some(({ command }) => command !== this.#entry.command)
+  }
+
   isOnlyOfCommand(): boolean {
     return this.#others().every(({ command }) => command !== this.#entry.command)
   }

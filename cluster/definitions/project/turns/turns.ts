@@ -12,8 +12,9 @@ import { DefinitionError } from '../../../base/definition-error.ts'
 import { hasScratch, isChildOfCommand, nameFor, scratchFolder, scratchPath, writeWhole } from '../../../base/scratch.ts'
 import { UsageError } from '../../../base/usage.ts'
 import { warn } from '../../../base/warnings.ts'
-import { forgetBuilds, isBuildReplaced, noteBuild } from './last-build.ts'
+import { forgetBuilds, isBuildReplaced, lastBuild, noteBuild } from './last-build.ts'
 import { type Access, Claim, type Entry } from './queue.ts'
+import { type Build, isShareable, markAsBuilt, stampOf } from './shared-build.ts'
 
 /** The run has not begun, because it was interrupted while it waited for its turn. */
 export class WaitInterrupted extends UsageError {
@@ -75,13 +76,21 @@ export function useProject(directory: string, access: Exclude<Access, 'build'> =
   if (claim.isOnlyOfCommand() && isBuildReplaced(project)) forgetBuilds(project)
 }
 
-/** Runs a build while no other command uses its project. `recipe` is as in `noteBuild`. A failed build has a `problem`. */
-export function buildInTurn<Result extends object>(project: string, recipe: unknown, build: () => Result): Result {
+/** Runs a build while no other command uses its project, unless one has just made it. A failed build has a `problem`. */
+export function buildInTurn<Result extends object>(build: Build, run: () => Result): Result {
+  const { project, recipe } = build
+  // The brief claim keeps other builds away meanwhile.
+  const stamp = brief.get(project)?.isBesideOtherCommand() ? stampOf(build) : undefined
+  if (stamp !== undefined && stamp === lastBuild(project)?.stamp) {
+    markAsBuilt(build)
+    noteBuild(project, recipe, stamp)
+    return run()
+  }
   const claim = rebuilding.has(project) || isChildOfCommand() ? undefined : claimBriefly(project, 'build')
   try {
     noteBuild(project)
-    const result = build()
-    if (!('problem' in result)) noteBuild(project, recipe)
+    const result = run()
+    if (!('problem' in result)) noteBuild(project, recipe, isShareable(build) ? stampOf(build) : undefined)
     return result
   } finally {
     claim?.reduceTo('read')
