@@ -45,8 +45,10 @@ const installation = installPackages().then(installMongodb).then(installPackageM
 rmSync('.cache', { recursive: true, force: true })
 await packForJourneys()
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
+// The commands of these journeys have time limits that assume an idle machine.
+const alone = await step(testsOf('journeys-alone'))
 const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
-const failed = lanes.flat().filter(({ ok }) => !ok)
+const failed = [...lanes.flat(), alone].filter(({ ok }) => !ok)
 for (const { name } of failed) console.log(`FAILED: ${name}`)
 process.exitCode = failed.length === 0 && merged.ok ? 0 : 1
 
@@ -61,8 +63,8 @@ async function packForJourneys(): Promise<void> {
 async function waitingSteps(): Promise<Step[]> {
   await installation
   const clusters = await step(testsOf('clusters'))
-  const journeys = [await step(testsOf('journeys')), await step(testsOf('journeys-alone'))]
-  return [clusters, ...journeys, ...(isAll ? await longSteps() : [])]
+  const journeys = await step(testsOf('journeys'))
+  return [clusters, journeys, ...(isAll ? await longSteps() : [])]
 }
 
 async function longSteps(): Promise<Step[]> {

@@ -1,7 +1,7 @@
 /** README, "Find a bug in your own store": from `init` to `fixed`. */
 import { expect, test } from 'vitest'
 import { simulatingMajors } from '../../../scripts/node-versions.ts'
-import { describeStore, fixStore, servedPage, verified } from './fixtures/readme-store.ts'
+import { describeStore, fixStore, servedPage, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 const finding = 'my-store/illegal/stale-read-from-deposed-leader'
@@ -20,7 +20,7 @@ test.concurrent.for(simulatingMajors)(
     expect(await user.type(loop.command('simulate'), 1)).toMatch(new RegExp(`^new +${finding} `, 'm'))
     expect(await servedPage(user, loop.command('serve'))).toContain('Stale read')
     const found = reproducer()
-    await user.type(loop.command('shrink'))
+    await shrink(user, loop.command('shrink'))
     expect(reproducer().size.faults).toBeLessThan(found.size.faults)
     expect(reproducer().size.operations).toBeLessThan(found.size.operations)
     expect(await user.type(loop.command('replay'), 1)).toMatch(/^identical: .*\nillegal: Stale read/m)

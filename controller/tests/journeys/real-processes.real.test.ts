@@ -1,7 +1,7 @@
 /** README, "Find a bug in your own store", for a user whose Node.js is too old for the simulation. */
 import { expect, test } from 'vitest'
 import { oldestMajor } from '../../../scripts/node-versions.ts'
-import { describeStore, fixStore, verified } from './fixtures/readme-store.ts'
+import { describeStore, fixStore, shrink, verified } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
 test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`, async (context) => {
@@ -13,7 +13,7 @@ test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`,
   const isolations =
     '--faults partition:isolate-leader --time 15 --fault-length 3 --calm 1 --with rate=20 --with keys=2'
   expect(await user.type(`npx faultline run --system ./my-store.yaml ${isolations}`, 1)).toMatch(/^ILLEGAL: /m)
-  await user.type('npx faultline shrink --for 90s --jobs 2')
+  await shrink(user, 'npx faultline shrink --for 90s --jobs 2')
   await fixStore(user)
   expect(await verified(user, `${loop.command('verify')} --for 2m --jobs 2`)).toMatch(
     /^fixed: my-store\/illegal\/stale-read/m,
