@@ -6,6 +6,7 @@ import type { Decode } from '../../interfaces/message-formats.ts'
 import { decoded, decodedInAnyPieces, listening, type Seen, type Write } from './decode.fixture.ts'
 import { Framing } from './framing.ts'
 import { preface } from './http2.ts'
+import { withNestedJson } from './nested-json.ts'
 import { decodingTap } from './tap.ts'
 
 const post = (body: string) => `POST /vote HTTP/1.1\r\ncontent-LENGTH: ${Buffer.byteLength(body)}\r\n\r\n${body}`
@@ -114,13 +115,17 @@ test.each<[string, (json: Buffer) => Buffer | string]>([
   const isExact = (value: unknown): boolean => !/\d{16}/.test(JSON.stringify(value))
   const bodies = fc.array(fc.record({ text: fc.string({ unit: 'binary' }), value: fc.jsonValue().filter(isExact) }))
   const sizes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })
+  const packed = { text: '', value: '[]' }
   // The length of the first message may be any byte, such as that of a brace.
-  const examples = [10, 32, 49, 91, 123, 256].map((length) => [length, [], [1]] as [number, [], number[]])
+  const examples = [10, 32, 49, 91, 123, 256].map(
+    (length) => [length, [packed], [1]] as [number, (typeof packed)[], number[]],
+  )
   const property = fc.property(fc.integer({ min: 8, max: 600 }), bodies, sizes, (length, others, pieces) => {
     const texts = [{ a: 'x'.repeat(length - 8) }, ...others].map((body) => JSON.stringify(body))
     const stream = Buffer.concat(texts.map((text) => Buffer.from(encode(Buffer.from(text)))))
     const { messages, gaps } = decoded([['n1', stream]], {}, pieces)
-    expect([messages.map(({ body }) => JSON.stringify(body)), gaps]).toEqual([texts, []])
+    const unpacked = texts.map((text) => JSON.stringify(withNestedJson(JSON.parse(text))))
+    expect([messages.map(({ body }) => JSON.stringify(body)), gaps]).toEqual([unpacked, []])
   })
   fc.assert(property, { numRuns: examples.length + caseCount(19), examples })
 })
