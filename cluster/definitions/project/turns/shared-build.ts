@@ -5,14 +5,13 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nameFor } from '../../../base/scratch.ts'
-import type { Variables } from '../scripts/recorder.ts'
 
 export interface Build {
   readonly project: string
   /** Equal for builds that can replace each other. */
   readonly recipe: unknown
   /** The variables of the definition. */
-  readonly env: Variables
+  readonly env: Readonly<Record<string, string | null>>
   /** The folder in which each step records its `status`, and the values of its variables as `inputs`. */
   readonly stepFolders: readonly string[]
   /** The build gets this folder in place of the node's directory. */
