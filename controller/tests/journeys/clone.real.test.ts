@@ -9,7 +9,7 @@ import { ManualPage } from '../../../scripts/manual-page.ts'
 import { oldestMajor } from '../../../scripts/node-versions.ts'
 import { version } from '../../run/environment.ts'
 import { onBareMachine } from './fixtures/bare-machine.ts'
-import { asUser, giveToUser } from './fixtures/ordinary-user.ts'
+import { asUser, giveToUser, isRoot } from './fixtures/ordinary-user.ts'
 import { servedPage } from './fixtures/readme-store.ts'
 import { Terminal } from './fixtures/terminal.ts'
 
@@ -83,10 +83,11 @@ async function inClone(context: TestContext): Promise<Terminal> {
 }
 
 async function inCloneWithNamespaces(context: TestContext): Promise<Terminal> {
-  const missing = whyNoNamespaces('etcd', 'iptables', 'ssh', 'sshd', 'strace')
+  // CI installs these programs as root, so a missing one must then fail the test.
+  const missing = isRoot ? undefined : whyNoNamespaces('etcd', 'iptables', 'ssh', 'sshd', 'strace')
   context.skip(missing !== undefined, missing)
   const user = await inClone(context)
   const { exitCode } = await user.start('unshare -Urn true').exited
-  context.skip(exitCode !== 0, 'this machine allows `unshare -Urn true` only for root')
+  context.skip(exitCode !== 0, 'an ordinary user may not run `unshare -Urn true`')
   return user
 }
