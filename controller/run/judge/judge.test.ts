@@ -6,7 +6,8 @@ import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
-import { type Conditions, judge } from './judge.ts'
+import type { Conditions } from './facts.ts'
+import { judge } from './judge.ts'
 import type { SessionResult } from './session-result.ts'
 
 const crash = (node: string, how: string) => ({ timeUs: 1, type: 'node-dead', node, wanted: false, how }) as const

@@ -1,0 +1,120 @@
+/** The checks of a run, composed like the checkers of Jepsen. Each one returns its reasons against the outcome `valid`. */
+import { anomalyProblem, type Reason, ruleProblem } from '../../../results/store/problems.ts'
+import { crashProblems, runawayProblems } from './crashes.ts'
+import type { Facts } from './facts.ts'
+import { malformedProblem } from './malformed.ts'
+import {
+  absenceReasons,
+  harnessReasons,
+  reasonFor,
+  recoveryProblems,
+  setupReason,
+  unknownReasons,
+  untriedReasons,
+  vacuousReasons,
+} from './reasons.ts'
+import type { SessionResult } from './session-result.ts'
+import { stoppedReasons } from './stopped-operations.ts'
+
+type Check<Known = Facts> = (facts: Known) => readonly Reason[]
+
+/** These checks need neither a plan nor a history. */
+type NodeFacts = Pick<Facts, 'result'>
+
+const nodeChecks: readonly Check<NodeFacts>[] = [crashes, runaways, harnessFailures]
+
+/** In rank order. The first reason gives a run its outcome. */
+const checks: readonly Check[] = [
+  faultMistakes,
+  anomalies,
+  malformedResponses,
+  ...nodeChecks,
+  workloadMistakes,
+  absentNodes,
+  rulesAndRecovery,
+  availability,
+  liveness,
+  undecidedHistory,
+  tooLittleEvidence,
+  untestedAvailability,
+  untestedOperations,
+  nothingToCheck,
+]
+
+export function reasonsOf(facts: Facts): Reason[] {
+  return checks.flatMap((check) => check(facts))
+}
+
+function faultMistakes({ result }: NodeFacts): Reason[] {
+  return result.evidence.flatMap(({ mistake }) => (mistake === undefined ? [] : setupReason('fault', mistake)))
+}
+
+function anomalies({ decided }: Facts): readonly Reason[] {
+  return decided.problems ?? []
+}
+
+function malformedResponses({ recorded, result }: Facts): Reason[] {
+  const problem = malformedProblem(result, recorded)
+  return problem ? [problem] : []
+}
+
+function crashes({ result }: NodeFacts): Reason[] {
+  return crashProblems(result.crashes)
+}
+
+function runaways({ result }: NodeFacts): Reason[] {
+  return runawayProblems(result.crashes, result.evidence)
+}
+
+function harnessFailures({ result }: NodeFacts): Reason[] {
+  return harnessReasons(result).filter(({ cause }) => !result.evidence.some(({ mistake }) => mistake === cause))
+}
+
+function workloadMistakes({ decided, measured }: Facts): Reason[] {
+  return [decided.problem ?? [], measured.mistake ?? []].flat().map((message) => setupReason('workload', message))
+}
+
+function absentNodes({ result }: NodeFacts): Reason[] {
+  return absenceReasons(result)
+}
+
+/** Without traces, a broken rule is all that explains why a system does not recover, so it comes first. */
+function rulesAndRecovery({ audited, conditions, result }: Facts): Reason[] {
+  const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(ruleProblem)
+  const stuck = recoveryProblems(result)
+  return conditions.audited?.invariant === undefined ? [...broken, ...stuck] : [...stuck, ...broken]
+}
+
+function availability({ available }: Facts): Reason[] {
+  return available.anomaly ? [anomalyProblem(available.anomaly, available.timesUs)] : []
+}
+
+function liveness(facts: Facts): readonly Reason[] {
+  return facts.liveness.problems
+}
+
+function undecidedHistory({ decided, guarantee, result }: Facts): Reason[] {
+  const { isVacuous, problem, reason } = decided
+  return problem === undefined && !isVacuous && hasBegun(result) ? unknownReasons(decided, guarantee, reason) : []
+}
+
+function tooLittleEvidence({ decided, plan, result }: Facts): Reason[] {
+  return decided.problem === undefined ? vacuousReasons(decided, plan, result) : []
+}
+
+function untestedAvailability({ available }: Facts): Reason[] {
+  return available.untested ? [reasonFor('vacuous', available.untested, 'availability was not tested')] : []
+}
+
+function untestedOperations({ changes, plan, recorded, result, workload }: Facts): readonly Reason[] {
+  const untried = workload.trial === undefined ? untriedReasons(recorded) : []
+  return untried.length > 0 ? untried : stoppedReasons({ plan, recorded, changes, evidence: result.evidence })
+}
+
+function nothingToCheck({ decided: { isVacuous, reason }, result }: Facts): Reason[] {
+  return isVacuous && reason && hasBegun(result) ? [reasonFor('vacuous', reason)] : []
+}
+
+function hasBegun(result: SessionResult): boolean {
+  return result.history.length > 0 || result.harness.length + result.crashes.length === 0
+}

@@ -1,0 +1,106 @@
+/** Analyses a run once, for all its checks and for its outcome. */
+import type { CheckOptions } from 'porcupine-ts'
+import type { Matched } from 'porcupine-ts/formats'
+import type { AuditResult } from '../../../cluster/interfaces/system.ts'
+import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import type { Inside, RunRecords } from '../../../results/origin/records/records.ts'
+import { matchedOperations } from '../../../results/store/operations.ts'
+import { type Guarantee, guaranteeOf } from '../../../workloads/definition/guarantee.ts'
+import type { Workload } from '../../../workloads/definition/workload.ts'
+import { availabilityOf } from './availability.ts'
+import { decide } from './decide.ts'
+import { measure } from './durations.ts'
+import { withClearestExamples } from './examples.ts'
+import type { Verdict } from './key-value.ts'
+import type { Promising } from './liveness/exemptions.ts'
+import { livenessOf } from './liveness/liveness.ts'
+import { withRepetitions } from './repetitions.ts'
+import { type RuleResult, withRules } from './rules/rules.ts'
+import { mainEndUs, type SessionResult } from './session-result.ts'
+
+export interface Conditions {
+  /** What the system promises. Without it, the time while faults lasted is not judged. */
+  readonly kind?: Promising
+  /** The longest delay of the tester's event loop. Absent in a simulation. */
+  readonly lagMs?: number
+  /** The audit of the nodes' traces. Absent if the system has none. */
+  readonly audited?: AuditResult
+  /** What the events and messages show of the rules of Raft and of member lists. Default: no violation. */
+  readonly rules?: RuleResult
+  /** The errors that the nodes logged only after the first fault. */
+  readonly logErrors?: RunRecords['logErrors']
+  /** The messages, logs and stacks of the nodes, as far as the run has recorded them. */
+  readonly inside?: Inside
+  /** Where the files of the nodes are that `--fail-fast` has frozen. */
+  readonly kept?: string
+  /** Default: those of `decide`. */
+  readonly limits?: CheckOptions
+}
+
+export interface Facts {
+  readonly plan: Plan
+  readonly workload: Workload
+  readonly result: SessionResult
+  readonly conditions: Conditions
+  readonly guarantee: Guarantee
+  readonly recorded: readonly Matched[]
+  /** The operations that are not read-only. */
+  readonly changes: readonly Matched[]
+  /** The audit of traces, with the broken rules of events and messages. */
+  readonly audited: AuditResult
+  /** The records from outside the nodes. */
+  readonly outside: RunRecords
+  readonly decided: Verdict
+  readonly measured: ReturnType<typeof measure>
+  readonly available: ReturnType<typeof availabilityOf>
+  readonly liveness: ReturnType<typeof livenessOf>
+}
+
+export function factsOf(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions): Facts {
+  const { kind, lagMs, limits, rules = { broken: [], notes: [] } } = conditions
+  const { history, isInterrupted, repetitions } = result
+  const audited = withRules(conditions.audited ?? {}, rules)
+  const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
+  const recorded = matchedOperations(history)
+  const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
+  const outside = observedOf(plan, workload, { result, recorded, audited })
+  const checked = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  return {
+    plan,
+    workload,
+    result,
+    conditions,
+    guarantee,
+    recorded,
+    changes,
+    audited,
+    outside,
+    decided: withRepetitions(withClearestExamples(checked, outside), repetitions),
+    measured: measure(workload, recorded),
+    available: availabilityOf(plan, result, recorded),
+    liveness:
+      kind && !isInterrupted
+        ? livenessOf({ ...result, plan, changes, lagMs, endUs: mainEndUs(plan, result) }, kind)
+        : { problems: [], warnings: [] },
+  }
+}
+
+function observedOf(
+  plan: Plan,
+  workload: Workload,
+  { result, recorded, audited }: { result: SessionResult; recorded: readonly Matched[]; audited: AuditResult },
+): RunRecords {
+  return {
+    operations: recorded,
+    events: result.events,
+    faults: result.evidence,
+    statuses: result.nodes,
+    recovery: result.recovery,
+    examinations: result.examinations,
+    reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
+    isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
+    hasCutSegments: Boolean(plan.world?.splitsSegments || plan.world?.mergesSegments),
+    invariant: audited.invariant,
+    invariants: audited.invariants,
+  }
+}
