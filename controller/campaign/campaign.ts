@@ -123,7 +123,7 @@ export class Campaign {
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
     if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
     const { left } = this.results
-    const first = `from ${planned.idAt(0)}`
+    const first = `from ${this.results.firstOpenId}`
     const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left, ${first}` : `starting ${first}`
     console.log(`${what}; the campaign is in ${this.#options.dir}`)
     this.#write()

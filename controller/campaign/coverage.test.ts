@@ -228,7 +228,10 @@ test('clusters that run side by side share their minutes', () => {
   const coverage = new CampaignCoverage()
   for (const [at, endMs] of [30_000, 30_000, 60_000].entries()) coverage.add({ ...run, id: `run ${at}` }, endMs)
   const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}
-  expect([faults > 0, pace]).toEqual([true, { runs: 3, operations: 300, seconds: 60, faultsPerMinute: faults }])
+  expect([faults > 0, pace]).toEqual([
+    true,
+    { runs: 3, operations: 300, amounts: expect.objectContaining({ faults }), seconds: 60, faultsPerMinute: faults },
+  ])
 })
 
 test('a long run also counts for the time before the short ones that ended earlier', () => {

@@ -78,6 +78,7 @@ export class CampaignCoverage {
     const coverage = {
       operations: tally.operations,
       ...livenessCheckCount(tally.examinations),
+      ...(tally.checkFaults && { checkFaults: tally.checkFaults }),
       ...(real.runs > 0 && {
         real: { ...paceOf(real, Math.round(this.#realSeconds * 1000) / 1000), ...(spent && { spent }) },
       }),

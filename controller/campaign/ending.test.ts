@@ -71,7 +71,7 @@ test('a pass says what it tested, what it survived, what it does not cover, and 
   } as const
   expect(linesOf(facts, 80)).toEqual([
     '40 runs: 40 valid; summaries in results/campaigns/b',
-    'tested      kv.yaml: 40 real runs with 1,200 operations',
+    'tested      kv.yaml: 40 real runs with 1,200 successful operations',
     'survived    7 faults: process kills 7',
     'not covered No process pauses took effect.',
     '              Run `npx faultline campaign --system kv.yaml --faults pause --for 10m`',

@@ -224,6 +224,15 @@ export class CampaignResults implements Results {
     return (this.#planned?.count ?? 0) - this.#ended
   }
 
+  /** The first planned run of this part that has no result, or the last one if all have. */
+  get firstOpenId(): string | undefined {
+    const planned = this.#planned
+    if (planned === undefined) return undefined
+    let index = 0
+    while (index + 1 < planned.count && this.#tries.has(planned.idAt(index))) index++
+    return planned.idAt(index)
+  }
+
   soFar(): CampaignRuns {
     return {
       name: this.name,

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
-import { type CountedRun, tallyOf, withTally } from '../../results/coverage/tally.ts'
+import { type CountedRun, emptyTally, tallyOf, withTally } from '../../results/coverage/tally.ts'
+import { sizeOf } from '../../results/findings/rows.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import { allScenarios, scenarioNamed } from '../planning/planner/scenarios/scenarios.ts'
 import { Script } from '../planning/planner/scenarios/script.ts'
@@ -78,6 +79,23 @@ test('liveness checks are counted apart from the faults that they begin', () => 
     },
     allScenarios,
   )
-  expect(examined).toEqual({ ...tallyOf(run, allScenarios), examinations: 2, examinationFaults: ['kill'] })
-  expect(withTally(examined, examined).examinations).toBe(4)
+  expect(examined).toEqual({
+    ...tallyOf(run, allScenarios),
+    examinations: 2,
+    examinationFaults: ['kill'],
+    checkFaults: { kill: 1 },
+  })
+  expect(withTally(examined, examined)).toMatchObject({ examinations: 4, checkFaults: { kill: 2 } })
+})
+
+test('a campaign of one run states the operations and faults of its reproducer', () => {
+  const run = validRun()
+  const { amounts } = withTally(emptyTally, tallyOf({ ...run, outcome: run.outcome! }, allScenarios))
+  const { faults, operations } = sizeOf(run.plan, run.outcome!)
+  expect([amounts, faults > 0]).toEqual([{ faults, operations }, true])
+})
+
+test('a campaign that an older release has begun states no partial sum', () => {
+  const { amounts: _new, ...old } = tallyOf(played('single', []), allScenarios)
+  expect(withTally(withTally(emptyTally, old), tallyOf(played('single', []), allScenarios)).amounts).toBeUndefined()
 })

@@ -45,7 +45,9 @@ export interface Pace {
   /** Both are absent in summaries of older releases. */
   readonly runs?: number
   readonly operations?: number
+  /** Without those of liveness checks. */
   readonly faults: number
+  readonly amounts?: Tally['amounts']
   /** Simulated time, or the time in which at least one cluster ran. */
   readonly seconds: number
   readonly faultsPerMinute: number
@@ -58,6 +60,8 @@ export interface Coverage {
   readonly operations: number
   /** Absent if there were none. */
   readonly examinations?: number
+  /** The faults that took effect in liveness checks, by kind. `rows` does not count them. */
+  readonly checkFaults?: Tally['checkFaults']
   readonly real?: Pace
   readonly sim?: Pace
   readonly rows: readonly CoverageRow[]
@@ -112,6 +116,7 @@ export function paceOf(tally: Tally, seconds: number): Pace {
     runs: tally.runs,
     operations: tally.operations,
     faults,
+    ...(tally.amounts && { amounts: tally.amounts }),
     seconds,
     faultsPerMinute: seconds === 0 ? 0 : Math.round((faults / seconds) * 600) / 10,
   }

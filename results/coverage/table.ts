@@ -35,6 +35,10 @@ export function tableRows({ coverage, findingSeconds, situations = [] }: Tested)
     ...reached('workloads', ofKind('workload')),
     ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
     ...(coverage?.examinations ? [['liveness checks', count(coverage.examinations)] as const] : []),
+    ...reached(
+      'faults in liveness checks',
+      Object.entries(coverage?.checkFaults ?? {}).map(([name, times]) => ({ name, times })),
+    ),
     ...timeRows(coverage?.real, findingSeconds),
     ...reached(
       'coverage points',

@@ -7,6 +7,7 @@ import { isOfLivenessCheck } from '../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../nemesis/plan/scenario.ts'
 import { linkFaults, nameIn } from '../../nemesis/registry.ts'
+import { type Amounts, amountsOf, faultCounts } from '../store/counts.ts'
 import { type AuditCoverage, type Outcome, outcomes } from '../store/outcome.ts'
 
 /** The faults that each scenario needs, by its name. */
@@ -18,6 +19,8 @@ export interface Tally {
   readonly hasFailure?: true
   /** The successful operations of the histories that the checker has decided. */
   readonly operations: number
+  /** Absent if an older release has made one of the runs. */
+  readonly amounts?: Amounts
   readonly workloads: Counts
   /** By `NAME:TARGET`. */
   readonly faults: Counts
@@ -26,6 +29,8 @@ export interface Tally {
   readonly examinations?: number
   /** The kinds of faults that took effect in them. `faults` does not count those. */
   readonly examinationFaults?: readonly string[]
+  /** How often each of these kinds took effect. Older releases did not count that. */
+  readonly checkFaults?: Readonly<Record<string, number>>
   /** The messages that the audit has read as those of Raft. Absent if no run was audited. */
   readonly understood?: number
   /** The rules that it has checked. Absent like `understood`, and in summaries of older releases. */
@@ -45,7 +50,14 @@ export interface Count {
   readonly isNeedless?: true
 }
 
-export const emptyTally: Tally = { runs: 0, operations: 0, workloads: {}, faults: {}, scenarios: {} }
+export const emptyTally: Tally = {
+  runs: 0,
+  operations: 0,
+  amounts: { faults: 0, operations: 0 },
+  workloads: {},
+  faults: {},
+  scenarios: {},
+}
 
 export interface CountedRun {
   readonly plan: Plan
@@ -58,6 +70,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
   const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
   // The faults of liveness checks are no substitute for those that the campaign was meant to test.
   const planned = run.evidence.filter((each) => !isOfLivenessCheck(each))
+  const ofChecks = run.evidence.filter((each) => isOfLivenessCheck(each) && each.effect !== undefined)
   const hasFailure = outcomes[outcome].exitCode === outcomes.illegal.exitCode
   // A failure may end a run early. A fault or play that was cut off by it is no attempt.
   const tried = planned.filter(({ effect, endedUs }) => !hasFailure || effect !== undefined || endedUs !== undefined)
@@ -66,11 +79,13 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     runs: 1,
     ...(hasFailure && { hasFailure }),
     operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
+    amounts: amountsOf({ counts, faults: faultCounts(run.evidence) }),
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
     faults: sumByName(tried.map((each) => faultCount(each, run))),
     scenarios: sumByName(plays),
     ...livenessCheckCount(run.outcome.examinations?.length),
-    ...examinationFaults(effectiveKinds(run.evidence.filter(isOfLivenessCheck))),
+    ...examinationFaults(effectiveKinds(ofChecks)),
+    ...checkFaults(ofChecks.map(({ planned }) => [planned.fault, 1])),
     ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
     ...allDiskSteps(run.evidence),
   }
@@ -84,11 +99,19 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     runs: sum.runs + run.runs,
     ...((sum.hasFailure || run.hasFailure) && { hasFailure: true }),
     operations: sum.operations + run.operations,
+    ...(sum.amounts &&
+      run.amounts && {
+        amounts: {
+          faults: sum.amounts.faults + run.amounts.faults,
+          operations: sum.amounts.operations + run.amounts.operations,
+        },
+      }),
     workloads: both('workloads'),
     faults: both('faults'),
     scenarios: both('scenarios'),
     ...livenessCheckCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
     ...examinationFaults([sum, run].flatMap((each) => each.examinationFaults ?? [])),
+    ...checkFaults([sum, run].flatMap((each) => Object.entries(each.checkFaults ?? {}))),
     ...((sum.understood ?? run.understood) !== undefined && {
       understood: (sum.understood ?? 0) + (run.understood ?? 0),
     }),
@@ -119,6 +142,12 @@ export function livenessCheckCount(examinations = 0): Pick<Tally, 'examinations'
 
 function examinationFaults(kinds: readonly string[]): Pick<Tally, 'examinationFaults'> {
   return kinds.length === 0 ? {} : { examinationFaults: [...new Set(kinds)].sort() }
+}
+
+function checkFaults(counts: readonly (readonly [kind: string, times: number])[]): Pick<Tally, 'checkFaults'> {
+  const sums = new Map<string, number>()
+  for (const [kind, times] of counts.toSorted()) sums.set(kind, (sums.get(kind) ?? 0) + times)
+  return sums.size === 0 ? {} : { checkFaults: Object.fromEntries(sums) }
 }
 
 function allDiskSteps(parts: readonly Pick<Tally, 'diskSteps'>[]): Pick<Tally, 'diskSteps'> {

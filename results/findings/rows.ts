@@ -5,6 +5,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import type { Clues } from '../store/clues.ts'
+import { amountsOf } from '../store/counts.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { causeOf } from './causes.ts'
@@ -89,8 +90,8 @@ export function cluesOf({ dir, signature }: FindingRow): Clues | undefined {
   return (focusedOn(plan.system.name, outcome, (failure) => failure.signature === signature) ?? outcome).clues
 }
 
-export function sizeOf({ clients, system }: Plan, { counts, faults }: Outcome): RunSize {
-  return { faults: faults.begun, operations: counts.ok + counts.fail + counts.info, nodes: system.nodes, clients }
+export function sizeOf({ clients, system }: Plan, outcome: Outcome): RunSize {
+  return { ...amountsOf(outcome), nodes: system.nodes, clients }
 }
 
 /** Older releases stored no size with a finding. Returns `undefined` if its run is removed or damaged. */

@@ -1,8 +1,9 @@
 /** The whole run above the message diagram: stored messages, faults, elections, failures, and the part in view. */
+
 import { useMemo } from 'preact/hooks'
 import type { PageData } from '../report/data.ts'
 import type { Diagram, Message } from '../report/messages/message-rows.ts'
-import { moment } from '../report/wording/figures.ts'
+import { timestamp } from '../report/wording/figures.ts'
 
 const steps = 240
 
@@ -81,9 +82,9 @@ export function Timeline({ data, diagram, elections, fromUs, toUs, onPick }: Tim
         <rect class="in-view" x={x(fromUs)} width={width(Math.max(toUs - fromUs, lengthUs / 300))} y="1" height="28" />
       </svg>
       <p>
-        <span>{moment(startUs)}</span>
+        <span>{timestamp(startUs)}</span>
         <span>stored messages, faults and ● elections; click to go there</span>
-        <span>{moment(startUs + lengthUs)}</span>
+        <span>{timestamp(startUs + lengthUs)}</span>
       </p>
     </div>
   )

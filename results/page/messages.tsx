@@ -1,4 +1,5 @@
 /** The message diagram with its controls. Only the rows in view are drawn. */
+
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { drawHead, drawRows, rowHeight } from '../report/messages/message-drawing.ts'
 import {
@@ -15,7 +16,7 @@ import {
   sentBetween,
 } from '../report/messages/message-rows.ts'
 import { type Moment, rowFragment } from '../report/moments.ts'
-import { moment, plural } from '../report/wording/figures.ts'
+import { plural, timestamp } from '../report/wording/figures.ts'
 import type { PanelProps } from './cursor.ts'
 import { MessageDetails, partnersOf } from './message-details.tsx'
 import { electionsOf, Timeline } from './message-timeline.tsx'
@@ -172,7 +173,7 @@ export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps
             </div>
           </div>
           <p class="flow-status">
-            {moment(fromUs)} to {moment(toUs)}
+            {timestamp(fromUs)} to {timestamp(toUs)}
             {missing > 0 && ` · up to ${plural(missing, 'message')} not stored`}
             {active.map(({ fault, target }) => ` · ${fault}: ${target}`)}
           </p>

@@ -53,7 +53,7 @@ describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags:
       })
       await page.goto(pageOf(`at-${width}`, { passedRuns: [{ id: 'seed 1', mode: 'sim', dir }] }))
       const answers = {
-        '#tested': /kv\.yaml: 40 simulated runs with 9,000 operations/,
+        '#tested': /kv\.yaml: 40 simulated runs with 9,000 successful operations/,
         '#faults-met': /Survived 360 faults.*network partitions/s,
         '#gaps': /audit of messages checked no rule.*No power cuts.*--faults power/s,
         '#earlier .columns': /▾/,

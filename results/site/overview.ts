@@ -1,4 +1,6 @@
 /** The three panels below the head of a campaign's page: its faults, its gaps, and the earlier campaigns. */
+import type { Coverage } from '../coverage/coverage.ts'
+import { faultTotalsOf } from '../coverage/fault-kinds.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { type Html, html, type Part } from '../report/wording/html.ts'
 import { type Compared, comparedCampaigns } from '../summaries/earlier.ts'
@@ -9,18 +11,32 @@ import { type Links, withCode } from './frame.ts'
 
 export function overviewPanels(summary: CampaignSummary, overview: Overview, links: Links): Part {
   if (summary.coverage === undefined) return undefined
-  return html`<div class="overview">${faultsPanel(summary, overview)}${gapsPanel(summary, overview)}${earlierPanel(summary, overview, links)}</div>`
+  return html`<div class="overview">${faultsPanel(summary.coverage, overview)}${gapsPanel(summary, overview)}${earlierPanel(summary, overview, links)}</div>`
 }
 
-function faultsPanel({ coverage }: CampaignSummary, { faults, hasSurvived }: Overview): Html {
-  const total = faults.reduce((sum, { times }) => sum + times, 0)
+function faultsPanel(coverage: Coverage, { faults, hasSurvived }: Overview): Html {
+  const total = faultTotalsOf(coverage).tookEffect
   const most = faults[0]?.times ?? 1
   const bars = faults.map(
     ({ name, title, times }) =>
       html`<li title="--faults ${name}"><span>${title}</span><i class="${shareClass(times / most)}"></i><b>${count(times)}</b></li>`,
   )
   const heading = hasSurvived ? `Survived ${plural(total, 'fault')}` : `${plural(total, 'fault')} took effect`
-  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul>${coverage?.examinations ? html`<p class="legend">Not counted: the faults of ${plural(coverage.examinations, 'liveness check')}.</p>` : undefined}</section>`
+  return html`<section class="panel" id="faults-met"><h2>${total === 0 ? 'No planned fault took effect' : heading}</h2><ul class="bars">${bars}</ul>${faultsLegend(coverage)}</section>`
+}
+
+function faultsLegend(coverage: Coverage): Part {
+  const { begun, outsideChecks, tookEffect } = faultTotalsOf(coverage)
+  const { checkFaults, examinations = 0 } = coverage
+  const sentences = [
+    checkFaults && `Liveness checks injected ${count(tookEffect - outsideChecks)} of them.`,
+    begun === undefined &&
+      !checkFaults &&
+      examinations > 0 &&
+      `Not counted: the faults of ${plural(examinations, 'liveness check')}.`,
+    begun !== undefined && begun > tookEffect && `Not counted: ${count(begun - tookEffect)} without a proven effect.`,
+  ].filter(Boolean)
+  return sentences.length === 0 ? undefined : html`<p class="legend">${sentences.join(' ')}</p>`
 }
 
 function gapsPanel({ passed }: CampaignSummary, { gaps }: Overview): Html {
@@ -61,8 +77,8 @@ function column(
     exitCode === 0 ? ['good', '✓', 'passed'] : exitCode === 1 ? ['bad', '✕', 'failed'] : ['warn', '○', 'inconclusive']
   const amounts = [
     plural(runs, 'run'),
-    operations !== undefined && plural(operations, 'operation'),
-    faults !== undefined && plural(faults, 'fault'),
+    operations !== undefined && plural(operations, 'successful operation'),
+    faults !== undefined && `${plural(faults, 'effective fault')} outside of liveness checks`,
     isThin && 'much less than usual',
   ]
   const text = `${name}: ${result}, ${amounts.filter(Boolean).join(', ')}`

@@ -6,13 +6,13 @@ import type { NodeStatus } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan/plan.ts'
+import { countsOf } from './counts.ts'
 import type { StoredMessage } from './messages.ts'
 import { withProblems } from './older-releases.ts'
 import { matchedOperations, shownOperation } from './operations.ts'
 import type { Anomaly, Outcome } from './outcome.ts'
 import { anomalyProblem } from './problems.ts'
 import type { Environment, LoadedRun } from './run.ts'
-import { countsOf } from './statistics.ts'
 
 export interface ExampleOptions {
   readonly seed?: string

@@ -7,11 +7,13 @@ import type { ReachedCounts } from '../../cluster/messages/audit/reached.ts'
 import type { LivenessResult } from '../../nemesis/plan/liveness-check.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
 import type { Clues } from './clues.ts'
+import type { Counts, FaultCounts } from './counts.ts'
+import { invokedCount } from './counts.ts'
 import type { ReproducerFacts } from './experiments.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
 import type { Origin } from './origin.ts'
-import type { Counts, FaultCounts, Gap } from './statistics.ts'
+import type { Gap } from './statistics.ts'
 import type { Trait } from './traits.ts'
 
 /** Only `valid` is a pass. The signs are there so that no reader has to rely on colour. */
@@ -267,7 +269,7 @@ export const noticeableLagMs = 250
 /** Whether the setup failed or a node crashed before the first operation. Figures about the history then say nothing. */
 export function hasNotBegun(outcome: Pick<Outcome, 'outcome' | 'counts'> | undefined): boolean {
   if (outcome === undefined || (outcome.outcome !== 'harness' && !isDeathOutcome(outcome.outcome))) return false
-  return outcome.counts.ok + outcome.counts.fail + outcome.counts.info === 0
+  return invokedCount(outcome.counts) === 0
 }
 
 /** The exit code that counts most comes first. 255 is a crash of faultline. */

@@ -2,16 +2,9 @@ import { lostAppends } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
+import { countsOf } from './counts.ts'
 import { matchedOperations } from './operations.ts'
-import {
-  countsOf,
-  type Gap,
-  latencies,
-  longestUnavailability,
-  probeSuccessOf,
-  quantile,
-  recoveries,
-} from './statistics.ts'
+import { type Gap, latencies, longestUnavailability, probeSuccessOf, quantile, recoveries } from './statistics.ts'
 
 /** Parses ops: `ok 10-20` was invoked at 10 and answered at 20; `info 10-` never ended. */
 function operations(...texts: string[]): Matched[] {

@@ -2,7 +2,7 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { historyTimeUs, isOfLivenessCheck, type LivenessResult } from '../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan/plan.ts'
-import { isTransaction, outcomeOf } from './operations.ts'
+import { outcomeOf } from './operations.ts'
 
 export interface Latency {
   readonly f: string
@@ -25,41 +25,6 @@ export interface FaultRecovery {
   readonly fault: string
   readonly endedUs: number
   readonly nextOkUs?: number
-}
-
-/** A period in which a node believed it led. */
-export interface Counts {
-  readonly ok: number
-  readonly fail: number
-  readonly info: number
-  readonly keys: number
-}
-
-/** Faults that were planned, that began, and that took effect. */
-export interface FaultCounts {
-  readonly planned: number
-  readonly begun: number
-  readonly tookEffect: number
-}
-
-export function faultCounts(evidence: readonly FaultEvidence[]): FaultCounts {
-  const begun = evidence.filter(({ beganUs }) => beganUs !== undefined)
-  const tookEffect = begun.filter(({ effect }) => effect !== undefined)
-  return { planned: evidence.length, begun: begun.length, tookEffect: tookEffect.length }
-}
-
-export function countsOf(operations: readonly Matched[]): Counts {
-  const counts = { ok: 0, fail: 0, info: 0 }
-  const keys = new Set<string>()
-  for (const operation of operations) {
-    counts[outcomeOf(operation)]++
-    const { invocation } = operation
-    const { key, value } = invocation
-    // The key of a transaction names its store, and its parts name the keys.
-    if (Array.isArray(value) && isTransaction(invocation)) for (const part of value) keys.add(String(part?.[1]))
-    else if (key !== undefined) keys.add(key)
-  }
-  return { ...counts, keys: keys.size }
 }
 
 /** The `q`-quantile of a sorted, non-empty list, by nearest rank. */

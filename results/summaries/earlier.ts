@@ -1,7 +1,7 @@
 /** Compares a campaign with the earlier ones of its system and command. Each summary carries them on, so they outlast their files. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join, normalize } from 'node:path'
-import { faultCountOf } from '../coverage/fault-kinds.ts'
+import { faultTotalsOf } from '../coverage/fault-kinds.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { isLocked } from '../store/disk.ts'
 import { type BriefCampaign, type CampaignOrigin, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
@@ -57,7 +57,7 @@ function briefIfWhole(summary: CampaignSummary): BriefCampaign[] {
 }
 
 function briefOf({ name, startedAt, exitCode, finished, coverage }: CampaignSummary): BriefCampaign {
-  const amounts = coverage && { operations: coverage.operations, faults: faultCountOf(coverage) }
+  const amounts = coverage && { operations: coverage.operations, faults: faultTotalsOf(coverage).outsideChecks }
   return { name, ...(startedAt && { startedAt }), exitCode, runs: finished, ...amounts }
 }
 

@@ -4,7 +4,7 @@ import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { nameIn, traitsOf } from '../../nemesis/registry.ts'
 import { type CoveragePointName, isOfRaft } from '../coverage/count.ts'
 import type { CoverageRow } from '../coverage/coverage.ts'
-import { faultCountOf, faultTitle } from '../coverage/fault-kinds.ts'
+import { faultTitle, faultTotalsOf } from '../coverage/fault-kinds.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import { quoted } from '../report/wording/shell.ts'
 import { neverRanTexts } from './functions.ts'
@@ -48,8 +48,10 @@ const list = new Intl.ListFormat('en-GB')
 const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
 
 function noFaults(summary: CampaignSummary): Gap | undefined {
-  if (summary.coverage === undefined || faultCountOf(summary.coverage) > 0) return undefined
-  return { text: 'No planned fault took effect.', fix: fixOr(summary, runLine(summary, '--for 10m')) }
+  const { coverage } = summary
+  if (coverage === undefined || faultTotalsOf(coverage).outsideChecks > 0) return undefined
+  const text = coverage.checkFaults ? 'Faults took effect only in liveness checks.' : 'No planned fault took effect.'
+  return { text, fix: fixOr(summary, runLine(summary, '--for 10m')) }
 }
 
 function openWait({ openWaits = [] }: CampaignSummary): Gap | undefined {

@@ -17,7 +17,7 @@ import { violationLines } from '../report/panels/audit.ts'
 import { longestLogLine, readLogs } from '../report/panels/logs.ts'
 import { coreLanes } from '../report/text.ts'
 import { experimentSentences } from '../report/wording/experiments.ts'
-import { count, moment, plural, share } from '../report/wording/figures.ts'
+import { count, moment, plural, share, timestamp } from '../report/wording/figures.ts'
 import { visible } from '../report/wording/html.ts'
 import { quoted } from '../report/wording/shell.ts'
 import { stepsOf } from '../report/wording/steps.ts'
@@ -248,7 +248,7 @@ function logsAround(run: LoadedRun, timeUs: number): string[] {
     const near = lines.filter(
       (line) => line.timeUs !== undefined && line.timeUs > timeUs - logBeforeUs && line.timeUs < timeUs + logAfterUs,
     )
-    const quoted = near.slice(-logLinesAtMost).map((line) => `${moment(line.timeUs ?? 0)} ${line.text}`)
+    const quoted = near.slice(-logLinesAtMost).map((line) => `${timestamp(line.timeUs ?? 0)} ${line.text}`)
     return quoted.length === 0 ? [] : [`${node}:`, fenced(quoted)]
   })
 }

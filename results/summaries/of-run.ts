@@ -15,19 +15,11 @@ import { upgradeOf } from '../report/panels/versions.ts'
 import { reportText } from '../report/text.ts'
 import { escapeWorkflowCommands } from '../report/wording/html.ts'
 import { noteLines } from '../report/wording/notes.ts'
+import { type Counts, countsOf, type FaultCounts, faultCounts } from '../store/counts.ts'
 import type { Upgrade } from '../store/origin.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
 import { files, installText, type LoadedRun, type Revision } from '../store/run.ts'
-import {
-  type Counts,
-  countsOf,
-  endOf,
-  type FaultCounts,
-  faultCounts,
-  type Latency,
-  latencies,
-  longestOutage,
-} from '../store/statistics.ts'
+import { endOf, type Latency, latencies, longestOutage } from '../store/statistics.ts'
 import { readRun, writeAtomically } from '../store/store.ts'
 import { junitXml } from './junit.ts'
 import { escapeMarkdown } from './markdown.ts'

@@ -39,12 +39,21 @@ test('the overview names the system, both modes, and the faults in the words of 
   const rows = [...basic, fault('disk:full', 2), fault('disk:slow', 3), fault('compact', 4)]
   expect(overviewOf(summaryOf({ ...times, revision: { commit: 'abc', dirty: false } }, { rows }))).toMatchObject({
     subject: 'my kv.yaml at abc, for 8.0 h',
-    amounts: ['20 simulated runs with 600 operations', '20 real runs with 600 operations'],
+    amounts: ['20 simulated runs with 600 successful operations', '20 real runs with 600 successful operations'],
     faultsText:
       '51 faults: process kills 30, network partitions 9, disk faults 5, compact 4, process pauses 2, power cuts 1',
     hasSurvived: true,
     gaps: [],
   })
+})
+
+test('the overview counts the faults of liveness checks, those without an effect, and all runs', () => {
+  const part = { ...pace, amounts: { faults: 2, operations: 730 } }
+  const coverage = { sim: part, real: part, rows: [], checkFaults: { kill: 2, pause: 1 } }
+  const { amounts, faultsText, gaps } = overviewOf(summaryOf({ onlyCounted: 41 }, coverage))
+  expect(amounts.slice(1)).toEqual(['20 real runs with 730 operations (600 ok)', '1 other run'])
+  expect(faultsText).toBe('4 faults, of which 3 took effect: process kills 2, process pauses 1')
+  expect(gaps[0]?.text).toBe('Faults took effect only in liveness checks.')
 })
 
 const blind = 'the audit of messages did not check any rule, because they are encrypted. Switch TLS off'

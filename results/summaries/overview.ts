@@ -3,8 +3,9 @@
  * what the result does not cover, and how it compares with earlier campaigns.
  */
 
-import type { Pace } from '../coverage/coverage.ts'
-import { type FaultKind, faultCountOf, faultKindsOf } from '../coverage/fault-kinds.ts'
+import type { Coverage, Pace } from '../coverage/coverage.ts'
+import { type FaultKind, faultKindsOf, faultTotalsOf } from '../coverage/fault-kinds.ts'
+import { isPlanned } from '../findings/finding.ts'
 import { count, duration, plural } from '../report/wording/figures.ts'
 import { revisionText } from '../store/run.ts'
 import { comparisonText } from './earlier.ts'
@@ -14,12 +15,12 @@ import { type CampaignSummary, systemOf } from './of-campaign.ts'
 export interface Overview {
   /** `kv.yaml at 1f0c2ab9d4, for 45 min`. Empty if an older release has stored none of these. */
   readonly subject: string
-  /** `900 simulated runs with 1,200,000 operations`, and the same for real processes. */
+  /** `900 simulated runs with 1,200,000 operations (950,000 ok)`, and the same for real processes. */
   readonly amounts: readonly string[]
   /** A campaign has survived its faults only if it has passed without a failed run. */
   readonly hasSurvived: boolean
   readonly faults: readonly FaultKind[]
-  /** `50 faults: 21 network partitions, 8 process kills`. Empty if they were not counted. */
+  /** `30 faults, of which 29 took effect: network partitions 21, process kills 8`. Empty if they were not counted. */
   readonly faultsText: string
   /** All of them. The first screen shows `gapsAtMost`. */
   readonly gaps: readonly Gap[]
@@ -31,17 +32,23 @@ export const gapsAtMost = 3
 export function overviewOf(summary: CampaignSummary, { isOver = true } = {}): Overview {
   const { coverage, findings = [], passed } = summary
   const faults = coverage ? faultKindsOf(coverage) : []
-  const kinds = faults.map(({ title, times }) => `${title} ${count(times)}`).join(', ')
   return {
     subject: subjectOf(summary),
-    amounts: amountsOf(summary),
+    amounts: amountTexts(summary),
     hasSurvived: isOver && passed && findings.every(({ hits }) => hits === 0),
     faults,
-    faultsText:
-      coverage === undefined ? '' : kinds ? `${plural(faultCountOf(coverage), 'fault')}: ${kinds}` : 'no planned fault',
+    faultsText: coverage ? faultsTextOf(coverage) : '',
     gaps: gapsOf(summary),
     comparison: comparisonText(summary, { isOver }),
   }
+}
+
+function faultsTextOf(coverage: Coverage): string {
+  const { tookEffect, begun = tookEffect } = faultTotalsOf(coverage)
+  if (begun === 0) return 'no planned fault'
+  if (tookEffect === 0) return `${plural(begun, 'fault')}, without a proven effect`
+  const kinds = faultKindsOf(coverage).map(({ title, times }) => `${title} ${count(times)}`)
+  return `${plural(begun, 'fault')}${begun === tookEffect ? '' : `, of which ${count(tookEffect)} took effect`}: ${kinds.join(', ')}`
 }
 
 function subjectOf(summary: CampaignSummary): string {
@@ -62,13 +69,29 @@ function lengthText(ms: number): string {
   return ms >= 100_000 ? `${Math.round(ms / 60_000)} min` : duration(Math.max(1, Math.round(ms / 1000)) * 1e6)
 }
 
-/** Older releases counted the runs and operations of both modes together. */
-function amountsOf({ coverage, finished, mode }: CampaignSummary): string[] {
+/** The runs of all parts add up to `finished`. Older releases counted those of both modes together. */
+function amountTexts({ coverage, finished, mode, runs }: CampaignSummary): string[] {
   const { sim, real, operations } = coverage ?? {}
-  const amount = (kind: string, { runs = 0, operations: own }: Pick<Pace, 'runs' | 'operations'>): string =>
-    `${plural(runs, `${kind}run`)}${own === undefined ? '' : ` with ${plural(own, 'operation')}`}`
-  if ((sim ?? real)?.runs !== undefined)
-    return [...(sim ? [amount('simulated ', sim)] : []), ...(real ? [amount('real ', real)] : [])]
-  const kind = mode === undefined ? '' : mode === 'sim' ? 'simulated ' : 'real '
-  return [amount(kind, { runs: finished, ...(operations !== undefined && { operations }) })]
+  if ((sim ?? real)?.runs === undefined) {
+    const kind = mode === undefined ? '' : mode === 'sim' ? 'simulated ' : 'real '
+    return [partText(kind, { runs: finished, ...(operations !== undefined && { operations }) })]
+  }
+  const tries = runs.filter((run) => !isPlanned(run)).length
+  const uncounted = finished - (sim?.runs ?? 0) - (real?.runs ?? 0) - tries
+  return [
+    ...(sim ? [partText('simulated ', sim)] : []),
+    ...(real ? [partText('real ', real)] : []),
+    ...(tries > 0 ? [`${plural(tries, 'failed run')} of reproducers`] : []),
+    ...(uncounted > 0 ? [plural(uncounted, 'other run')] : []),
+  ]
+}
+
+function partText(
+  kind: string,
+  { amounts, operations, runs = 0 }: Pick<Pace, 'amounts' | 'operations' | 'runs'>,
+): string {
+  const start = plural(runs, `${kind}run`)
+  if (operations === undefined) return start
+  if (amounts === undefined) return `${start} with ${plural(operations, 'successful operation')}`
+  return `${start} with ${plural(amounts.operations, 'operation')} (${count(operations)} ok)`
 }

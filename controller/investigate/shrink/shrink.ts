@@ -9,11 +9,12 @@
  *
  * A proof needs a rate more than a small plan, so the other phases get only the time that the third one leaves.
  */
-import { faultsOf } from '../../../nemesis/plan/plan.ts'
+
 import type { Rate } from '../../../results/findings/finding.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
+import { amountsOf } from '../../../results/store/counts.ts'
 import type { BranchFacts, Experiment, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { hurryFor } from '../stalls.ts'
@@ -48,6 +49,8 @@ export interface Progress {
   readonly tries: number
   /** The smallest loop that is known to fail. */
   readonly loop: Loop
+  /** The faults of its best failed run. Absent until there is one. */
+  readonly faults?: number | undefined
 }
 
 export interface Shrunk {
@@ -102,7 +105,10 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
   const run = mode === 'sim' ? { ...failed, plan: { rotation: 0, ...failed.plan } } : failed
   let phase: Progress['phase'] = 'locate'
   let smallest: Measured = { loop: { plan: run.plan }, tally: untried }
-  const report = (): void => onProgress?.({ phase, tries: attempts.count, loop: smallest.loop })
+  const report = (): void => {
+    const { outcome } = smallest.tally.best ?? failed
+    onProgress?.({ phase, tries: attempts.count, loop: smallest.loop, faults: outcome && amountsOf(outcome).faults })
+  }
   const enter = (next: Progress['phase']): void => {
     phase = next
     report()
@@ -169,9 +175,9 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
   }
 }
 
-/** `making the plan smaller: 12 tries, 3 faults in the plan`. */
-export function progressText({ loop, phase, tries }: Progress): string {
-  return `${phases[phase]}: ${plural(tries, 'try', 'tries')}, ${plural(faultsOf(loop.plan).length, 'fault')} in the plan`
+/** `making the plan smaller: 12 tries, 3 faults`. */
+export function progressText({ faults, phase, tries }: Progress): string {
+  return `${phases[phase]}: ${plural(tries, 'try', 'tries')}${faults === undefined ? '' : `, ${plural(faults, 'fault')}`}`
 }
 
 /** A search that aims at a broken rule accepts a reproducer in which clients notice nothing. */

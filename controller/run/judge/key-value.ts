@@ -3,10 +3,10 @@
 import { adviseUnknown, type CheckOptions, type Examination, examine, unexaminedNote } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
+import { countsOf } from '../../../results/store/counts.ts'
 import { matchedOperations, type ShownOperation, shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
 import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
-import { countsOf } from '../../../results/store/statistics.ts'
 import { runLimits } from '../../../workloads/checking/model.ts'
 
 /** The checker's part of an outcome. */

@@ -11,6 +11,7 @@ import { linkFaults } from '../../../nemesis/registry.ts'
 import { stillServedText } from '../../../results/report/headline/facts.ts'
 import { outcomeTitles } from '../../../results/report/headline/headline.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
+import { invokedCount } from '../../../results/store/counts.ts'
 import type { Outcome, OutcomeName, SetupError } from '../../../results/store/outcome.ts'
 import type { Problem, Reason } from '../../../results/store/problems.ts'
 import { ofNode, spansAt, timelineOf } from '../../../results/timeline/timeline.ts'
@@ -241,7 +242,7 @@ export function vacuousReasons(
     const advice = `The timeout of ${plan.opTimeoutMs} ms may be too short. Use --op-timeout 1000`
     return [reasonFor('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
   }
-  const total = counts.ok + counts.fail + counts.info
+  const total = invokedCount(counts)
   if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
   if (counts.ok < fewOks || counts.ok < (total - refusedByDeadNodes(result)) * fewOksShare) {
     // Few answers can still prove that a history is illegal.

@@ -2,7 +2,9 @@
  * Finds what a valid run of a black box has hardly tested. Such a run stays `valid`: its history is, and a system with a
  * fixed primary never fails over. The warnings become part of its headline.
  */
+
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { invokedCount } from '../../../results/store/counts.ts'
 import type { Outcome, Warning } from '../../../results/store/outcome.ts'
 import { electionsIn, type Failover } from './liveness/failover.ts'
 
@@ -19,8 +21,8 @@ const fewOks = 500
 const fewOksShare = 1 / 3
 
 export function warningsOf(run: ValidRun): Warning[] {
-  const { ok, fail, info } = run.counts
-  const total = ok + fail + info
+  const { ok } = run.counts
+  const total = invokedCount(run.counts)
   const few: Warning[] = ok < fewOks && ok < total * fewOksShare ? [{ kind: 'few-successes', ok, total }] : []
   const { liveness = [] } = run
   // A partial partition can prevent a failover forever, even in a system that fails over otherwise.

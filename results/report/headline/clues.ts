@@ -14,7 +14,7 @@ import type {
   Standstill,
   Votes,
 } from '../../store/clues.ts'
-import { count, moment, plural, shortened } from '../wording/figures.ts'
+import { count, moment, plural, shortened, timestamp } from '../wording/figures.ts'
 import { operationName } from './incidents.ts'
 
 const list = new Intl.ListFormat('en-GB')
@@ -71,7 +71,7 @@ function loggedText({ node, count: times, isOfAllNodes, text }: NonNullable<Clue
 }
 
 function quotedText({ timeUs, node, to, text }: QuotedLine): string {
-  return `${moment(timeUs)} ${node} → ${to} ${shortened(text, 240)}`
+  return `${timestamp(timeUs)} ${node} → ${to} ${shortened(text, 240)}`
 }
 
 function sourceEvent(source: Source): string {

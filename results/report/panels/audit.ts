@@ -3,7 +3,7 @@
 import type { AuditResult, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
 import type { LogError, Outcome } from '../../store/outcome.ts'
-import { moment, plural } from '../wording/figures.ts'
+import { moment, plural, timestamp } from '../wording/figures.ts'
 import { type Html, html } from '../wording/html.ts'
 
 type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
@@ -93,5 +93,5 @@ function textOf(line: QuotedLine): string {
 }
 
 function originOf({ timeUs, node, to }: QuotedLine): string {
-  return `${moment(timeUs)} ${node}${to === undefined ? '' : ` → ${to}`}`
+  return `${timestamp(timeUs)} ${node}${to === undefined ? '' : ` → ${to}`}`
 }

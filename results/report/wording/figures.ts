@@ -1,7 +1,12 @@
 /** Formats numbers, times and texts for people. The result never depends on the machine's locale. */
 
-/** A time since the start of the run: `12.481 s`. */
+/** A time in a sentence: `12.481 s`. The clock of a run starts with its clients, and the nodes start earlier. */
 export function moment(us: number): string {
+  return us < 0 ? `${timestamp(-us)} before the clients started` : timestamp(us)
+}
+
+/** A time in a column or on an axis, where it may be negative. */
+export function timestamp(us: number): string {
   return `${(us / 1e6).toFixed(3)} s`
 }
 

@@ -12,11 +12,12 @@ import { findingOf } from '../../findings/grouping.ts'
 import { readFindingsIfWhole } from '../../findings/store.ts'
 import { headlineOf } from '../../report/headline/headline.ts'
 import { count, duration } from '../../report/wording/figures.ts'
+import type { Counts } from '../counts.ts'
+import { invokedCount } from '../counts.ts'
 import { reasonOf } from '../disk.ts'
 import { DamagedRunError, originalOfLatest, readSmallFiles } from '../load.ts'
 import { type OutcomeName, outcomes } from '../outcome.ts'
 import { files, latest, removedRuns } from '../run.ts'
-import type { Counts } from '../statistics.ts'
 
 /** The value by which runs are sorted, for each sort order. */
 export const sorts = {
@@ -29,7 +30,7 @@ export const sorts = {
   faults: ({ faults }) => faults.join(),
   seed: ({ seed }) => seed && (Number.parseFloat(seed.replace(/^v\d+-(plain-)?/, '')) || 0),
   duration: ({ durationMs }) => durationMs,
-  ops: ({ ops }) => ops && ops.ok + ops.fail + ops.info,
+  ops: ({ ops }) => ops && invokedCount(ops),
 } satisfies Readonly<Record<string, (row: RunRow) => string | number | undefined>>
 
 export type SortName = keyof typeof sorts
@@ -43,7 +44,7 @@ export const columns: Readonly<Partial<Record<SortName, (row: RunRow) => string 
   bug: ({ bug }) => bug,
   seed: ({ seed }) => seed,
   duration: ({ durationMs }) => (durationMs === undefined ? undefined : duration(durationMs * 1000)),
-  ops: ({ ops }) => ops && count(ops.ok + ops.fail + ops.info),
+  ops: ({ ops }) => ops && count(invokedCount(ops)),
 }
 
 export interface RunFilter {
