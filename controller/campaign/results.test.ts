@@ -140,6 +140,14 @@ describe('a campaign on real processes', () => {
     expect(begun().runs()).toEqual(results.runs())
   })
 
+  test('names the first run without a result when it is resumed', () => {
+    const results = begun()
+    expect(results.firstOpenId).toBe(ids[0])
+    for (const at of [0, 1, 3]) results.add(finished(ids[at]!))
+    results.write({ isCutShort: true })
+    expect(begun().firstOpenId).toBe(ids[2])
+  })
+
   test('remembers the command that began it, however often it is resumed', () => {
     const command = 'npx faultline campaign --set preVote=false'
     writeFileSync(join(dir, 'summary.json'), JSON.stringify({ 'faultline-campaign-summary': 1, command, runs: [] }))

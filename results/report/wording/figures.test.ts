@@ -43,3 +43,7 @@ test.each([
 ])('a title with "%s" ends after a whole word if it can', (text, expected) => {
   expect(shortenedAtWord(text, 20)).toBe(expected)
 })
+
+test('a sentence has no negative time', () => {
+  expect([-242_000, 0].map(moment)).toEqual(['0.242 s before the clients started', '0.000 s'])
+})
