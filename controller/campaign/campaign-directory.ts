@@ -7,6 +7,7 @@ import { readFindings } from '../../results/findings/store.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import { campaignsRootOf } from '../../results/store/run.ts'
 import { createRoot, createUniqueDirectory } from '../../results/store/store.ts'
+import { claimLabel } from '../planning/inputs/labels.ts'
 import { defaults } from '../planning/inputs/options.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { revisionOf } from '../run/revision.ts'
@@ -27,7 +28,7 @@ interface PlaceOptions {
 
 export type Place = Pick<
   CampaignOptions,
-  'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision' | 'definition'
+  'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision' | 'definition' | 'label'
 >
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
@@ -54,7 +55,8 @@ export async function inCampaign(
   const revision = () => revisionOf(system, systemNamed(system), root)
   try {
     const definition = systemNamed(system).fieldHashes
-    return await run({ dir, root, signal, issues, revision, definition, jobs: jobs ?? 'auto', ...workers })
+    const label = claimLabel(root, system, [...issues.keys()])
+    return await run({ label, dir, root, signal, issues, revision, definition, jobs: jobs ?? 'auto', ...workers })
   } finally {
     await queue?.close()
     unlock()

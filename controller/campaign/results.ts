@@ -7,14 +7,14 @@ import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { missingRows } from '../../results/coverage/coverage.ts'
 import { withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
-import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'
+import { type CampaignRuns, findingsOf, isSeen } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
 import { type ListedIssues, unexplainedIn } from '../../results/findings/known-issues.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
-import { formerSignatureOf, systemWord } from '../../results/findings/signatures.ts'
+import { formerSignatureOf, labelOf, systemWord } from '../../results/findings/signatures.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
@@ -35,6 +35,7 @@ import {
   type PassedRun,
   readCampaign,
 } from '../../results/summaries/of-campaign.ts'
+import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { storedCounts } from '../run/parallel/finished-run.ts'
@@ -48,6 +49,8 @@ export interface ResultsOptions {
   readonly dir: string
   readonly root: string
   readonly system: string
+  /** Begins the names of its findings. Default: the name of the system. */
+  readonly label?: string
   /** Returns the findings of earlier campaigns, with the events of this one. */
   readonly known: () => readonly Finding[]
   readonly issues?: ListedIssues
@@ -81,7 +84,10 @@ export class CampaignResults implements Results {
   readonly #passes: readonly PassedCampaign[]
   readonly #earlierCampaigns: readonly BriefCampaign[]
   #revision: Revision | undefined
+  /** The names of the findings of other definitions that an older release has stored under this label. */
+  readonly #foreign: readonly string[]
   readonly name: string
+  readonly label: string
   readonly earlier: readonly Finding[]
   readonly hints = new HintTally()
   readonly passedRuns: PassedRun[] = []
@@ -121,7 +127,13 @@ export class CampaignResults implements Results {
   constructor(options: ResultsOptions) {
     this.#options = options
     this.name = basename(options.dir)
-    this.earlier = options.known()
+    this.label = options.label ?? systemWord(options.system)
+    this.#foreign = options
+      .known()
+      .flatMap(({ signature, example: { plan } }) =>
+        plan && labelOf(plan) === this.label && hasForeignLabel(options.root, plan) ? signature : [],
+      )
+    this.earlier = options.known().filter(({ signature }) => !this.#foreign.includes(signature))
     const { startedAt, command, ...versions } = describeEnvironment('real')
     this.#before = readCampaign(options.dir)
     const { startedAt: first = startedAt, command: last, firstCommand = last } = this.#before ?? {}
@@ -131,6 +143,7 @@ export class CampaignResults implements Results {
       command,
       ...(typeof firstCommand === 'string' && firstCommand !== command && { firstCommand }),
       system: options.system,
+      label: this.label,
     }
     this.#earlierCampaigns = this.#before ? (this.#before.earlier ?? []) : earlierCampaigns(options.dir, this.#origin)
     this.findingMs = 1000 * (this.#before?.findingSeconds ?? 0)
@@ -160,13 +173,18 @@ export class CampaignResults implements Results {
     for (;;) {
       const isAtEnd = this.#given >= planned.count
       const again = isAtEnd || this.#isEndless ? this.#takeRepeated() : undefined
-      if (again !== undefined) return planned.at(again, this.#coverage.realTally())
+      if (again !== undefined) return this.#runAt(planned, again)
       if (isAtEnd) return undefined
       const index = this.#given++
       const id = planned.idAt(index)
       if (planned.mode === 'real') this.#indexes.set(id, index)
-      if (!this.#tries.has(id)) return planned.at(index, this.#coverage.realTally())
+      if (!this.#tries.has(id)) return this.#runAt(planned, index)
     }
+  }
+
+  #runAt(planned: PlannedRuns, index: number): PlannedRun {
+    const run = planned.at(index, this.#coverage.realTally())
+    return { ...run, plan: withLabel(run.plan, this.label) }
   }
 
   /** Returns the index of a run that waits to be repeated. */
@@ -247,8 +265,13 @@ export class CampaignResults implements Results {
   }
 
   findings(): Finding[] {
-    const { known, system, modes, keepGoing = true } = this.#options
-    return findingsOf({ ...this.soFar(), system, modes: keepGoing ? modes : [] }, known())
+    const { modes, keepGoing = true } = this.#options
+    return this.#findingsIn(keepGoing ? modes : [])
+  }
+
+  #findingsIn(modes: readonly Mode[]): Finding[] {
+    const all = findingsOf({ ...this.soFar(), system: this.label, modes }, this.#options.known())
+    return all.filter((finding) => isSeen(finding) || !this.#foreign.includes(finding.signature))
   }
 
   refersTo(name: string): boolean {
@@ -268,9 +291,9 @@ export class CampaignResults implements Results {
   /** Lets later findings name this campaign, if it has passed. Throws a `StoreError`. */
   recordPass({ passed, revision, runs, outcomes: { valid } }: CampaignSummary): void {
     if (!passed || !revision || !valid) return
-    const { root, system } = this.#options
+    const { root } = this.#options
     const workloads = [...new Set(runs.flatMap(({ outcome, workload = [] }) => (outcome === 'valid' ? workload : [])))]
-    recordPass(root, { campaign: this.name, revision, runs: valid, system: systemWord(system), workloads })
+    recordPass(root, { campaign: this.name, revision, runs: valid, system: this.label, workloads })
   }
 
   /** The summary, without writing it. */

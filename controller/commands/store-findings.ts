@@ -17,6 +17,7 @@ import { hasMoved, refutingTry } from '../investigate/verify/next.ts'
 import { isOutdated, measuredIn } from '../investigate/verify/other-failures.ts'
 import { idOf, type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
 import { provedIn, type Verification } from '../investigate/verify/verify.ts'
+import { definitionElsewhere } from '../planning/inputs/labels.ts'
 import { systemNamed } from '../planning/inputs/parts.ts'
 import { relocated } from '../planning/inputs/relocate.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
@@ -81,7 +82,9 @@ export function storeAnswer(
   if (answer === 'undecided' || !given || given.isFromFile || Object.keys(changes).length > 0) return
   const { signature } = given.finding
   const plan = findingNamed(readFindings(root), signature)?.example.plan
-  if (plan === undefined || !reproducers.some((each) => isDeepStrictEqual(relocated({ plan }).plan, each.plan))) return
+  if (plan === undefined || !reproducers.some((each) => isDeepStrictEqual(relocated({ plan }, root).plan, each.plan)))
+    return
+  if (definitionElsewhere(root, given.plan)) return
   const by = { campaign: verifyName(), isFromCommand: true, runs: 0, ...provedIn(verification) }
   const definition = systemNamed(given.plan.system.name).fieldHashes
   record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature, definition })

@@ -10,6 +10,7 @@ import type { OutcomeName } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { type RunSummary, readSummary } from '../../results/summaries/of-run.ts'
 import { type Named, named } from '../planning/inputs/inline.ts'
+import { claimLabel, withLabel } from '../planning/inputs/labels.ts'
 import type { PlanOptions } from '../planning/inputs/options.ts'
 import { partsOf } from '../planning/inputs/parts.ts'
 import { checkedPlan, readPlan } from '../planning/inputs/read-plan.ts'
@@ -59,10 +60,11 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
   const { system, workload, faults, ...settings } = others
   const names = named({ system, workload, faults })
   if (isSimulated) refuseObjects(names)
-  const { plan, repeat } =
+  const { plan: given, repeat } =
     stored === undefined
       ? drawn(names, { ...settings, ...(isSimulated && { isSimulated }) })
       : read(stored, names, { ...settings, ...(isSimulated && { isSimulated }) })
+  const plan = withLabel(given, claimLabel(root, given.system.name))
   // `simulate` has no flag for `without`.
   if (isSimulated)
     return simulated(plan, { root, failFast, repeat: (stored ?? settings.without) === undefined ? repeat : undefined })

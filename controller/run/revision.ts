@@ -1,7 +1,7 @@
 /** Asks git for the revision of the tested store. */
-import { spawnSync } from 'node:child_process'
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import { git } from '../../cluster/base/git.ts'
 import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { campaignsRootOf, type Revision } from '../../results/store/run.ts'
@@ -34,15 +34,6 @@ export function revisionAt(given: string, root: string): Revision | undefined {
   const outputs = [root, campaignsRootOf(root)].map(realPath).filter((output) => !isWithin(path, output))
   const changed = changes.split('\0').flatMap((line) => (line === '' ? [] : join(top, line.slice('XY '.length))))
   return { commit, dirty: changed.some((file) => !outputs.some((output) => isWithin(file, output))) }
-}
-
-/** Returns `undefined` if git is missing or fails. */
-export function git(cwd: string, ...args: readonly string[]): string | undefined {
-  // In a hook, these variables name the repository of the hook.
-  const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env
-  const options = { cwd, env, encoding: 'utf8', timeout: 10_000, maxBuffer: 64 << 20 } as const
-  const { status, stdout } = spawnSync('git', ['--no-optional-locks', ...args], options)
-  return status === 0 ? stdout : undefined
 }
 
 function realPath(path: string): string {

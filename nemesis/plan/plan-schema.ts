@@ -130,6 +130,7 @@ const plan = object({
     options,
     bug: v.optional(v.string()),
   }),
+  label: v.optional(v.string()),
   workload: object({ name: v.string(), options, isOwn: v.optional(v.boolean()) }),
   clients: wholeAbove0,
   durationMs: v.pipe(above0, withinWeek),

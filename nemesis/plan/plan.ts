@@ -60,6 +60,8 @@ export interface Plan {
     /** The name of a known bug that the nodes have. */
     readonly bug?: string
   }
+  /** Begins the names of its findings. Default: the name of the system, without directory and extension. */
+  readonly label?: string
   readonly workload: {
     readonly name: string
     readonly options: Options

@@ -52,5 +52,5 @@ function issuesIn(text: string): ListedIssues {
 
 function isFindingName(signature: string): boolean {
   const { system, outcome } = failureNamed({ signature })
-  return /^[a-z0-9/-]+$/.test(signature) && system !== '' && isFailure(outcome)
+  return /^[a-z0-9@/-]+$/.test(signature) && system !== '' && isFailure(outcome)
 }

@@ -11,7 +11,7 @@ import { failuresOf, focusedOn } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { findingCalled } from './findings.ts'
 import { isOwn } from './grouping.ts'
-import { failureNamed, originalSignatureOf, word } from './signatures.ts'
+import { failureNamed, labelOf, originalSignatureOf, word } from './signatures.ts'
 import { readFindings } from './store.ts'
 
 /** The help for such an argument. */
@@ -48,7 +48,7 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
 /** The run with the failure of this finding as its headline. A run can have several failures. */
 export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   const { outcome, plan } = run
-  const focused = outcome && focusedOn(plan.system.name, outcome, (failure) => isOwn(failure, finding))
+  const focused = outcome && focusedOn(labelOf(plan), outcome, (failure) => isOwn(failure, finding))
   if (focused === undefined || focused === outcome) return run
   // A report expects the problem of its headline first.
   const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)
@@ -57,7 +57,7 @@ export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
 
 /** The run once for each failure that is not its headline. A link with the anchor opens the report with that failure. */
 export function otherFailuresOf(run: LoadedRun): { readonly anchor: string; readonly run: LoadedRun }[] {
-  const failures = run.outcome ? failuresOf(run.plan.system.name, run.outcome) : []
+  const failures = run.outcome ? failuresOf(labelOf(run.plan), run.outcome) : []
   return failures.slice(1).map(({ signature }) => ({ anchor: anchorOf(signature), run: headedBy({ signature }, run) }))
 }
 

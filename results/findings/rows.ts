@@ -15,7 +15,7 @@ import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } fr
 import { issueOf, unexplainedBy } from './known-issues.ts'
 import { isStaleRead } from './origins.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
-import { failureNamed } from './signatures.ts'
+import { failureNamed, labelOf } from './signatures.ts'
 
 /** A finding as its last campaign saw it. */
 export interface FindingRow extends Sighting, RevisionRange {
@@ -87,7 +87,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
 export function cluesOf({ dir, signature }: FindingRow): Clues | undefined {
   const { plan, outcome } = (dir !== undefined && storedRun(dir)) || {}
   if (plan === undefined || outcome === undefined) return undefined
-  return (focusedOn(plan.system.name, outcome, (failure) => failure.signature === signature) ?? outcome).clues
+  return (focusedOn(labelOf(plan), outcome, (failure) => failure.signature === signature) ?? outcome).clues
 }
 
 export function sizeOf({ clients, system }: Plan, outcome: Outcome): RunSize {

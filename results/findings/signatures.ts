@@ -1,6 +1,7 @@
 /** Prints and parses the names of failures and findings, such as `raft-kv/illegal/stale-read`. No other file takes one apart. */
 import { parse } from 'node:path'
 import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { KnownKind } from '../store/anomaly-kinds.ts'
 import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import type { Failure, Layer } from './relation.ts'
@@ -68,9 +69,19 @@ export function anomalyWord(kind: string): string {
   return word(sameCause[kind] ?? kind)
 }
 
-/** The first part of the signatures of a system. A system may be given as the path of its definition. */
+/** The first part of the signatures of a system. A system may be given as its label, or the path of its definition. */
 export function systemWord(system: string): string {
-  return word(parse(system).name)
+  return /^[a-z0-9-]+@[a-z0-9-]+$/.test(system) ? system : word(parse(system).name)
+}
+
+/** The first part of the signatures of a plan's failures. See `definitions.ts`. */
+export function labelOf({ label, system }: Plan): string {
+  return systemWord(label ?? system.name)
+}
+
+/** `kv@b`. No file name gives such a label. */
+export function qualifiedLabel(system: string, qualifier: string): string {
+  return `${systemWord(system)}@${word(qualifier)}`
 }
 
 export function word(text: string): string {

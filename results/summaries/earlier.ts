@@ -17,16 +17,16 @@ export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaig
   const found: BriefCampaign[] = []
   for (const other of newestBeside(dir).slice(0, mostRead)) {
     const summary = isLocked(other) ? undefined : readCampaign(other)
-    if (
-      !summary?.finished ||
-      normalize(systemOf(summary) ?? '') !== normalize(own.system ?? '') ||
-      commandIn(summary) !== commandIn(own)
-    )
-      continue
+    if (!summary?.finished || !hasSameSystem(summary, own) || commandIn(summary) !== commandIn(own)) continue
     found.unshift(...(summary.earlier ?? []), ...briefIfWhole(summary))
     if (summary.earlier !== undefined || found.length >= mostEarlier) break
   }
   return found.slice(-mostEarlier)
+}
+
+function hasSameSystem(other: CampaignOrigin, own: CampaignOrigin): boolean {
+  if (other.label !== undefined && own.label !== undefined) return other.label === own.label
+  return normalize(systemOf(other) ?? '') === normalize(own.system ?? '')
 }
 
 function newestBeside(dir: string): string[] {

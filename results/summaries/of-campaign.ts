@@ -33,6 +33,8 @@ export interface CampaignOrigin {
   readonly firstCommand?: string
   /** As `--system` takes it. Read it with `systemOf`. */
   readonly system?: string
+  /** Begins the names of its findings. Absent in summaries of releases up to 0.6.0. */
+  readonly label?: string
   /** The revision of the tested store at the start. It is also `dirty` if the store changed during the campaign. */
   readonly revision?: Revision
 }

@@ -9,6 +9,7 @@ import { isSeen } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import { resolveRunOrFinding } from '../../../results/findings/resolve.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import type { Wanted } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
 import { DamagedRunError, readWithoutHistory } from '../../../results/store/load.ts'
@@ -17,6 +18,7 @@ import { soughtIn } from '../../investigate/shrink/example.ts'
 import { focusedTries } from '../../investigate/shrink/focus.ts'
 import { endingAtViolation, showing, tryPlans, withSeed } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
+import { withLabel } from '../../planning/inputs/labels.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import type { Part, Task, Turn } from './task.ts'
 
@@ -107,7 +109,11 @@ function realTriesOf(
   const run = readWithoutHistory(resolveRunOrFinding(root, finding.signature).dir)
   const { world: _world, ...simulated } = run.plan
   // The definition may have been moved.
-  const plan = runnablePlan({ ...simulated, system: { ...simulated.system, name: system } }, 'real', {})
+  const plan = runnablePlan(
+    withLabel({ ...simulated, system: { ...simulated.system, name: system } }, labelOf(run.plan)),
+    'real',
+    {},
+  )
   const sought = run.outcome && soughtIn(plan, run.outcome, root, finding)
   const focused = sought ? focusedTries({ ...run, plan }, sought, focusedMs) : []
   const turn = [endingAtViolation(plan), ...focused]

@@ -19,6 +19,7 @@ import { lastSeedOf } from '../../investigate/verify/plans.ts'
 import { type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
 import { passesText } from '../../investigate/verify/text.ts'
 import { provedIn, type Verification, verify } from '../../investigate/verify/verify.ts'
+import { withLabel } from '../../planning/inputs/labels.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { asWord } from '../../run/parallel/planned-run.ts'
 import type { Results, Task, Turn } from './task.ts'
@@ -120,14 +121,14 @@ interface Current {
 
 async function withReproducer(
   finding: Finding,
-  { trials, settings, print }: Turn,
+  { trials, settings, results, print }: Turn,
   test: (current: Current) => Promise<FindingEvent[]>,
 ): Promise<FindingEvent[]> {
   try {
     const stored = reproducerOfFinding(trials.root, finding)
     if (stored === undefined) return []
     // The definition may have been moved.
-    const plan = { ...stored.plan, system: { ...stored.plan.system, name: settings.system } }
+    const plan = withLabel({ ...stored.plan, system: { ...stored.plan.system, name: settings.system } }, results.label)
     return await test({ reproducer: { ...stored, plan }, set: campaignOptions(plan, stored.mode, settings) })
   } catch (error) {
     // The file of its workload may have been moved or changed since. That must not end each later campaign.

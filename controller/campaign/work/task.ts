@@ -36,6 +36,7 @@ export interface Part {
 /** The results of the campaign so far, which tasks only read. */
 export interface Results {
   readonly name: string
+  readonly label: string
   readonly finished: number
   /** The findings as they were when this process began. */
   readonly earlier: readonly Finding[]

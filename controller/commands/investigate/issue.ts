@@ -12,6 +12,7 @@ import { findingOf } from '../../../results/findings/grouping.ts'
 import { issuesFile } from '../../../results/findings/issues-file.ts'
 import { workloadsOf } from '../../../results/findings/known-issues.ts'
 import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { defaultRoot, readRun } from '../../../results/store/store.ts'
@@ -53,7 +54,7 @@ export function issueCommand(): Command {
 }
 
 function firstFailureOf({ name, outcome, plan }: LoadedRun): RunFailure {
-  const [failure] = outcome === undefined ? [] : failuresOf(plan.system.name, outcome)
+  const [failure] = outcome === undefined ? [] : failuresOf(labelOf(plan), outcome)
   if (failure !== undefined) return failure
   throw new UsageError({
     given: `the run ${name}, which ${outcome === undefined ? 'has no outcome' : `is ${outcome.outcome}`}`,

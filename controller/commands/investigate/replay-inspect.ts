@@ -11,6 +11,7 @@ import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { endOfRun } from '../../../results/report/page.ts'
 import { visible } from '../../../results/report/wording/html.ts'
 import { brokeAt } from '../../../results/store/messages.ts'
@@ -111,7 +112,7 @@ async function checkPort(port: number): Promise<void> {
 /** Prefers the first event whose stack the report shows. */
 function beforeFailure({ run, named }: Inspected): Stop {
   const { events, plan } = run
-  const outcome = run.outcome && named ? withProblemNamed(plan.system.name, run.outcome, named.signature) : run.outcome
+  const outcome = run.outcome && named ? withProblemNamed(labelOf(plan), run.outcome, named.signature) : run.outcome
   const [death] = isDeathOutcome(outcome?.outcome) ? crashesIn(events) : []
   if (death) {
     const { cause, node, timeUs } = death

@@ -15,7 +15,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
-import { formerSignatureOf } from '../../../results/findings/signatures.ts'
+import { formerSignatureOf, labelOf } from '../../../results/findings/signatures.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
@@ -238,7 +238,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     const names = tried.failures?.map(({ signature }) => signature).join(', ')
     seen.push(outcome.outcome)
     console.log(
-      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? formerSignatureOf(plan.system.name, outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
+      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? formerSignatureOf(labelOf(plan), outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
     )
     others?.isKept(finished)
   }
@@ -336,7 +336,7 @@ function wantedIn(
   const sought = soughtIn(plan, outcome, root, named)
   if (sought !== undefined) return { signature: sought.finding.signature, isSame: showing(sought.finding), sought }
   return {
-    signature: formerSignatureOf(plan.system.name, outcome),
+    signature: formerSignatureOf(labelOf(plan), outcome),
     isSame: ({ run }) => run.outcome === outcome.outcome,
   }
 }

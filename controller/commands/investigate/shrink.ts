@@ -10,6 +10,7 @@ import { findingCalled, rateText } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { experimentSentences } from '../../../results/report/wording/experiments.ts'
@@ -134,7 +135,7 @@ function exampleFrom(run: RunWithoutHistory, sought: Sought, search: ShrinkSearc
 /** Throws a `UsageError` if the run has no failure with this name, or of the finding with this name. */
 function soughtByName(name: string, run: RunWithoutHistory & { outcome: Outcome }, root: string): Sought {
   const findings = readFindings(root)
-  const failures = failuresOf(run.plan.system.name, run.outcome)
+  const failures = failuresOf(labelOf(run.plan), run.outcome)
   const finding = findingCalled(findings, name)
   const failure =
     failures.find(({ signature }) => isAmong(signature, [name])) ??

@@ -6,7 +6,7 @@ import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { issueOf } from '../../../results/findings/known-issues.ts'
 import { failsOften } from '../../../results/findings/reproducers.ts'
-import { failureNamed, systemWord } from '../../../results/findings/signatures.ts'
+import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
 import { defaultRoot, files } from '../../../results/store/run.ts'
@@ -62,7 +62,7 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
     isSeen(finding) &&
     finding.signature !== named &&
     issueOf(finding) === undefined &&
-    failureNamed(finding).system === systemWord(plan.system.name)
+    failureNamed(finding).system === labelOf(plan)
   const open = other ?? (isFromFile ? undefined : readFindings(root).find(isOpen))
   if (open)
     return open === other

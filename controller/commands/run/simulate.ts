@@ -9,6 +9,7 @@ import { inCampaign } from '../../campaign/campaign-directory.ts'
 import { ResponseTests } from '../../campaign/first-anomaly.ts'
 import { simulatedText } from '../../campaign/long-runs.ts'
 import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
+import { claimLabel, withLabel } from '../../planning/inputs/labels.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { readPlan } from '../../planning/inputs/read-plan.ts'
 import { repeatCommand, repeatPlan } from '../../planning/inputs/repeat.ts'
@@ -175,7 +176,8 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   // A changed plan is repeated from the directory of its run.
   const isChanged = Object.keys(set).length > 0
   const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
-  const { dir, text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
+  const labelled = withLabel(plan, claimLabel(root, plan.system.name))
+  const { dir, text } = await storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests()
   if (
     !run.isUnrepeated &&

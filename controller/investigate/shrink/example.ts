@@ -8,6 +8,7 @@ import type { Example } from '../../../results/findings/finding.ts'
 import { isOwn } from '../../../results/findings/grouping.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
@@ -51,7 +52,7 @@ export interface FailedPlan {
  * runs; `undefined` if it has none.
  */
 export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
-  const failures = failuresOf(plan.system.name, outcome)
+  const failures = failuresOf(labelOf(plan), outcome)
   const failure =
     (named && failures.find((each) => isOwn(each, named))) ??
     (named && failures.find(({ explains }) => explains.some((each) => isAmong(each, [named.signature])))) ??
@@ -124,7 +125,7 @@ export async function realExample(
 }
 
 function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
-  return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
+  return failuresOf(labelOf(plan), outcome).some((failure) => shows(failure, sought.finding))
 }
 
 function withFacts(outcome: Outcome, shrunk: Shrunk, mode: Example['mode']): Outcome {
@@ -161,7 +162,7 @@ export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { exp
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
     reproduces(failure, sought) || (failure.layer === 'rule' && isOwn(failure, sought.finding))
-  const outcome = failed.outcome && focusedOn(plan.system.name, failed.outcome, isSought)
+  const outcome = failed.outcome && focusedOn(labelOf(plan), failed.outcome, isSought)
   return {
     mode,
     plan,

@@ -9,6 +9,7 @@ import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/pl
 import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
 import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isAmbiguousLoss } from '../../../results/findings/origins.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { type Sought, shows } from '../../../results/findings/wanted.ts'
 import type { Loss } from '../../../results/store/origin.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
@@ -185,7 +186,7 @@ const farShares = { before: 0.2, after: 0.08 }
 /** The problems of a run that belong to the sought finding. */
 function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): readonly Problem[] {
   if (outcome === undefined) return []
-  const failures = failuresOf(plan.system.name, outcome).filter((failure) => shows(failure, finding))
+  const failures = failuresOf(labelOf(plan), outcome).filter((failure) => shows(failure, finding))
   const isPart = ({ name, type }: Problem, { layer, signature, symptoms }: RunFailure): boolean => {
     if (type === 'anomaly') return symptoms.includes(name)
     // One bug often breaks several rules, and the first of them is closest to the damage.

@@ -25,10 +25,11 @@ export function originalOf({ dir, plan }: Pick<RunWithoutHistory, 'dir' | 'plan'
 }
 
 /** Returns `other` with the files that `plan` names for the system and the workload. */
-export function withDefinitionsOf({ system, workload }: Plan, other: Plan): Plan {
+export function withDefinitionsOf({ label, system, workload }: Plan, other: Plan): Plan {
   const isSameWorkload = basename(workload.name) === basename(other.workload.name)
   return {
     ...other,
+    ...(label !== undefined && { label }),
     system: { ...other.system, name: system.name },
     ...(isSameWorkload && { workload: { ...other.workload, name: workload.name } }),
   }

@@ -3,7 +3,7 @@ import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { causesOf, isAmong } from '../../../results/findings/causes.ts'
 import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isVague } from '../../../results/findings/relation.ts'
-import { failureNamed } from '../../../results/findings/signatures.ts'
+import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
 import { headlineOf, warningText } from '../../../results/report/headline/headline.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
@@ -23,7 +23,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const own = found.filter((each) => relationTo(finding, each) === 'same').map(({ signature }) => signature)
   const isNamed = (signature: string): boolean => own.includes(signature) || isAmong(signature, [finding.signature])
   // An edit may have turned the failure into a crash that the definition now tolerates.
-  const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(plan.system.name, name))
+  const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(labelOf(plan), name))
   const excused = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
   const isIgnored = outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !isFromFile
   const failures = [...kindsOf(found), ...[...excused, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(

@@ -3,6 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
+import { withLabel } from '../../planning/inputs/labels.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import { endingAtViolation, hurriedFor, usualOverheadMs, withSeed } from '../try-plans.ts'
@@ -44,7 +46,7 @@ export function planOfTry(reproducer: Reproducer, changes: Options, seed: string
 }
 
 export function nearbyPlanOf(reproducer: Reproducer, seed: string): Plan {
-  return nearbyPlan({ ...reproducer, layer: layerOf(reproducer) }, seed)
+  return withLabel(nearbyPlan({ ...reproducer, layer: layerOf(reproducer) }, seed), labelOf(reproducer.plan))
 }
 
 export function candidateOf(reproducer: Reproducer): Candidate {

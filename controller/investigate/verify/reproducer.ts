@@ -15,7 +15,7 @@ import { isStaleRead } from '../../../results/findings/origins.ts'
 import type { Layer } from '../../../results/findings/relation.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { findingGiven, otherRunGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
-import { failureNamed } from '../../../results/findings/signatures.ts'
+import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
 import { headlineOf } from '../../../results/report/headline/headline.ts'
@@ -128,7 +128,7 @@ export function shrunkFrom({ finding, plan, planFile }: Reproducer, root: string
   const run = dir === undefined ? undefined : relocated(readWithoutHistory(dir))
   const failures =
     run?.outcome && resolve(run.plan.system.name) === resolve(plan.system.name)
-      ? failuresOf(plan.system.name, run.outcome)
+      ? failuresOf(labelOf(plan), run.outcome)
       : []
   return run && failures.some((each) => shows(each, finding))
     ? { ...reproducerOfRun(root, run, finding), finding }
@@ -148,7 +148,7 @@ export function reproducerOfFinding(root: string, stored: Finding): Reproducer |
   const finding = { ...stored, signature: stored.originalSignature ?? stored.signature }
   const { mode, plan: kept, run: name, title = finding.signature } = finding.example
   if (kept === undefined) return undefined
-  const { plan } = relocated({ plan: kept })
+  const { plan } = relocated({ plan: kept }, root)
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
   const seenAt = finding.sightings.findLast((each) => showsCause(each) && each.startedAt)?.startedAt
@@ -219,8 +219,8 @@ export function reproducerOfRun(root: string, stored: RunWithoutHistory, named?:
 }
 
 /** The headline of a run may be a symptom of the named failure, or another one. */
-function titleOf({ system }: Plan, outcome: Outcome, { signature }: Pick<Wanted, 'signature'>): string {
-  return headlineOf(withProblemNamed(system.name, outcome, signature)).title
+function titleOf(plan: Plan, outcome: Outcome, { signature }: Pick<Wanted, 'signature'>): string {
+  return headlineOf(withProblemNamed(labelOf(plan), outcome, signature)).title
 }
 
 /** The answer is about the failure that was named, even if a campaign has listed it under another finding. */
@@ -241,7 +241,7 @@ function factsOf(
   const speed = sought.failure.outcome === 'runaway' ? undefined : run.environment.speed
   const lengthMs = historyTimeUs(plan.durationMs * 1000, outcome?.examinations) / 1000
   const focused =
-    outcome && focusedOn(plan.system.name, outcome, ({ signature }) => signature === sought.failure.signature)
+    outcome && focusedOn(labelOf(plan), outcome, ({ signature }) => signature === sought.failure.signature)
   return {
     planFile: join(run.dir, files.plan),
     codeFingerprint: run.environment.codeFingerprint,
@@ -267,9 +267,9 @@ function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, ro
     return older.flatMap(({ others = {} }) => [signature, ...Object.keys(others)])
   })
   const { counted = [], others = [] } = run?.outcome?.reproducer ?? {}
-  const kinds = run?.outcome ? kindsOf(failuresOf(run.plan.system.name, run.outcome)) : []
+  const kinds = run?.outcome ? kindsOf(failuresOf(labelOf(run.plan), run.outcome)) : []
   const tolerated = (run?.outcome?.expectedCrashes ?? []).map((name) =>
-    crashSignature(run?.plan.system.name ?? '', name),
+    crashSignature(run ? labelOf(run.plan) : '', name),
   )
   const seen = [...kinds.map(({ signature }) => signature), ...tolerated, ...counted, ...others]
   return [...new Set([...stored, ...seen, ...(run?.outcome?.ignoredError ? [ignoredError] : [])])]
@@ -330,6 +330,7 @@ export function idOf(
   const { finding, mode, plan, keepsSeed, keptFingerprint } = reproducer
   const {
     seed,
+    label: _label,
     endsAtViolation: _ends,
     hurriesAfterCrash: _hurries,
     rotation,

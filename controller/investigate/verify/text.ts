@@ -2,6 +2,7 @@
 import { dirname } from 'node:path'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { failuresOf, withProblemNamed } from '../../../results/findings/failures.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
@@ -100,7 +101,7 @@ export function tryText(made: Made, standing: State): string {
   const detail =
     result === 'passed'
       ? progress
-      : (reason ?? headlineOf(withProblemNamed(plan.system.name, outcome, standing.named)).title)
+      : (reason ?? headlineOf(withProblemNamed(labelOf(plan), outcome, standing.named)).title)
   return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${detail}`.trimEnd()
 }
 
@@ -208,8 +209,8 @@ function branchText({ hasDiverged, used }: Verification): string {
 function failureText({ finding }: Reproducer, { failure }: Verification): string {
   if (failure === undefined) return ''
   const { outcome, plan } = failure
-  if (failuresOf(plan.system.name, outcome).length === 0) return `${outcome.expectedCrashes?.join(', ')}`
-  return explanationOf(withProblemNamed(plan.system.name, outcome, finding.signature))
+  if (failuresOf(labelOf(plan), outcome).length === 0) return `${outcome.expectedCrashes?.join(', ')}`
+  return explanationOf(withProblemNamed(labelOf(plan), outcome, finding.signature))
 }
 
 function otherText({ failure, made }: OtherFailure): string {

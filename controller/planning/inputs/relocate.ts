@@ -1,15 +1,21 @@
 /** Finds the definition and the workload of a stored plan after its project has moved, as for a run from CI. */
 import { existsSync, realpathSync } from 'node:fs'
-import { isAbsolute } from 'node:path'
+import { dirname, isAbsolute } from 'node:path'
 import { warn } from '../../../cluster/base/warnings.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
+import { definitionElsewhere, withLabel } from './labels.ts'
 
 /**
  * Replaces each absolute path that no longer exists by its longest end that exists in the current directory. If both exist,
- * as in a second checkout, the stored path stays. The user is told in both cases.
+ * as in a second checkout, the stored path stays. The user is told in both cases. `root` knows the definition of a
+ * path that was typed in another directory.
  */
-export function relocated<Stored extends { readonly plan: Plan }>(stored: Stored): Stored {
+export function relocated<Stored extends { readonly plan: Plan; readonly dir?: string }>(
+  stored: Stored,
+  root = stored.dir && dirname(stored.dir),
+): Stored {
   const plan = withPaths(stored.plan, (path) => {
     if (!isAbsolute(path) || (path.startsWith(`${process.cwd()}/`) && existsSync(path))) return path
     const names = path.split('/').slice(1)
@@ -22,7 +28,19 @@ export function relocated<Stored extends { readonly plan: Plan }>(stored: Stored
     warn(text)
     return isGone ? found : path
   })
-  return { ...stored, plan }
+  return { ...stored, plan: root === undefined ? plan : withOwnDefinition(plan, root) }
+}
+
+function withOwnDefinition(plan: Plan, root: string): Plan {
+  const { name } = plan.system
+  const own = definitionElsewhere(root, plan)
+  if (own === undefined) return plan
+  if (!own.isCertain) {
+    warn(`this tests ${name}, but the run and its findings belong to ${own.path}`)
+    return plan
+  }
+  warn(`the definition ${name} of the run is now ${own.path}`)
+  return withLabel({ ...plan, system: { ...plan.system, name: own.path } }, labelOf(plan))
 }
 
 /** Changes the names of those parts of a plan that are files. */

@@ -7,6 +7,7 @@ import { type ResponseCounts, responseCountsOf } from '../../../results/coverage
 import { tallyOf } from '../../../results/coverage/tally.ts'
 import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
+import { labelOf } from '../../../results/findings/signatures.ts'
 import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
@@ -50,7 +51,7 @@ export async function simulate(
 ): Promise<FinishedRun> {
   const { isTry, plan } = planned
   const signaturesOf = (outcome: Outcome): string[] =>
-    kindsOf(failuresOf(plan.system.name, outcome)).map(({ signature }) => signature)
+    kindsOf(failuresOf(labelOf(plan), outcome)).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
   const run = await runSimulated(plan, {
     ...options,
@@ -109,8 +110,8 @@ export function finishedRun(
   outcome: Outcome,
   more: Pick<CampaignRun, 'seconds' | 'spent' | 'dir' | 'systemVersion' | 'codeFingerprint' | 'situations' | 'tally'>,
 ): FinishedRun {
-  const { name, bug } = plan.system
-  const failures = failuresOf(name, outcome)
+  const { bug } = plan.system
+  const failures = failuresOf(labelOf(plan), outcome)
   const hints = hintsOf(outcome)
   const run: CampaignRun = {
     id,

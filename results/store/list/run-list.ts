@@ -9,6 +9,7 @@ import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { failuresOf } from '../../findings/failures.ts'
 import type { Finding } from '../../findings/finding.ts'
 import { findingOf } from '../../findings/grouping.ts'
+import { labelOf } from '../../findings/signatures.ts'
 import { readFindingsIfWhole } from '../../findings/store.ts'
 import { headlineOf } from '../../report/headline/headline.ts'
 import { count, duration } from '../../report/wording/figures.ts'
@@ -255,7 +256,7 @@ function rowOf(dir: string, hasReport: boolean, known: readonly Finding[]): RunR
   const { plan, environment, outcome } = readSmallFiles(dir)
   const { system, workload, clients, seed, durationMs } = plan
   const { anomaly, counts, faults } = outcome ?? {}
-  const failures = outcome ? failuresOf(system.name, outcome) : []
+  const failures = outcome ? failuresOf(labelOf(plan), outcome) : []
   const findings = new Set(failures.map((failure) => (findingOf(failure, known) ?? failure).signature))
   return {
     name: basename(dir),

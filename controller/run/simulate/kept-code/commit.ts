@@ -1,8 +1,8 @@
 /** Takes the code of a run from the user's git repository, as for a run that another machine has made. */
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { git } from '../../../../cluster/base/git.ts'
 import type { Revision } from '../../../../results/store/run.ts'
-import { git } from '../../revision.ts'
 import { type Archive, archiveOf, isCode } from './archive.ts'
 
 /**

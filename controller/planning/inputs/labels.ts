@@ -1,0 +1,164 @@
+/**
+ * Recognises a definition among those of a directory of runs. Its content says nothing: two stores can have equal
+ * definitions, and an edit makes no new store. A file is a known definition if, in this order:
+ *
+ * 1. It has the same real path.
+ * 2. It has the same path from the runs, so both were moved or copied together.
+ * 3. It has the same path in another checkout of the same repository.
+ * 4. It has the same name, and the known file is nowhere else. The user is told, as it may be another store.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync, realpathSync } from 'node:fs'
+import { basename, dirname, extname, join, relative, resolve } from 'node:path'
+import { git } from '../../../cluster/base/git.ts'
+import { warn } from '../../../cluster/base/warnings.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { type LabelledDefinition, readDefinitions, storeDefinition } from '../../../results/findings/definitions.ts'
+import { failureNamed, labelOf, qualifiedLabel, systemWord } from '../../../results/findings/signatures.ts'
+import { readFindingsIfWhole } from '../../../results/findings/store.ts'
+import { createRoot } from '../../../results/store/store.ts'
+
+/**
+ * Returns the label of a system, and stores where its definition is now. A label in the names of `listed` findings, the
+ * known issues, outlasts the loss of all results. Throws a `StoreError`.
+ */
+export function claimLabel(root: string, system: string, listed: readonly string[] = []): string {
+  if (!isDefinitionFile(system)) {
+    const isTaken = readDefinitions(root).some(({ label }) => label === systemWord(system))
+    return isTaken ? qualifiedLabel(system, 'built-in') : systemWord(system)
+  }
+  createRoot(root)
+  const path = realFile(system)
+  const location = { path, fromRoot: relative(realpathSync(root), path), git: checkoutOf(path) }
+  return storeDefinition(root, () => {
+    const known = knownDefinitions(root)
+    const same = sameAs(path, known, root)
+    const own = same ?? movedTo(path, known, root)
+    if (own && !same && readFindingsIfWhole(root).some((each) => failureNamed(each).system === own.label))
+      warn(`${own.path} no longer exists, so ${system} continues its findings. Another store needs its own --root`)
+    const label = own?.label ?? freeLabel(system, known, { root, listed })
+    return { label, spellings: [...new Set([...(own?.spellings ?? []), system])], ...location }
+  }).label
+}
+
+/** A plan has a label only if its system's name does not give it. */
+export function withLabel({ label: _label, ...plan }: Plan, label: string): Plan {
+  return label === labelOf(plan) ? plan : { ...plan, label }
+}
+
+/** The definition of a stored plan, if its path now leads to no file or to another one. `isCertain`: that is no copy. */
+export function definitionElsewhere(root: string, plan: Plan): { path: string; isCertain: boolean } | undefined {
+  const { name } = plan.system
+  const known = isDefinitionFile(name) ? readDefinitions(root) : []
+  const own = known.find(({ label, spellings }) => label === labelOf(plan) && spellings.includes(name))
+  if (own === undefined) return undefined
+  const here = existsSync(name) ? sameAs(realFile(name), known, root) : undefined
+  const path = here === own ? undefined : placesOf(own, root).find(existsSync)
+  return path === undefined ? undefined : { path, isCertain: here !== undefined || !existsSync(name) }
+}
+
+/** Whether a plan has the label of another definition. Releases up to 0.6.0 gave one label to all files of one name. */
+export function hasForeignLabel(root: string, plan: Plan): boolean {
+  const { name } = plan.system
+  const owner = readDefinitions(root).find(({ label }) => label === labelOf(plan))
+  if (owner === undefined || owner.spellings.includes(name)) return false
+  return !isDefinitionFile(name) || (existsSync(name) && sameAs(realFile(name), [owner], root) === undefined)
+}
+
+/** Older releases stored only the typed path. It starts in the current directory, or in the one above `results/runs`. */
+function knownDefinitions(root: string): LabelledDefinition[] {
+  const stored = readDefinitions(root)
+  const older = readFindingsIfWhole(root).flatMap(({ signature, example: { plan } }) => {
+    const [label, name = ''] = [failureNamed({ signature }).system, plan?.system.name]
+    if (!isDefinitionFile(name) || stored.some((each) => each.label === label)) return []
+    const path = realFile([resolve(root, '../..', name), name].find(existsSync) ?? name)
+    return { label, spellings: [name], path, fromRoot: relative(realpathSync(root), path) }
+  })
+  return [...stored, ...older]
+}
+
+function sameAs(path: string, known: readonly LabelledDefinition[], root: string): LabelledDefinition | undefined {
+  return (
+    known.find((each) => realFile(each.path) === path) ??
+    known.find((each) => placesOf(each, root).includes(path)) ??
+    known.find((each) => isInOtherCheckout(path, each))
+  )
+}
+
+function isInOtherCheckout(path: string, { git: before }: LabelledDefinition): boolean {
+  if (before === undefined || !path.endsWith(`/${before.path}`)) return false
+  const now = checkoutOf(path)
+  // A shallow clone lacks the commit.
+  return (
+    now?.path === before.path && ((now.remote !== '' && now.remote === before.remote) || gitHas(path, before.commit))
+  )
+}
+
+/** The definition that has left its place, and whose old path has most in common with this one. */
+function movedTo(path: string, known: readonly LabelledDefinition[], root: string): LabelledDefinition | undefined {
+  const missing = known.filter((each) => {
+    if (systemWord(each.path) !== systemWord(path) || placesOf(each, root).some(existsSync)) return false
+    const wasBesideIt = each.git !== undefined && gitHas(path, `${each.git.commit}:./${basename(path)}`)
+    return !wasBesideIt && (afterMoveOfProject(each, path) ?? path) === path
+  })
+  const sharedWith = (each: LabelledDefinition): number =>
+    endsOf(each.path).filter((end) => path.endsWith(`/${end}`)).length
+  return missing.sort((a, b) => sharedWith(b) - sharedWith(a))[0]
+}
+
+/** Looks for the longest end of the old path in the directories above `near`. `/old/a/kv.yaml` is then `/new/a/kv.yaml`. */
+function afterMoveOfProject({ path, spellings }: LabelledDefinition, near: string): string | undefined {
+  const parents = endsOf(near).map((end) => near.slice(0, -end.length))
+  const found = endsOf(path)
+    .map((end) => parents.map((parent) => realFile(join(parent, end))).filter(existsSync))
+    .find(({ length }) => length > 0)
+  return found?.find((file) => spellings.map(realFile).includes(file)) ?? found?.at(-1)
+}
+
+function freeLabel(
+  system: string,
+  known: readonly LabelledDefinition[],
+  { root, listed }: { root: string; listed: readonly string[] },
+): string {
+  const [path, plain] = [realFile(system), systemWord(system)]
+  const ofFindings = readFindingsIfWhole(root).flatMap(({ example: { plan } }) => (plan ? labelOf(plan) : []))
+  const isFree = (label: string): boolean => !known.some((each) => each.label === label) && !ofFindings.includes(label)
+  const hasSibling = known.some((each) => systemWord(each.path) === plain && dirname(each.path) === dirname(path))
+  const [folders, extension] = [endsOf(dirname(path)).reverse(), extname(path).slice(1)]
+  const qualifiers = (hasSibling ? [extension, ...folders] : [...folders, extension]).filter(Boolean)
+  const qualified = qualifiers.map((each) => qualifiedLabel(system, each))
+  const named = qualified.filter((label) => listed.some((signature) => failureNamed({ signature }).system === label))
+  return [...named, plain, ...qualified].find(isFree) ?? qualifiedLabel(system, String(known.length + 1))
+}
+
+function placesOf({ path, fromRoot }: LabelledDefinition, root: string): string[] {
+  return [resolve(realpathSync(root), fromRoot), path].map(realFile)
+}
+
+/** `a/b/c`, `b/c` and `c` for `/a/b/c`. */
+function endsOf(path: string): string[] {
+  const names = path.split('/').slice(1)
+  return names.map((_name, at) => names.slice(at).join('/'))
+}
+
+/** A link to a file in another directory stays, because the commands of a definition run beside the link. */
+function realFile(given: string): string {
+  const path = resolve(given)
+  if (!existsSync(path)) return path
+  const [real, dir] = [realpathSync(path), realpathSync(dirname(path))]
+  return dirname(real) === dir ? real : join(dir, basename(path))
+}
+
+function checkoutOf(path: string): LabelledDefinition['git'] {
+  const [top, commit] = git(dirname(path), 'rev-parse', '--show-toplevel', 'HEAD')?.split('\n') ?? []
+  if (top === undefined || commit === undefined) return undefined
+  // The address may contain a token, which differs from job to job.
+  const address = git(top, 'remote', 'get-url', 'origin')?.replace(/\/\/[^/]*@/, '//') ?? ''
+  const remote = address && createHash('sha256').update(address).digest('hex').slice(0, 16)
+  return { path: relative(top, path), commit, remote }
+}
+
+function gitHas(path: string, object: string): boolean {
+  return git(dirname(path), 'cat-file', '-e', object) !== undefined
+}

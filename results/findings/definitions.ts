@@ -1,0 +1,46 @@
+/**
+ * Gives each definition its own label, which begins the names of its findings. The first `kv.yaml` in a directory of runs is
+ * `kv`, and a later `b/kv.yaml` is `kv@b`. `definitions.json` keeps the labels, with the last location of each file.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { lockDirectory } from '../store/disk.ts'
+import { writeAtomically } from '../store/store.ts'
+
+const definitionsFile = 'definitions.json'
+const lockMs = 10_000
+
+const entrySchema = v.object({
+  label: v.string(),
+  /** The paths as they were typed, which plans contain. */
+  spellings: v.array(v.string()),
+  /** The absolute path, and the path from the directory of runs. */
+  path: v.string(),
+  fromRoot: v.string(),
+  /** The path in its repository, a commit of that, and a hash of its remote. */
+  git: v.optional(v.object({ path: v.string(), commit: v.pipe(v.string(), v.hexadecimal()), remote: v.string() })),
+})
+const fileSchema = v.pipe(v.string(), v.parseJson(), v.object({ definitions: v.array(entrySchema) }))
+
+export type LabelledDefinition = v.InferOutput<typeof entrySchema>
+
+/** Empty if the file is missing or damaged. The plans of the findings then say which definitions they belong to. */
+export function readDefinitions(root: string): LabelledDefinition[] {
+  const file = join(root, definitionsFile)
+  const read = v.safeParse(fileSchema, existsSync(file) ? readFileSync(file, 'utf8') : '')
+  return read.success ? read.output.definitions : []
+}
+
+/** `choose` runs under the lock, so two campaigns cannot take the same label. Throws a `StoreError`. */
+export function storeDefinition(root: string, choose: () => LabelledDefinition): LabelledDefinition {
+  const unlock = lockDirectory(root, lockMs)
+  try {
+    const own = choose()
+    const definitions = [...readDefinitions(root).filter(({ label }) => label !== own.label), own]
+    writeAtomically(root, definitionsFile, `${JSON.stringify({ definitions }, undefined, 2)}\n`)
+    return own
+  } finally {
+    unlock?.()
+  }
+}
