@@ -28,7 +28,7 @@ import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
 import { caveatsOf } from '../../results/summaries/caveats.ts'
 import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
 import { unstoredText } from '../../results/summaries/notable-runs.ts'
-import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
+import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { gapsAtMost, overviewOf } from '../../results/summaries/overview.ts'
 import { wrapped } from '../terminal/display.ts'
@@ -83,11 +83,15 @@ function linesWithoutFindings(ending: Ending, layout: Layout): Line[] {
     ...overviewLines(summary, layout, { gaps, hasOpen: false, isOver: summary.incomplete === undefined }),
     ...hintLines(summary, layout, false),
     ...findings.slice(0, listed).map((row) => layout.heading(row)),
-    ...omittedLines(findings.slice(listed)),
+    ...omittedLines(findings.slice(listed), summary),
     { text: labelled('page', join(dir, siteFiles.index)) },
+    ...commandLines(
+      findings.find((row) => isStillOpen(row, summary)),
+      ending.root,
+    ),
   ]
   const fits = (lines: readonly Line[]): boolean =>
-    layout.heightOf(lines) <= (summary.passed ? maxLinesOfPass : maxLines)
+    layout.heightOf(lines) <= (summary.passed && !summary.stillOpen ? maxLinesOfPass : maxLines)
   const first = Number(fits(linesWith(1, 0)))
   const listed = mostThatFit(Math.min(findings.length, maxClosed), (each) => fits(linesWith(first, each)))
   return linesWith(
@@ -119,7 +123,7 @@ function linesWithFindings(ending: Ending, layout: Layout): Line[] {
     ...shown
       .slice(0, listed)
       .flatMap((row, at) => [layout.heading(row), ...(at < detailed ? detailLines(row, layout) : [])]),
-    ...omittedLines([...open, ...closed].slice(listed)),
+    ...omittedLines([...open, ...closed].slice(listed), summary),
   ]
   // Naming each finding matters more than describing one.
   const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
@@ -287,8 +291,8 @@ function detailLines(row: FindingRow, layout: Layout): Line[] {
   ].flatMap((text) => layout.paragraph(`  ${text}`))
 }
 
-function omittedLines(rows: readonly FindingRow[]): Line[] {
-  const open = count(rows.filter(isOpen).length)
+function omittedLines(rows: readonly FindingRow[], summary: CampaignSummary): Line[] {
+  const open = count(rows.filter((row) => isOpen(row) || isStillOpen(row, summary)).length)
   return rows.length === 0 ? [] : [{ text: `and ${plural(rows.length, 'more finding')} on the page (${open} open)` }]
 }
 

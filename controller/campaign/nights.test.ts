@@ -5,10 +5,12 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { linesExcusing, readIssues } from '../../results/findings/issues-file.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
-import { changesCommand, revisionsText } from '../../results/findings/revisions.ts'
+import { changesCommand, readPasses, revisionsText } from '../../results/findings/revisions.ts'
 import { backText, statusText } from '../../results/findings/rows.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { campaignMarkdown } from '../../results/summaries/campaign-markdown.ts'
+import { endingText } from './ending.ts'
 import { CampaignResults } from './results.ts'
 
 let root = ''
@@ -43,7 +45,7 @@ function night({ commits = ['aa'], fails = '', issues = '', workload = 'register
   const summary = results.write({ isCutShort: false })
   record(root, { type: 'failed', campaign: results.soFar() })
   results.recordPass(summary)
-  return { exitCode: summary.exitCode, row: summary.findings!.at(0)! }
+  return { summary, exitCode: summary.exitCode, row: summary.findings!.at(0)! }
 }
 
 test('a finding keeps the last revision that passed with its system and workload', () => {
@@ -58,6 +60,20 @@ test('a finding keeps the last revision that passed with its system and workload
     expect(revisionsText(row)).toBe('first failed at dd; last passed at bb (night-2, 1 run)')
     expect([row.revision?.commit, changesCommand(row)]).toEqual([commit, 'git log --oneline bb..dd'])
   }
+})
+
+test('a campaign that misses an open finding says so first, and its revision is not good', () => {
+  night({ commits: ['aa'] })
+  night({ commits: ['bb'], fails: stale })
+  const { summary } = night({ commits: ['cc'] })
+  expect(summary).toMatchObject({ exitCode: 0, passed: true, stillOpen: [{ signature: stale }] })
+  for (const text of [campaignMarkdown(summary), endingText({ summary, root, dir: root, problems: 0 })])
+    expect(text.split('\n')[0]).toContain('1 earlier finding is still open')
+  night({ commits: ['dd'], system: 'other' })
+  night({ commits: ['ee'], issues: `${stale}: 1` })
+  record(root, { type: 'fixed', signature: stale, by: { campaign: 'verify', runs: 0 } })
+  night({ commits: ['ff'] })
+  expect(readPasses(root).map(({ revision }) => revision.commit)).toEqual(['aa', 'dd', 'ee', 'ff'])
 })
 
 test('a campaign that does not see a finding adds its time and revision to the history', () => {

@@ -5,11 +5,11 @@ import { basename, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
 import { missingRows } from '../../results/coverage/coverage.ts'
-import { withOutcome } from '../../results/findings/causes.ts'
+import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf, isSeen } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
-import { type ListedIssues, unexplainedIn } from '../../results/findings/known-issues.ts'
+import { type ListedIssues, listingOf, unexplainedIn } from '../../results/findings/known-issues.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
@@ -274,6 +274,18 @@ export class CampaignResults implements Results {
     return all.filter((finding) => isSeen(finding) || !this.#foreign.includes(finding.signature))
   }
 
+  /** Includes the findings that the campaign does not look for, unless their bugs were planted. */
+  #stillOpen(listed: readonly Finding[]): NonNullable<CampaignSummary['stillOpen']> {
+    return this.#findingsIn(['sim', 'real']).flatMap((finding) => {
+      const { example, issue, outcome, sightings, signature } = finding
+      const last = sightings.at(-1)
+      if (last?.status !== 'not seen' || outcomes[outcome].exitCode !== 1) return []
+      if (issue ?? listingOf(finding, last, this.#options.issues ?? new Map()).listedIssue) return []
+      if (example.plan?.system.bug !== undefined && !findingNamed(listed, signature)) return []
+      return { signature, ...(last.hasSameCode && { hasSameCode: true }) }
+    })
+  }
+
   refersTo(name: string): boolean {
     return runsOf(this.earlier).includes(name) || this.runs().some(({ dir = '' }) => basename(dir) === name)
   }
@@ -288,9 +300,9 @@ export class CampaignResults implements Results {
     return writeCampaignSummaries(this.#options.dir, this.#facts(options), this.#options.maxListed)
   }
 
-  /** Lets later findings name this campaign, if it has passed. Throws a `StoreError`. */
-  recordPass({ passed, revision, runs, outcomes: { valid } }: CampaignSummary): void {
-    if (!passed || !revision || !valid) return
+  /** Lets later findings name this campaign, if it has passed and no finding is still open. Throws a `StoreError`. */
+  recordPass({ passed, stillOpen, revision, runs, outcomes: { valid } }: CampaignSummary): void {
+    if (!passed || stillOpen || !revision || !valid) return
     const { root } = this.#options
     const workloads = [...new Set(runs.flatMap(({ outcome, workload = [] }) => (outcome === 'valid' ? workload : [])))]
     recordPass(root, { campaign: this.name, revision, runs: valid, system: this.label, workloads })
@@ -329,6 +341,7 @@ export class CampaignResults implements Results {
         return isPending ? [] : (vacuousText(settingsOf(each), seen, { noun, moreValid: moreValidOf(each) }) ?? [])
       })
       .join('; ')
+    const stillOpen = this.#stillOpen(findings)
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
     const hints = this.hints.rows()
@@ -360,6 +373,7 @@ export class CampaignResults implements Results {
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       ...(setupWarnings.length > 0 && { setupWarnings }),
       findings: findings.map((finding) => rowOf(finding, root)),
+      ...(stillOpen.length > 0 && { stillOpen }),
       ...tested,
       ...(this.findingMs >= 1000 && { findingSeconds: Math.round(this.findingMs / 1000) }),
       ...(this.openWaits.length > 0 && { openWaits: this.openWaits }),

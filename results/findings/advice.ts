@@ -4,7 +4,7 @@ import { nameOf, outcomeTitles, ruleTitle } from '../report/headline/headline.ts
 import { commandOn } from '../report/wording/shell.ts'
 import { isDeathOutcome, outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
-import type { Example, Finding, FindingStatus } from './finding.ts'
+import type { Example, Finding, FindingStatus, Sighting } from './finding.ts'
 import { failureNamed, originalSignatureOf, word } from './signatures.ts'
 import { stallTitles } from './stalls.ts'
 
@@ -43,7 +43,7 @@ export interface NextStep {
   readonly purpose: string
 }
 
-interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'> {
+interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'>, Pick<Sighting, 'hasSameCode' | 'lacksRate'> {
   readonly status: FindingStatus
   /** The directory of the reproducer. */
   readonly dir?: string
@@ -54,14 +54,37 @@ interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'> {
 export function nextSteps(finding: Standing, root: string): NextStep[] {
   const { signature, outcome, status, dir, repeat, isShrunk } = finding
   const on = (command: string): string => commandOn(command, signature, root)
+  if (status === 'not seen' && outcomes[outcome].exitCode === 1) return closingSteps(finding, on)
   if (dir === undefined) return repeat === undefined ? [] : [{ command: repeat, purpose: 'Repeat the failed run' }]
   if (status === 'gone') return [{ command: `${on('save')} regression.yaml`, purpose: 'Keep it as a regression test' }]
   if (outcomes[outcome].exitCode !== 1) return [{ command: on('replay'), purpose: 'Repeat the failed run' }]
-  if (status === 'not seen') return [{ command: on('verify'), purpose: 'Find out whether it is fixed' }]
   const verify = { command: on('verify'), purpose: 'After your fix, prove that it is gone' }
   if (isShrunk) return [verify]
   const purpose = finding.keepsCode
     ? 'Reduce it to a few faults'
     : 'Before you fix it, reduce it and measure how often it fails. The proof of a fix needs that'
   return [{ command: on('shrink'), purpose }, verify]
+}
+
+/** A proof needs a failure rate, and only code with the bug can give one. */
+function closingSteps(finding: Standing, on: (command: string) => string): NextStep[] {
+  const { dir, hasSameCode, keepsCode, lacksRate, repeat } = finding
+  const verify = (purpose: string): NextStep => ({ command: on('verify'), purpose })
+  const forget = {
+    command: `${on('issue')} --delete`,
+    purpose: 'If it does not fail again, you can close it without a proof',
+  }
+  if (dir === undefined) return [...(repeat ? [{ command: repeat, purpose: 'Repeat the failed run' }] : []), forget]
+  if (!lacksRate)
+    return [
+      verify(
+        hasSameCode
+          ? 'After your fix, or if the cause was outside the code, prove that it is gone'
+          : 'Find out whether it is fixed',
+      ),
+    ]
+  if (hasSameCode)
+    return [verify('Measure how often it fails before you fix it, and run this again after the fix'), forget]
+  if (keepsCode) return [verify('Measure it with the kept code, and find out whether it is fixed'), forget]
+  return [verify('To prove a fix, run this with the code that failed, and then with your current code'), forget]
 }

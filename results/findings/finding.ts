@@ -104,6 +104,12 @@ export interface Sighting {
   readonly others?: Readonly<Record<string, OtherKind>>
   /** After a retest without a failure: the tries in a row that its reproducer has passed, and how many it must. */
   readonly retest?: { readonly passes: number; readonly needed: number }
+  /** The retest had the code and the options that had failed, so its passes prove no fix. */
+  readonly hasSameCode?: true
+  /** The reproducer has never failed again, so the retest has only assumed a rate. */
+  readonly lacksRate?: true
+  /** The fingerprint of the code in the last of these runs. */
+  readonly failedCode?: string
   /** What most of these runs have in common. */
   readonly common?: string
   /** The bugs and causes of these runs, in words. Absent if an older version has stored the sighting. */

@@ -80,6 +80,7 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
   if (found === undefined) return undefined
   const { provedCode, status: before } = withoutCampaign(upToCampaign(found, name), name).sightings.at(-1) ?? {}
   const codes = group.members.flatMap(({ run }) => run.codeFingerprint ?? [])
+  const failedCode = named && codes.at(-1)
   const seen: Sighting = {
     campaign: name,
     ...(isFromCommand && { isFromCommand }),
@@ -90,6 +91,7 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
     ...figuresOf(group.members, found),
     ...(named === undefined && { hasOnlyJoined: true }),
     ...(revision && { revision }),
+    ...(failedCode && { failedCode }),
     ...(provedCode && codes.length > 0 && { hasProvedCode: codes.includes(provedCode) }),
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)

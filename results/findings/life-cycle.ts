@@ -49,7 +49,10 @@ type Change =
   | { readonly type: 'filed'; readonly issue: string | undefined }
 
 /** The campaign or command that has looked for a finding. */
-export type Observer = Pick<Sighting, 'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'provedCode'>
+export type Observer = Pick<
+  Sighting,
+  'campaign' | 'isFromCommand' | 'runs' | 'retest' | 'hasSameCode' | 'lacksRate' | 'provedCode'
+>
 
 export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {
   if (event.type === 'failed') return withFailures(findings, event.campaign)

@@ -156,13 +156,24 @@ export function seenText(row: FindingRow): string {
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
-  const { passes = 0, needed = 0 } = row.retest ?? {}
-  const retested = passes < needed ? `; retest: ${count(passes)} of the ${count(needed)} passes that are needed` : ''
+  const retested = retestText(row) && `; retest: ${retestText(row)}`
   // The id of a simulated try ends with the name of this very finding.
   const where = row.isFirstFromShrinking
     ? first?.replace(/ another finding \(.*\)$/, ' a different finding')
     : `in ${first}`
   return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}${retested}`
+}
+
+/** How far a finding that was not seen is from being gone. Empty without a retest. */
+export function retestText({
+  hasSameCode,
+  lacksRate,
+  retest: { passes, needed } = { passes: 0, needed: 0 },
+}: Sighting): string {
+  const passed = passes === 0 ? 'no pass yet' : plural(passes, 'pass', 'passes')
+  if (hasSameCode) return `${passed} on unchanged code${lacksRate ? ', and no failure rate' : ''}`
+  if (passes >= needed) return ''
+  return `${count(passes)} of the ${count(needed)} passes that are needed${lacksRate ? ' without a failure rate' : ''}`
 }
 
 /** `stale read (12), lost update (3)`, with the number of runs, the most frequent first; empty if there are none. */

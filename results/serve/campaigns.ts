@@ -128,5 +128,7 @@ function cellsOf(campaign: Campaign): Part[] {
 function resultOf({ isRunning, summary }: Campaign): Html {
   if (isRunning) return badge('running')
   if (summary === undefined) return html`no readable summary`
+  if (summary.passed && summary.stillOpen)
+    return html`<b class="warn">✓ passed, ${plural(summary.stillOpen.length, 'finding')} still open</b>`
   return summary.passed ? html`<b class="good">✓ passed</b>` : html`<b class="bad">✕ failed</b>`
 }

@@ -14,6 +14,7 @@ import { functionsHeading, lcovFile, neverRanTexts } from '../summaries/function
 import { hintText } from '../summaries/hints.ts'
 import {
   type CampaignSummary,
+  isStillOpen,
   noFailoverText,
   notSimulatedText,
   onlySimulatedText,
@@ -44,14 +45,15 @@ export function campaignPage(campaign: ShownCampaign, place: Place): Page {
   const { summary, findings, state } = campaign
   const { links } = place
   const open = findings.filter(({ row }) => isOpen(row))
-  const others = findings.filter(({ row }) => !isOpen(row))
+  const unseen = findings.filter(({ row }) => isStillOpen(row, summary))
+  const others = findings.filter(({ row }) => !isOpen(row) && !isStillOpen(row, summary))
   const overview = overviewOf(summary, { isOver: state === 'ended' })
   const headline = [...shownCaveats(summary).map(({ title }) => asSentence(title)), headlineOf(campaign, open)].join(
     ' ',
   )
   const body = html`${head(campaign, { overview, headline, links })}
 ${overviewPanels(summary, overview, links)}
-${open.map((finding) => findingCard(finding, place))}
+${[...open, ...unseen].map((finding) => findingCard(finding, place))}
 ${others.length === 0 ? undefined : html`<h2 class="group">Findings that do not fail this campaign</h2>`}
 ${others.map((finding) => briefCard(finding, links))}
 <h2 class="group" id="details">Details</h2>
@@ -64,7 +66,7 @@ ${coveragePanel(summary)}
 ${scenariosPanel(summary)}
 ${functionsPanel(summary)}
 ${originPanel(summary)}
-${open.length === 0 ? undefined : commandsNote(place.root)}`
+${open.length + unseen.length === 0 ? undefined : commandsNote(place.root)}`
   return { title: `${summary.name}: ${headline}`, body }
 }
 
@@ -109,11 +111,14 @@ function passedRunLinks({ passedRuns = [] }: CampaignSummary, links: Links): Par
 }
 
 /** Only a campaign that has ended can have passed. */
-function resultOf({ passed, exitCode }: CampaignSummary, state: CampaignState): { tone: string; text: string } {
+function resultOf(
+  { passed, exitCode, stillOpen }: CampaignSummary,
+  state: CampaignState,
+): { tone: string; text: string } {
   if (state === 'running') return { tone: 'quiet', text: '▶ running' }
   if (exitCode === 1) return { tone: 'bad', text: '✕ failed' }
   if (state !== 'ended') return { tone: 'warn', text: `○ ${state}` }
-  return passed ? { tone: 'good', text: '✓ passed' } : { tone: 'warn', text: '○ not passed' }
+  return passed ? { tone: stillOpen ? 'warn' : 'good', text: '✓ passed' } : { tone: 'warn', text: '○ not passed' }
 }
 
 function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly ShownFinding[]): string {
@@ -128,7 +133,8 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
   if (summary.finished === 0) return 'No run has finished'
   // The oldest summaries have no findings.
   if (summary.exitCode === 1) return 'Some runs have failed'
-  const text = findings.length === 0 ? `No findings${inSystem}` : `No finding${inSystem} needs attention`
+  const clear = findings.length === 0 ? `No findings${inSystem}` : `No finding${inSystem} needs attention`
+  const text = summary.stillOpen ? `No new finding${inSystem}` : clear
   if (state !== 'ended') return `${text} so far`
   return summary.passed ? text : `${text}, but the campaign proves too little`
 }

@@ -13,6 +13,7 @@ import {
   type FindingRow,
   isOpen,
   issueText,
+  retestText,
   statusWord,
 } from '../findings/rows.ts'
 import { sourceLine } from '../report/headline/clues.ts'
@@ -27,7 +28,7 @@ export const sightingsAtMost = 14
 
 export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
   const { row } = finding
-  const [next] = nextSteps(row, root)
+  const steps = nextSteps(row, root).slice(0, row.status === 'not seen' ? undefined : 1)
   const [source] =
     (hasDirectory(root, runName(row)) && cluesOf({ ...row, dir: join(root, runName(row)) })?.sources) || []
   const facts = definitions({
@@ -35,7 +36,8 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
     back: backText(row),
     revision: revisionsText(row),
     reproducer: reproducerText(row, links),
-    next: next && [`${next.purpose}:`, commandBox(next.command)],
+    retest: retestText(row),
+    next: steps.length === 0 ? undefined : steps.map(({ command, purpose }) => [`${purpose}:`, commandBox(command)]),
   })
   return card(
     finding,

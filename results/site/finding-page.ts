@@ -10,13 +10,14 @@ import {
   isOpen,
   issueText,
   otherTexts,
+  retestText,
   statusWord,
   symptomsText,
   titleOf,
 } from '../findings/rows.ts'
 import { leadOf } from '../report/headline/lead.ts'
 import { experimentsHeading } from '../report/wording/experiments.ts'
-import { count, plural, shortened } from '../report/wording/figures.ts'
+import { plural, shortened } from '../report/wording/figures.ts'
 import { type Html, html } from '../report/wording/html.ts'
 import { commandOn } from '../report/wording/shell.ts'
 import { revisionText } from '../store/run.ts'
@@ -70,16 +71,13 @@ function story(row: FindingRow, excerpt: Excerpt | undefined, report: string | u
 
 function facts(finding: ShownFinding, links: Links): Html {
   const { row } = finding
-  const { common, retest, status } = row
+  const { common } = row
   const last = lastSeen(finding) ?? row
   return definitions({
     seen: seenSince(finding, links),
     back: backText(row),
     revision: revisionsText(row),
-    retest:
-      retest && status !== 'gone'
-        ? `${count(retest.passes)} of the ${count(retest.needed)} passes that are needed`
-        : '',
+    retest: retestText(row),
     symptoms: symptomsText(last),
     'other failures': otherTexts({ ...row, ...last }).join('\n'),
     'in common': common,

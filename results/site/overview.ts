@@ -69,13 +69,18 @@ function earlierPanel(summary: CampaignSummary, { comparison }: Overview, links:
 }
 
 function column(
-  { name, exitCode, runs, operations, faults, isThin }: Compared,
+  { name, exitCode, runs, operations, faults, isThin, stillOpen }: Compared,
   most: number,
   href: string | undefined,
 ): Html {
   const [tone, sign, result] =
-    exitCode === 0 ? ['good', '✓', 'passed'] : exitCode === 1 ? ['bad', '✕', 'failed'] : ['warn', '○', 'inconclusive']
+    exitCode === 0
+      ? [stillOpen ? 'warn' : 'good', '✓', 'passed']
+      : exitCode === 1
+        ? ['bad', '✕', 'failed']
+        : ['warn', '○', 'inconclusive']
   const amounts = [
+    stillOpen && `${plural(stillOpen, 'finding')} still open`,
     plural(runs, 'run'),
     operations !== undefined && plural(operations, 'successful operation'),
     faults !== undefined && `${plural(faults, 'effective fault')} outside of liveness checks`,

@@ -32,6 +32,7 @@ import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.
 import { notableRunsMarkdown } from './notable-runs.ts'
 import {
   type CampaignSummary,
+  isStillOpen,
   noFailoverText,
   notSimulatedText,
   onlySimulatedText,
@@ -91,6 +92,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
         ...(row.status === 'back' ? ['', asSentence(backText(row))] : []),
         ...(row.firstRevision ? ['', escapeMarkdown(asSentence(revisionsText(row)))] : []),
       ]),
+    ...findings.filter((row) => isStillOpen(row, summary)).flatMap((row) => closingMarkdown(row, root)),
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
     ...scenariosMarkdown(summary),
@@ -164,6 +166,11 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
     '',
     `If issue 123 explains a finding, add the line \`FINDING: 123\` to \`${issuesFile}\`. Campaigns then no longer fail because of it.`,
   ]
+}
+
+function closingMarkdown(row: FindingRow, root: string): string[] {
+  const lines = nextSteps(row, root).flatMap(({ command, purpose }) => [`# ${purpose}`, visible(command)])
+  return ['', `**${escapeMarkdown(findingTitle(row))}** is still open.`, '', '```sh', ...lines, '```']
 }
 
 /** Prints a finding of this directory of runs as the text of an issue. */

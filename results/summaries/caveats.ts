@@ -1,8 +1,10 @@
 /** What a reader must know before the counts of a campaign. The terminal, the summaries and the site all begin with it. */
+
+import { plural } from '../report/wording/figures.ts'
 import type { CampaignSummary } from './of-campaign.ts'
 
 export interface Caveat {
-  readonly kind: NonNullable<CampaignSummary['incomplete']> | 'unrepeated' | 'dropped'
+  readonly kind: NonNullable<CampaignSummary['incomplete']> | 'unrepeated' | 'dropped' | 'still-open'
   /** A clause for headings. */
   readonly title: string
   readonly text: string
@@ -31,5 +33,13 @@ export function caveatsOf(summary: CampaignSummary): Caveat[] {
       title: 'the simulation was dropped',
       text: `The simulation was dropped. The system cannot be simulated: ${notSimulated?.replaceAll(/\s*\n\s*/g, ' ')}`,
     })
-  return caveats
+  return [...caveats, ...ofStillOpen(summary)]
+}
+
+function ofStillOpen({ stillOpen = [] }: CampaignSummary): Caveat[] {
+  if (stillOpen.length === 0) return []
+  const code = stillOpen.every(({ hasSameCode }) => hasSameCode) ? ' on unchanged code' : ''
+  const title = `${plural(stillOpen.length, 'earlier finding is', 'earlier findings are')} still open${code}`
+  const names = stillOpen.map(({ signature }) => signature).join(', ')
+  return [{ kind: 'still-open', title, text: `${title}. This campaign has not seen ${names}.` }]
 }

@@ -56,9 +56,16 @@ function briefIfWhole(summary: CampaignSummary): BriefCampaign[] {
   }
 }
 
-function briefOf({ name, startedAt, exitCode, finished, coverage }: CampaignSummary): BriefCampaign {
+function briefOf({ name, startedAt, exitCode, finished, coverage, stillOpen }: CampaignSummary): BriefCampaign {
   const amounts = coverage && { operations: coverage.operations, faults: faultTotalsOf(coverage).outsideChecks }
-  return { name, ...(startedAt && { startedAt }), exitCode, runs: finished, ...amounts }
+  return {
+    name,
+    ...(startedAt && { startedAt }),
+    exitCode,
+    runs: finished,
+    ...(stillOpen && { stillOpen: stillOpen.length }),
+    ...amounts,
+  }
 }
 
 export interface Compared extends BriefCampaign {

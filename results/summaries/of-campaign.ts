@@ -45,6 +45,8 @@ export interface BriefCampaign {
   readonly startedAt?: string
   readonly exitCode: number
   readonly runs: number
+  /** The number of open findings that it did not see. Absent without any. */
+  readonly stillOpen?: number
   /** Absent if an older release has not counted them. */
   readonly operations?: number
   readonly faults?: number
@@ -104,6 +106,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly setupWarnings?: readonly string[]
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
+  /** The failures of the system that it did not see, and that are neither gone nor known issues. Absent without any. */
+  readonly stillOpen?: readonly Pick<FindingRow, 'signature' | 'hasSameCode'>[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
   readonly situations?: readonly CoveragePointRow[]
   /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
@@ -218,4 +222,8 @@ export function tallyOf(runs: readonly CampaignRun[], moreValid = 0): Partial<Re
     return [name, name === 'valid' ? listed + moreValid : listed]
   })
   return Object.fromEntries(counts.filter(([, times]) => times !== 0))
+}
+
+export function isStillOpen({ signature }: FindingRow, { stillOpen = [] }: CampaignSummary): boolean {
+  return stillOpen.some((each) => each.signature === signature)
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
@@ -12,6 +12,7 @@ import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import { type FakeOutcome, fakeSystem } from '../../investigate/verify/fake-system.fixture.ts'
 import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import { Campaign } from '../campaign.ts'
 import { realRuns } from '../schedule/planned-runs.ts'
 import { Budget } from './budget.ts'
@@ -92,6 +93,22 @@ test('a finding is not gone if its reproducer fails in another way', { tags: ['s
 test('the finding of an interrupted campaign, which has no rate, is retested too', { tags: ['slow'] }, async () => {
   storeFinding({})
   expect((await night(600, rarely)).last).toMatchObject({ status: 'gone' })
+})
+
+test.each([
+  [{}, { lacksRate: true }],
+  [{ rate: { hits: 4, tries: 5 } }, { retest: { passes: 5, needed: 5 } }],
+])('passes of unchanged code close no finding with %j', { tags: ['slow'] }, async (measured, expected) => {
+  storeFinding(measured)
+  const failedCode = codeFingerprintOf(plan.system, 'real')!
+  storeFindings(
+    root,
+    readFindings(root).map((each) => ({ ...each, sightings: [{ ...each.sightings[0]!, failedCode }] })),
+  )
+  const { exitCode, last } = await night(125, () => ({}), { bug: 'double-vote' })
+  expect({ exitCode, ...last }).toMatchObject({ exitCode: 0, status: 'not seen', hasSameCode: true, ...expected })
+  const page = readFileSync(join(root, `night-${nights}/index.html`), 'utf8')
+  expect(page).toMatch(/<h1>1 earlier finding is still open on unchanged code.*--delete/s)
 })
 
 test('a reproducer that cannot run does not end the campaign', async () => {

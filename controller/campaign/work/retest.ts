@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
-import { type CampaignRun, type Finding, isPlanned } from '../../../results/findings/finding.ts'
+import { type CampaignRun, type Example, type Finding, isPlanned } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { isOwn } from '../../../results/findings/grouping.ts'
 import { apply, type FindingEvent, type Observer } from '../../../results/findings/life-cycle.ts'
@@ -14,12 +14,19 @@ import { isFailure, outcomes } from '../../../results/store/outcome.ts'
 import { hurryFor } from '../../investigate/stalls.ts'
 import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans } from '../../investigate/try-plans.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
-import { type Assignments, campaignOptions, runnablePlan } from '../../investigate/verify/options.ts'
+import {
+  type Assignments,
+  campaignOptions,
+  changesOf,
+  currentSystem,
+  runnablePlan,
+} from '../../investigate/verify/options.ts'
 import { lastSeedOf } from '../../investigate/verify/plans.ts'
 import { type Reproducer, reproducerOfFinding } from '../../investigate/verify/reproducer.ts'
 import { passesText } from '../../investigate/verify/text.ts'
-import { provedIn, type Verification, verify } from '../../investigate/verify/verify.ts'
+import { provedIn, type Verification, type VerifyOptions, verify } from '../../investigate/verify/verify.ts'
 import { withLabel } from '../../planning/inputs/labels.ts'
+import { codeFingerprintOf } from '../../run/code-fingerprint.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { asWord } from '../../run/parallel/planned-run.ts'
 import type { Results, Task, Turn } from './task.ts'
@@ -27,7 +34,10 @@ import type { Results, Task, Turn } from './task.ts'
 /** The tries that show an unfixed bug in most campaigns. A simulated run repeats exactly. */
 const firstTries = { sim: 1, real: 2 }
 
-/** Retests a finding that the campaign has not seen. */
+/**
+ * Retests a finding that the campaign has not seen. Unchanged code cannot have a fix. Its tries measure the rate instead, and
+ * a search looks for a plan that fails more often if a proof would be long.
+ */
 export const retest: Task = {
   name: 'retest',
   doing: 'retesting',
@@ -41,13 +51,28 @@ export const retest: Task = {
     withReproducer(finding, turn, async (current) => {
       const { results } = turn
       const { signature } = finding
-      const verification = await verified(current, turn)
-      const { answer, failure, others, passes, needed } = verification
-      const proved = answer === 'fixed' ? provedIn(verification) : {}
-      if (failure !== undefined) return []
-      if (answer === 'fixed' && others.length > 0) return [fixedBeside(signature, results, proved)]
-      const by = { campaign: results.name, runs: results.finished, retest: { passes, needed }, ...proved }
-      return [{ type: answer === 'fixed' ? 'fixed' : 'missed', signature, by }]
+      const { failedCode } = finding.sightings.findLast(({ hits }) => hits > 0) ?? {}
+      // A failure of the setup can end without an edit.
+      const hasSameCode = outcomes[finding.outcome].exitCode === 1 && isUnchanged(current, failedCode)
+      const found: FindingEvent[] = []
+      const onExample = (_failed: unknown, example: Example) => found.push({ type: 'reproduced', signature, example })
+      const verification = await verified(current, turn, hasSameCode ? { onExample } : undefined)
+      const { answer, failure, others, passes, needed, rate } = verification
+      if (failure !== undefined) return found
+      const by = { campaign: results.name, runs: results.finished, retest: { passes, needed } }
+      if (answer === 'fixed' && !hasSameCode) {
+        const proved = provedIn(verification)
+        if (others.length > 0) return [fixedBeside(signature, results, proved)]
+        return [{ type: 'fixed', signature, by: { ...by, ...proved } }]
+      }
+      const lacksRate = rate.hits === 0
+      return [
+        {
+          type: 'missed',
+          signature,
+          by: { ...by, ...(hasSameCode && { hasSameCode }), ...(lacksRate && { lacksRate }) },
+        },
+      ]
     }),
 }
 
@@ -82,6 +107,14 @@ export const recheck: Task = {
   },
 }
 
+/** Whether the code and the options are known to be those of the reproducer's run, or of a later failure. */
+function isUnchanged({ reproducer, set }: Current, laterCode?: string): boolean {
+  const { codeFingerprint, mode, plan } = reproducer
+  if (Object.keys(changesOf(plan, mode, set)).length > 0) return false
+  const now = codeFingerprintOf(currentSystem(plan, mode, {}), mode)
+  return now !== undefined && [codeFingerprint, laterCode].includes(now)
+}
+
 /** The failures of this campaign no longer count for the fixed finding. */
 function fixedBeside(signature: string, { name }: Results, proved: Partial<Observer> = {}): FindingEvent {
   return {
@@ -106,7 +139,7 @@ function hasOwnCause(run: CampaignRun, finding: Finding): boolean {
 /** The other failures become findings of this campaign. Only a new crash prevents the answer: it may be an assertion that catches this bug. */
 async function isFixed(current: Current, turn: Turn): Promise<boolean> {
   const endMs = nowOf(turn.trials) + turn.forMs
-  if (await failsAtOnce(current, turn)) return false
+  if (isUnchanged(current) || (await failsAtOnce(current, turn))) return false
   const { isGone, newer, others } = await verified(current, { ...turn, forMs: endMs - nowOf(turn.trials) })
   const isHarmless = (signature: string): boolean =>
     others.some(({ failure }) => failure.signature === signature && ![undefined, 'crash'].includes(failure.layer))
@@ -143,12 +176,17 @@ async function withReproducer(
 }
 
 /** The first try with each failure of the system becomes a run of the campaign. */
-async function verified({ reproducer, set }: Current, turn: Turn): Promise<Verification> {
+async function verified(
+  { reproducer, set }: Current,
+  turn: Turn,
+  search?: VerifyOptions['search'],
+): Promise<Verification> {
   const { trials, forMs, print, showProgress, addRun } = turn
   const verification = await verify(reproducer, {
     trials,
     forMs,
     set,
+    search,
     keptCode: { onOldCode: (source) => print(visible(`running the old code ${source}`)) },
     onTry: (_made, evidence) => showProgress(passesText(stateOf(evidence))),
   })
