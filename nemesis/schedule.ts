@@ -16,6 +16,7 @@ import type { LivenessCheck } from './plan/liveness-check.ts'
 import type { FaultEvidence, PlannedFault, Trigger, TriggerEvent } from './plan/plan.ts'
 import type { Scenarios } from './plan/scenario.ts'
 import { PlanClock } from './plan-clock.ts'
+import type { Lag } from './recovery/lag.ts'
 import { triggerEventOf } from './triggers.ts'
 
 export interface ScheduleOptions extends InjectorOptions {
@@ -174,7 +175,7 @@ export class Schedule {
   }
 
   /** What is still unknown or unfinished about the members, in words. The recovery waits for it. */
-  unsettled(): readonly string[] {
+  unsettled(): readonly Lag[] {
     return this.#injector.membership?.unsettled() ?? []
   }
 

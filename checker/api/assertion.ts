@@ -8,7 +8,7 @@ import { isPending } from '../base/operation.ts'
 import { plural } from '../base/text/plural.ts'
 import type { CheckOptions, CheckResult, PartitionResult } from '../engines/check/check.ts'
 import { explain } from '../explain/explain.ts'
-import { adviseUnknown } from '../explain/unknown.ts'
+import { adviceWith } from '../explain/unknown.ts'
 import { register } from '../models/kv.ts'
 import { fieldOf, isRecord, signatureOf, signaturesOf } from '../models/shape.ts'
 import type { AnyInput, AnyOperation } from './anomaly.ts'
@@ -72,7 +72,7 @@ function illegalLines(
   illegal: PartitionResult<AnyOperation>,
   limits: CheckOptions | undefined,
 ): readonly string[] {
-  const { text, shown: all } = diagnose(input, illegal, limits)
+  const { text, lead = text, shown: all } = diagnose(input, illegal, limits)
   const listed = all.slice(-maxListed)
   const lines = describeCore(input, listed).map(({ process, text: described }, index) => {
     const each = listed[index] as AnyOperation
@@ -81,8 +81,7 @@ function illegalLines(
   })
   const earlier = all.length > maxListed ? [`  (${plural(all.length - maxListed, 'earlier operation')})`] : []
   // The lines replace the list with which a text may end.
-  const [explanation = text] = text.split(' These operations cannot be put in any order')
-  return ['the history is not linearizable', explanation, ...earlier, ...lines]
+  return ['the history is not linearizable', lead, ...earlier, ...lines]
 }
 
 /** A step that expects `undefined` for an absent value refuses `null`. */
@@ -162,9 +161,7 @@ function withoutVersions(output: unknown): unknown {
 /** Empty if the partition is valid and there are no notes. */
 function undecidedLines(worst: PartitionResult<AnyOperation> | undefined, notes: readonly string[]): readonly string[] {
   if (worst?.verdict !== 'unknown') return notes.length === 0 ? [] : ['a part of the history was not checked']
-  const advice = adviseUnknown(worst)
-    .text.replace('--budget', 'maxConfigurations')
-    .replace('--time-limit', 'timeLimitMs')
+  const advice = adviceWith(worst, { budget: 'maxConfigurations', time: 'timeLimitMs' }).text
   return ['it is unknown whether the history is linearizable', advice]
 }
 

@@ -23,6 +23,10 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   /** The kind of anomaly, if the model distinguishes kinds. */
   readonly kind: string | undefined
   readonly text: string
+  /** `text` without the kind at its start, and without totals. Absent if `text` does not begin with the kind. */
+  readonly description?: string | undefined
+  /** `text` without the list of operations at its end. Absent unless a list follows other sentences. */
+  readonly lead?: string
   /** `text` without the totals at its end. Absent if `text` has no totals. */
   readonly example?: string
   /** Why each operation of the core must come before another one, by their places in it. */
@@ -104,7 +108,7 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
   const smallest = core ?? unconfirmed(explained?.operations ?? listOf(deadEnd?.stuck ?? scope.stuck))
   const hasWeaker =
     illegal.operations.length <= Math.min(longestExaminedKey, maxOperationsForWeaker) && !deadline.isOver()
-  const { operations, proof, key, example, extent, others } = explained ?? {}
+  const { operations, proof, key, description, example, extent, others } = explained ?? {}
   const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {
     const ids = new Set(some.map(({ id }) => id))
@@ -115,9 +119,10 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
     ...found,
     kind: explained?.kind,
     arrows: explained?.arrows,
-    text:
-      explained?.text ??
-      watched((model) => unnamedText(model, illegal.operations, { deadEnd, core: core?.core ?? [], nameOf })),
+    ...(explained?.text === undefined
+      ? watched((model) => unnamedText(model, illegal.operations, { deadEnd, core: core?.core ?? [], nameOf }))
+      : { text: explained.text }),
+    ...(description !== undefined && { description }),
     shown,
     mentioned: shown.filter(isIn(operations ?? found.core)),
     weaker: hasWeaker ? input.weaker?.(illegal.operations) : undefined,
@@ -272,14 +277,16 @@ function unnamedText<S, I, O, Op extends Operation<I, O>>(
     core,
     nameOf,
   }: { readonly deadEnd: DeadEnd<Op> | undefined; readonly core: readonly Op[]; readonly nameOf: NameOf },
-): string {
+): Pick<Diagnosis<Op>, 'text' | 'lead'> {
   const list = core
     .slice(-maxListed)
     .map((each) => `${nameOf(each)}, process ${each.process}: ${operationText(model, each)}`)
   const more = core.length > maxListed ? `; and ${core.length - maxListed} earlier ones` : ''
   const ofCore = `These operations cannot be put in any order that fits their times and responses: ${list.join('; ')}${more}.`
   if (deadEnd === undefined)
-    return core.length > 0 ? ofCore : 'The search for the cause reached its limit before it found one.'
+    return { text: core.length > 0 ? ofCore : 'The search for the cause reached its limit before it found one.' }
   const culprit = deadEndText(model, operations, deadEnd, nameOf)
-  return core.length > 1 && core.length <= maxListed ? `${culprit} ${ofCore}` : culprit
+  return core.length > 1 && core.length <= maxListed
+    ? { text: `${culprit} ${ofCore}`, lead: culprit }
+    : { text: culprit }
 }

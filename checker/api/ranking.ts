@@ -42,10 +42,8 @@ function differing(history: WholeHistory): readonly [Anomaly] | undefined {
   for (const { key, lastChange, text } of differingReplicas(history.recorded)) {
     const illegal = illegalAfter(history, key, lastChange)
     if (illegal === undefined) continue
-    const anomaly = anomalyOf(illegal, history)
-    const name = `${anomaly.kind}: `
-    const example = anomaly.text.startsWith(name) ? anomaly.text.slice(name.length) : anomaly.text
-    return [{ ...anomaly, kind: 'replicas that differ', text: `${text} ${example}` }]
+    const { description, ...anomaly } = anomalyOf(illegal, history)
+    return [{ ...anomaly, kind: 'replicas that differ', text: `${text} ${description ?? anomaly.text}` }]
   }
   return undefined
 }
@@ -99,5 +97,7 @@ function anomalyOf(illegal: Illegal, explaining: Explaining): Anomaly {
   const operations = input.operations.filter((each) => input.model.key?.(each.input) === partition.key)
   if (operations.length === partition.operations.length) return anomaly
   const ofWhole = input.explain?.(anomaly.mentioned, { ...partition, operations }, String)
-  return ofWhole !== undefined && ofWhole.kind === anomaly.kind ? { ...anomaly, text: ofWhole.text } : anomaly
+  return ofWhole !== undefined && ofWhole.kind === anomaly.kind
+    ? { ...anomaly, text: ofWhole.text, description: ofWhole.description }
+    : anomaly
 }

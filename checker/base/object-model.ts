@@ -106,6 +106,8 @@ export interface CoreExplanation<Op> {
   /** The kind of anomaly. */
   readonly kind?: string | undefined
   readonly text: string
+  /** `text` without the kind at its start, and without totals. Absent if `text` does not begin with the kind. */
+  readonly description?: string | undefined
   /** `text` without the totals at its end. Absent if `text` has no totals. */
   readonly example?: string
   /** The operations that the text mentions, if they may differ from the core. */

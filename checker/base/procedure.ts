@@ -1,4 +1,5 @@
 /** The limits and the result of a procedure, which decides whether the operations of one partition are legal. */
+import type { Obstacle } from './result.ts'
 
 /** How much work a decision may take. Budgets count configurations, so that a verdict repeats on any machine. */
 export interface Limits {
@@ -14,8 +15,11 @@ export interface Limits {
   readonly isOver: () => boolean
 }
 
-/** The start of the reason if a partition is undecided only because its budget ran out. */
+/** The reason if a partition is undecided only because its budget ran out. */
 export const budgetExhausted = 'the budget of configurations ran out'
+
+export const outOfBudget = { reason: budgetExhausted, obstacle: { kind: 'budget' } } as const
+export const outOfTime = { reason: 'time is up', obstacle: { kind: 'time' } } as const
 
 /** The answer of a procedure. Operations are indexes into the partition's list. */
 export interface Decision {
@@ -41,6 +45,9 @@ export interface Decision {
   readonly explored: number
   /** If unknown: the reason, as text for users. */
   readonly reason?: string
+  readonly obstacle?: Obstacle
+  /** If a limit was reached: how far the search came. Users read it after the reason. */
+  readonly progress?: string
 }
 
 /** Returns an unknown decision if the tables of a procedure, with `bytesEach` per operation, need too much memory. */
@@ -52,5 +59,5 @@ export function refuseForMemory(
   const bytes = length * bytesEach
   if (bytes <= maxBytes) return undefined
   const reason = `the operations need ${bytes} bytes, but only ${maxBytes} are allowed`
-  return { verdict: 'unknown', order: [], explored: 0, reason }
+  return { verdict: 'unknown', order: [], explored: 0, reason, obstacle: { kind: 'memory' } }
 }

@@ -4,6 +4,15 @@ import type { Annotation } from './annotation.ts'
 /** `unknown`: the check ended before it could decide, for example because its budget ran out. */
 export type Verdict = 'valid' | 'illegal' | 'unknown'
 
+/** What stood in the way of a verdict. */
+export type Obstacle =
+  /** A limit of the check was reached. */
+  | { readonly kind: 'budget' | 'time' | 'memory' }
+  /** The history has nothing to check, or lacks its final reads. */
+  | { readonly kind: 'vacuous' | 'incomplete' }
+  /** Dirty reads do not show the order of changes. `why` says where, and `change` what the workload should do. */
+  | { readonly kind: 'dirty-reads'; readonly why: string; readonly change: string }
+
 export interface PartitionResult<Op> {
   /** The result of `Model.key` for these operations. */
   readonly key: string | undefined
@@ -35,6 +44,8 @@ export interface PartitionResult<Op> {
   readonly unconfirmedCore?: readonly Op[] | undefined
   /** The reason of an unknown verdict, as text for users. Always present if unknown. */
   readonly reason?: string
+  /** The same reason for programs. Absent if another partition ended the check, or if a procedure does not say. */
+  readonly obstacle?: Obstacle
 }
 
 export interface CheckResult<Op> {

@@ -83,6 +83,8 @@ export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confi
 }
 
 export interface CheckedKind extends Pick<Cause, 'key' | 'kind' | 'text'> {
+  /** `text` without the kind at its start. Absent if `text` does not begin with the kind. */
+  readonly description?: string | undefined
   /** How many occurrences were found. `key` and `text` are those of one of them. */
   readonly count: number
   /** The time of the first one as a text: `12.481 s`, or `event 85` in a history without times. */
@@ -288,8 +290,8 @@ function partitionsOf({ partitions, anomalies }: Examination): readonly Partitio
   })
 }
 
-function checkedKind({ input, key, kind, text, time, times }: Anomaly): CheckedKind {
-  return { key, kind, text, count: times.length, first: timeFormatOf(input.operations)(times[0] ?? time) }
+function checkedKind({ input, key, kind, text, description, time, times }: Anomaly): CheckedKind {
+  return { key, kind, text, description, count: times.length, first: timeFormatOf(input.operations)(times[0] ?? time) }
 }
 
 function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined): Cause {

@@ -77,9 +77,9 @@ function causeLines(cause: Cause): readonly string[] {
 /** Lists all kinds of anomaly, unless the cause is the only occurrence. */
 function kindLines(kinds: readonly CheckedKind[]): readonly string[] {
   if (kinds.length < 2 && kinds.every(({ count }) => count === 1)) return []
-  const lines = kinds.flatMap(({ kind = 'anomaly', count, first, text }, place) => [
+  const lines = kinds.flatMap(({ kind = 'anomaly', count, first, text, description = text }, place) => [
     `    ${kind} (${count > 1 ? `${plural(count, 'time')}, first ` : ''}at ${first})`,
-    ...(place === 0 ? [] : [`      ${text.startsWith(`${kind}: `) ? text.slice(kind.length + 2) : text}`]),
+    ...(place === 0 ? [] : [`      ${description}`]),
   ])
   return ['  all anomalies:', ...lines]
 }

@@ -25,6 +25,8 @@ export interface Explanation {
   readonly kind: AnomalyKind
   /** The sentences for users. `explain` puts the kind before them. Times are in seconds since the run began. */
   readonly text: string
+  /** `text` without the kind at its start. Absent if `text` does not begin with the kind. */
+  readonly description?: string | undefined
   /** The operations that the sentence mentions. */
   readonly operations: readonly RecordedOperation[]
 }

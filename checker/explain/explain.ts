@@ -32,6 +32,7 @@
 import type { KvValue } from '../base/history/kv-operations.ts'
 import type { RecordedOperation } from '../base/history/pairs.ts'
 import { byCall } from '../base/operation.ts'
+import { namedText } from '../base/text/named.ts'
 import { doubleAppend, lostAppend, readOfFailedAppend, staleAppendRead } from './anomalies-appends.ts'
 import { phantomRead, readFromTheFuture, readOfFailedWrite, unexpectedInitialValue } from './anomalies-sources.ts'
 import {
@@ -142,7 +143,7 @@ export function explainResponse(operation: RecordedOperation, context: ExplainCo
 }
 
 function named(found: Explanation): Explanation {
-  return { ...found, text: `${found.kind}: ${found.text}` }
+  return { ...found, ...namedText(found.kind, found.text) }
 }
 
 function evidenceOf(minimizedCore: readonly RecordedOperation[], context: ExplainContext): Evidence {

@@ -33,15 +33,23 @@ type AnyOperation = Operation<unknown, unknown>
 
 /** For a partition with the verdict `unknown`, of any model. */
 export function adviseUnknown(partition: PartitionResult<AnyOperation>): UnknownAdvice {
-  const { key, operations, stuck, blocked, reason } = partition
+  return adviceWith(partition, { budget: '--budget', time: '--time-limit' })
+}
+
+/** `names` are those of the flags or options with which the reader raises the limits. */
+export function adviceWith(
+  partition: PartitionResult<AnyOperation>,
+  names: { readonly budget: string; readonly time: string },
+): UnknownAdvice {
+  const { key, operations, stuck, blocked, reason, obstacle } = partition
   const returned = operations.filter((each) => !isPending(each))
   const passed = stuck && returned.filter((each) => each.return < stuck.return).length
   if (partition.engine === logEngine) {
     return { key, passed, returns: returned.length, open: [], changes: [], text: `Undecided: ${reason}.` }
   }
-  if (reason?.startsWith('dirty reads')) {
+  if (obstacle?.kind === 'dirty-reads') {
     // No search has run, so no budget helps.
-    const [why, change = ''] = reason.split(/; (?=[^;]*$)/)
+    const { why, change } = obstacle
     const changes = [change, 'or check a stronger level']
     const text = `Undecided${key === undefined ? '' : ` on key ${key}`}: ${why}. To get a verdict: ${changes.join('; ')}.`
     return { key, passed, returns: returned.length, open: [], changes, text }
@@ -49,7 +57,9 @@ export function adviseUnknown(partition: PartitionResult<AnyOperation>): Unknown
   const before = stuck === undefined ? operations : operations.filter((each) => each.call <= stuck.return)
   const pending = (blocked.length > 0 ? blocked : before).filter(isPending)
   const open = countsOf(pending)
-  const changes = changesFor(operations, reason)
+  const limit =
+    obstacle?.kind === 'time' ? `give it more time (${names.time})` : `check it with a larger budget (${names.budget})`
+  const changes = [...changesFor(operations), limit]
   const parts = [
     `Undecided${key === undefined ? '' : ` on key ${key}`}: ${howFar(passed, returned.length)}${reason === undefined ? '' : ` (${reason})`}.`,
     ...(pending.length === 0
@@ -91,13 +101,9 @@ function fieldOf(value: unknown, name: string): unknown {
   return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined
 }
 
-function changesFor(operations: readonly AnyOperation[], reason = ''): readonly string[] {
-  const limit = /^time (?:is|was) up/.test(reason)
-    ? 'give it more time (--time-limit)'
-    : 'check it with a larger budget (--budget)'
-
+function changesFor(operations: readonly AnyOperation[]): readonly string[] {
   const found = [repeatedValues(operations), blindRefusals(operations), tooMany(operations), unanswered(operations)]
-  return [...found.flatMap((advice) => advice ?? []), limit]
+  return found.flatMap((advice) => advice ?? [])
 }
 
 /** If all values are unique, each read has only one possible source, and the check takes about as long as a sort. */

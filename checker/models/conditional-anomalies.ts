@@ -6,6 +6,7 @@
 
 import type { CoreExplanation, PartitionContext, Proof } from '../base/object-model.ts'
 import { isPending } from '../base/operation.ts'
+import { namedText } from '../base/text/named.ts'
 import { check } from '../engines/check/check.ts'
 import { explain } from '../explain/explain.ts'
 import { longHistory, smallestCore } from '../explain/minimize.ts'
@@ -66,9 +67,9 @@ export function explainConditional(
   const described = (pair: Pair | undefined) => {
     if (pair === undefined) return undefined
     const { kind, operations, conclusion } = pair
-    const text = `${kind}: ${operations.map((each) => `${sentenceOf(each, at)}. `).join('')}${conclusion}.`
+    const text = `${operations.map((each) => `${sentenceOf(each, at)}. `).join('')}${conclusion}.`
     const proof = proofOf(model, history, pair, values)
-    return { kind, text, operations, ...(proof && { proof }) }
+    return { ...namedText(kind, text), operations, ...(proof && { proof }) }
   }
   return (
     described(firstOf((later, claim) => usedTwice(later, claim, history, claimsOf))) ??
@@ -237,8 +238,8 @@ function anomalyOfValues(
   const source = read && failed().find(isSource)
   if (read === undefined || source === undefined) return { ...explained, ...proof }
   const kind = 'value of a failed write'
-  const text = `${kind}: ${sentenceOf(read, at)}. Only event ${source.id} tried to write this value, and it failed.`
-  return { ...explained, kind, text, ...proof }
+  const text = `${sentenceOf(read, at)}. Only event ${source.id} tried to write this value, and it failed.`
+  return { ...explained, ...namedText(kind, text), ...proof }
 }
 
 function coreOfValues<Recorded extends Op>(plain: ReturnType<typeof plainModel>, history: readonly Recorded[]) {

@@ -17,6 +17,7 @@ import {
   plainKv,
   tagText,
 } from './conditional-step.ts'
+import { describeParts } from './kv.ts'
 
 type ConditionalKv = ObjectModel<ConditionalState, ConditionalInput, ConditionalOutput>
 
@@ -51,7 +52,7 @@ export const conditionalKv: ConditionalKv = {
 }
 
 function describe(input: ConditionalInput, output: ConditionalOutput | undefined): string {
-  const [call, answer] = (plainKv.describeOperation?.(input, output) ?? '').split(/ -> (?=[^>]*$)/)
+  const [call, answer] = describeParts(input, output)
   const isRefused = output?.applied === false
   const results = [
     isRefused ? 'refused' : answer === '?' && output !== undefined ? undefined : answer,

@@ -138,20 +138,26 @@ function changed(state: KvState, value: KvValue, output: KvOutput = {}): readonl
 }
 
 function describe(input: KvInput, output: KvOutput | undefined): string {
+  return describeParts(input, output).join(' -> ')
+}
+
+/** A change that only succeeded has no result to show. */
+export function describeParts(input: KvInput, output: KvOutput | undefined): [call: string, result?: string] {
   const name = input.key === undefined ? input.f : `${input.f} ${input.key}`
   const revision = output?.revision === undefined ? '' : ` (revision ${output.revision})`
   const version = output?.version === undefined ? revision : ` (version ${output.version})`
   switch (input.f) {
     case 'read':
-      return `${name} -> ${output?.value === undefined ? '?' : JSON.stringify(output.value)}${version}`
+      return [name, `${output?.value === undefined ? '?' : JSON.stringify(output.value)}${version}`]
     case 'delete':
-      return `${name}${output === undefined ? ' -> ?' : ''}${version}`
     case 'write':
-    case 'append':
-      return `${name} ${JSON.stringify(input.value)}${output === undefined ? ' -> ?' : ''}${version}`
+    case 'append': {
+      const call = input.f === 'delete' ? name : `${name} ${JSON.stringify(input.value)}`
+      return output === undefined ? [call, '?'] : [`${call}${version}`]
+    }
     case 'cas': {
       const [from, to] = input.value
-      return `${name} ${JSON.stringify(from)} to ${JSON.stringify(to)} -> ${describeSwap(output)}${version}`
+      return [`${name} ${JSON.stringify(from)} to ${JSON.stringify(to)}`, `${describeSwap(output)}${version}`]
     }
     default:
       return input satisfies never

@@ -1,6 +1,7 @@
 /** The tasks that need no fault. Each returns whether the liveness check can go on. */
 import { type NodeId, type NodeStatus, type System, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
+import { type Lag, lagFields } from '../recovery/lag.ts'
 import type { ActiveLivenessCheck } from './active.ts'
 
 /** A cluster is idle for so many failovers. If it elects a leader, it is watched for longer. */
@@ -17,7 +18,7 @@ export function* catchUp(liveness: ActiveLivenessCheck): Waiting<boolean> {
   if (servedBy === undefined) return false
   if (targets !== undefined) {
     const limitMs = health.catchesUp ? timeLimits.catchUpMs(awayMs(liveness)) : 2 * timeLimits.failoverMs
-    const behind = yield* stillBehind(system, targets, limitMs)
+    const { behind } = lagFields(yield* stillBehind(system, targets, limitMs))
     if (behind.length > 0 && health.catchesUp)
       return liveness.giveUp(`a node did not catch up after a write (${behind.join('; ')})`)
     health.catchesUp = behind.length === 0
@@ -53,7 +54,7 @@ export function* stayIdle(liveness: ActiveLivenessCheck): Waiting<boolean> {
   const limitMs = timeLimits.idleCatchUpMs(awayMs(liveness))
   const behind = isCompared ? yield* stillBehind(system, yield* highestApplied(system), limitMs) : []
   health.hasLaggedIdle ||= behind.length > 0
-  if (health.changesOf(system.nodes) === changes) liveness.idle = { fromUs, toUs: liveness.nowUs, behind }
+  if (health.changesOf(system.nodes) === changes) liveness.idle = { fromUs, toUs: liveness.nowUs, ...lagFields(behind) }
   return true
 }
 
@@ -77,19 +78,19 @@ export function* appliedAt(system: System, nodes: readonly NodeId[], choose: typ
   return targets
 }
 
-/** Waits until each node has reached the target of its group. Returns the others after `limitMs`, in words. */
+/** Waits until each node has reached the target of its group. Returns the others after `limitMs`. */
 export function* stillBehind(
   system: System,
   targets: Targets,
   limitMs: number,
   nodes?: readonly NodeId[],
-): Waiting<string[]> {
+): Waiting<Lag[]> {
   for (let waitedMs = 0; ; ) {
     const statuses = [...(yield* statusesOf(system, nodes ?? servingNodesOf(system)))]
     const behind = statuses.flatMap(([node, status]) => {
-      if (status === undefined) return `${node}: no response`
+      if (status === undefined) return { node, text: 'no response' }
       const target = targets.get(status.group) ?? 0
-      return status.applied < target ? `${node}: applied ${status.applied} of ${target}` : []
+      return status.applied < target ? { node, text: `applied ${status.applied} of ${target}` } : []
     })
     if (behind.length === 0 || waitedMs >= limitMs) return behind
     const hasWaited = statuses.some(([, status]) => status === undefined)

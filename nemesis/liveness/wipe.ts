@@ -5,6 +5,7 @@
 import { servingNodesOf, votersOf } from '../../cluster/interfaces/system.ts'
 import { polling, type Waiting } from '../coroutine.ts'
 import type { DueWipe } from '../due-liveness-checks.ts'
+import { lagFields } from '../recovery/lag.ts'
 import { serveWithout } from './absences.ts'
 import type { ActiveLivenessCheck } from './active.ts'
 import { appliedAt, equalizeLogs, stillBehind } from './catch-up.ts'
@@ -33,8 +34,8 @@ export function* wipeMember(liveness: ActiveLivenessCheck, due: DueWipe): Waitin
   fault.end()
   const fromUs = liveness.nowUs
   const catchingUp = stillBehind(system, targets, timeLimits.catchUpMs(0), [node])
-  const behind = yield* isIdle ? catchingUp : liveness.withClients(catchingUp)
-  if (behind.length === 0) return yield* liveness.heal()
-  if (isIdle) liveness.idle = { fromUs, toUs: liveness.nowUs, behind, wiped: node }
-  return liveness.giveUp(`a node did not catch up after it had lost its data (${behind.join('; ')})`, fromUs)
+  const lag = lagFields(yield* isIdle ? catchingUp : liveness.withClients(catchingUp))
+  if (lag.behind.length === 0) return yield* liveness.heal()
+  if (isIdle) liveness.idle = { fromUs, toUs: liveness.nowUs, ...lag, wiped: node }
+  return liveness.giveUp(`a node did not catch up after it had lost its data (${lag.behind.join('; ')})`, fromUs)
 }

@@ -7,6 +7,7 @@ import type { MemberChange } from '../../cluster/interfaces/fault.ts'
 import type { Target } from '../../cluster/interfaces/fault-target.ts'
 import type { MembersControl } from '../../cluster/interfaces/members.ts'
 import { membersOf, type NodeId, type System } from '../../cluster/interfaces/system.ts'
+import type { Lag } from '../recovery/lag.ts'
 import { Change } from './change.ts'
 import { Roster } from './roster.ts'
 
@@ -74,12 +75,12 @@ export class Membership {
   }
 
   /** What keeps the recovery from being complete. */
-  unsettled(): readonly string[] {
-    if (this.#awaitsList) return ['no node has listed the members']
+  unsettled(): readonly Lag[] {
+    if (this.#awaitsList) return [{ text: 'no node has listed the members' }]
     // Such a system has accepted no request, so it may take its time.
     if (this.#roster.joinsByItself && !this.#options.control.promote) return []
     const advice = this.#options.control.promote ? '' : ', and the definition has no `members.promote`'
-    return this.#roster.in('learner').map((node) => `${node}: still a learner${advice}`)
+    return this.#roster.in('learner').map((node) => ({ node, text: `still a learner${advice}` }))
   }
 
   stop(): void {

@@ -96,6 +96,8 @@ export interface Exemption {
 export interface Idleness extends Period {
   /** The nodes that had not caught up at its end, in words. */
   readonly behind: readonly string[]
+  /** The names of those nodes. Absent if there are none. */
+  readonly lagging?: readonly NodeId[]
   /** The node that had lost its disk when the period began. */
   readonly wiped?: NodeId
 }

@@ -213,6 +213,8 @@ export interface Recovery {
   readonly caughtUpMs?: number
   /** The nodes that had not caught up within `boundMs`, each with its last status. */
   readonly behind: readonly string[]
+  /** The names of those nodes. Absent if there are none. */
+  readonly lagging?: readonly NodeId[]
   /** The time that the system was given. After a failure, it includes the wait of a liveness check that gave up. */
   readonly boundMs: number
   /** The time until the final reads and all nodes had responded. Absent unless it exceeded the plan's `recoveryMs`. */

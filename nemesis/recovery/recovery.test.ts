@@ -98,7 +98,9 @@ test('nodes that do not catch up are listed with their status', () => {
   at(4999)
   expect(results).toEqual([])
   at(10_000)
-  expect(results).toEqual([{ servedMs: 23, behind: ['n1: no response', 'n2: applied 10 of 40'], boundMs: 5000 }])
+  expect(results).toEqual([
+    { servedMs: 23, behind: ['n1: no response', 'n2: applied 10 of 40'], lagging: ['n1', 'n2'], boundMs: 5000 },
+  ])
 })
 
 test('the commit index of a leader that was replaced is ignored', () => {

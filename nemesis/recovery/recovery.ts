@@ -15,6 +15,7 @@ import {
 } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Recovery } from '../plan/plan.ts'
+import { type Lag, lagFields } from './lag.ts'
 import { refusalsText } from './refusals.ts'
 
 export interface RecoveryOptions {
@@ -33,7 +34,7 @@ export interface RecoveryOptions {
   /** The conditions that the system met before any fault. Only these are checked. Default: all. */
   readonly baseline?: { readonly hasOneLeader: boolean; readonly behind: readonly string[] } | undefined
   /** What else must be over before the system has recovered, in words. */
-  readonly unsettled?: () => readonly string[]
+  readonly unsettled?: () => readonly Lag[]
   /** Called once, unless the check was cancelled. Always called asynchronously. */
   readonly done: (recovery: Recovery) => void
 }
@@ -91,7 +92,7 @@ class Check {
   #servedMs: number | undefined
   /** The commit index of each group when the system first served again. Its nodes must apply the log up to there. */
   readonly #targets = new Map<string | undefined, number>()
-  #behind: readonly string[] = []
+  #behind: readonly Lag[] = []
 
   constructor(options: RecoveryOptions) {
     this.#options = options
@@ -134,7 +135,7 @@ class Check {
       this.#awaitOneLeader()
       return
     }
-    this.#behind = this.#nodes.map((node) => `${node}: no response`)
+    this.#behind = this.#nodes.map((node) => ({ node, text: 'no response' }))
     this.#poll()
   }
 
@@ -178,7 +179,7 @@ class Check {
     const isAgreed = baseline?.hasOneLeader === false || (system.hasOneLeader?.() ?? true)
     this.#behind = isAgreed
       ? (unsettled?.() ?? [])
-      : ['a node does not respond, or the nodes do not agree on one leader']
+      : [{ text: 'a node does not respond, or the nodes do not agree on one leader' }]
   }
 
   /** Requests the status of all nodes, repeatedly, until each has applied the log up to its target. */
@@ -204,12 +205,12 @@ class Check {
   #compare(asked: readonly NodeId[], statuses: readonly (NodeStatus | undefined)[]): void {
     this.#behind = this.#nodes.flatMap((node) => {
       const status = statuses[asked.indexOf(node)]
-      if (status === undefined) return [`${node}: no response`]
+      if (status === undefined) return [{ node, text: 'no response' }]
       const { group } = status
       const target = this.#targets.get(group) ?? committed(statuses, group, this.#options.isStrict)
       this.#targets.set(group, target)
       if (status.applied >= target) return []
-      return [`${node}: applied ${status.applied} of ${target}`]
+      return [{ node, text: `applied ${status.applied} of ${target}` }]
     })
     if (this.#behind.length === 0) this.#compareLeaders()
   }
@@ -233,7 +234,7 @@ class Check {
     done({
       ...(servedMs === undefined ? {} : { servedMs }),
       ...(caughtUpMs === undefined ? {} : { caughtUpMs }),
-      behind: servedMs === undefined ? [unserved] : this.#behind,
+      ...lagFields(servedMs === undefined ? [{ text: unserved }] : this.#behind),
       boundMs,
     })
   }

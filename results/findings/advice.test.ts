@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { defaultRoot } from '../store/run.ts'
 import { findingTitle, nextSteps } from './advice.ts'
-import { translatedFindingRow } from './older-releases.ts'
+import { translatedCampaignRun, translatedFindingRow } from './older-releases.ts'
 import { failureNamed } from './signatures.ts'
 
 test.each([
@@ -16,9 +16,27 @@ test.each([
   ['node-crash/exit-2', 'Node crash: n1', 'Node crash: exit 2'],
   ['stuck', 'No recovery: n2 is behind', 'No recovery'],
   ['harness', 'The system did not start', 'The system did not start'],
-])('the title of %s names its cause', (name, title, expected) => {
+])('the title of %s from an older release names its cause', (name, title, expected) => {
   const signature = `store/${name}`
-  expect(findingTitle({ signature, outcome: failureNamed({ signature }).outcome, title })).toBe(expected)
+  const stored = {
+    id: '1',
+    group: '',
+    seconds: 1,
+    cause: '',
+    signature,
+    outcome: failureNamed({ signature }).outcome,
+    title,
+  }
+  expect(findingTitle({ ...translatedCampaignRun(stored), signature })).toBe(expected)
+})
+
+test.each([
+  ['illegal/split-brain-tso', 'split-brain TSO', 'Split-brain TSO'],
+  ['node-crash/sigsegv', 'SIGSEGV', 'Node crash: SIGSEGV'],
+])('the title of %s does not depend on the wording of its run', (name, problemName, expected) => {
+  const signature = `store/${name}`
+  const { outcome } = failureNamed({ signature })
+  expect(findingTitle({ signature, outcome, title: 'A title with other words', problemName })).toBe(expected)
 })
 
 test.each([

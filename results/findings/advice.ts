@@ -1,6 +1,7 @@
 /** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
 import { rules } from '../../cluster/messages/audit/rules/rules.ts'
 import { nameOf, outcomeTitles, ruleTitle } from '../report/headline/headline.ts'
+import { shortenedAtWord } from '../report/wording/figures.ts'
 import { commandOn } from '../report/wording/shell.ts'
 import { isDeathOutcome, outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
@@ -23,18 +24,22 @@ const causeTitles = new Map([
 const invariants = new Set(['state-machine-safety', ...Object.values(rules).map(({ invariant }) => invariant)])
 
 /**
- * Names the cause, without the keys, nodes and counts of one run. `title` is that of the reproducer. It supplies the
+ * Names the cause, without the keys, nodes and counts of one run. The reproducer's `problemName` supplies the
  * capitals and the punctuation that the signature has lost.
  */
-export function findingTitle({ signature, outcome, title }: Named & Pick<Example, 'title'>): string {
+export function findingTitle({
+  signature,
+  outcome,
+  title,
+  problemName,
+}: Named & Pick<Example, 'title' | 'problemName'>): string {
   const { cause } = failureNamed({ signature: originalSignatureOf(signature) })
   if (outcomes[outcome].exitCode !== 1) return title ?? outcomeTitles[outcome]
   if (cause === '') return outcomeTitles[outcome]
   if (outcome === 'invariant' || invariants.has(cause) || isMembershipRule(cause)) return ruleTitle(cause)
   const words = cause.replaceAll('-', ' ')
-  if (isDeathOutcome(outcome)) return `${outcomeTitles[outcome]}: ${title?.match(/ with (.+)/)?.[1] ?? words}`
-  const start = title?.slice(0, cause.length) ?? ''
-  return causeTitles.get(cause) ?? (word(start) === cause ? start : nameOf(words))
+  if (isDeathOutcome(outcome)) return `${outcomeTitles[outcome]}: ${shortenedAtWord(problemName ?? words, 80)}`
+  return causeTitles.get(cause) ?? nameOf(problemName && word(problemName) === cause ? problemName : words)
 }
 
 export interface NextStep {

@@ -3,7 +3,7 @@
  * other problem is a failure that can become a finding. `grouping.ts` joins the failures of many runs.
  */
 
-import { explanationOf, headlineOf } from '../report/headline/headline.ts'
+import { type StoredHeadline, storedHeadlineOf } from '../report/headline/headline.ts'
 import { explain } from '../report/headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
@@ -31,7 +31,7 @@ export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   /** The signatures that the problems which it explains would have by themselves. */
   readonly explains: readonly string[]
   /** Absent for the first failure of a run, which has those of the run. */
-  readonly headline?: { readonly title: string; readonly cause: string; readonly traits: readonly Trait[] }
+  readonly headline?: StoredHeadline & { readonly traits: readonly Trait[] }
 }
 
 /** The first failure contains the headline of the run. There is none if the run is valid or vacuous. */
@@ -114,7 +114,7 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
       explains: [...new Set(explained.map((each) => signatureOf(each.failure)))],
       ...(!isHeadline && {
-        headline: { title: headlineOf(focused).title, cause: explanationOf(focused), traits: focused.traits ?? [] },
+        headline: { ...storedHeadlineOf(focused), traits: focused.traits ?? [] },
       }),
     }
     return [{ failure, focused }]

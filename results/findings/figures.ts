@@ -24,6 +24,8 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
   const others = othersIn(members, finding)
   return {
     ...(first && { first: idOf(first) }),
+    // The id of a simulated try ends with the name of this very finding.
+    ...(first?.isFromShrinking && first.mode === 'sim' && { first: 'while shrinking a different finding' }),
     ...(first?.isFromShrinking && { isFirstFromShrinking: true }),
     groups: countBy(runs.map(({ group }) => group)),
     bugs: countBy(runs.flatMap(({ bug }) => bug ?? [])),

@@ -4,6 +4,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunCoveragePoints } from '../coverage/of-run.ts'
 import type { Tally } from '../coverage/tally.ts'
 import type { TimeSpent } from '../coverage/time-spent.ts'
+import type { StoredHeadline } from '../report/headline/headline.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Environment, Revision } from '../store/run.ts'
@@ -144,7 +145,7 @@ export interface Pass {
 }
 
 /** The run that shows a finding best. */
-export interface Example {
+export interface Example extends Pick<StoredHeadline, 'details' | 'problemName'> {
   readonly mode: 'real' | 'sim'
   /** Absent if an older version has stored the finding. */
   readonly title?: string
@@ -183,7 +184,7 @@ export interface RunSize {
  * One run of a campaign, as its summary lists it. Most of these runs are simulated and leave no directory, so this is not
  * the row of a stored run.
  */
-export interface CampaignRun {
+export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemName'> {
   /** Unique in the campaign. */
   readonly id: string
   /** Absent in summaries of older versions. */

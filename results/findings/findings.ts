@@ -138,8 +138,9 @@ function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined)
 
 /** Describes a failure whose run is not stored yet. */
 export function exampleIn(run: CampaignRun, { headline }: RunFailure): Example {
-  const { title, cause, repeat, mode = 'real' } = { ...run, ...headline }
-  return { mode, ...(title && { title }), cause, ...(repeat !== undefined && { repeat }) }
+  const { repeat, mode = 'real' } = run
+  const { title, cause, details, problemName } = headline ?? run
+  return { mode, ...(title && { title }), cause, details, problemName, ...(repeat !== undefined && { repeat }) }
 }
 
 /** The finding that a user means: by its name, a joined cause, or a symptom or general name of no other open finding. */

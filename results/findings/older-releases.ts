@@ -1,11 +1,11 @@
 /** Translates the findings and campaign summaries of older releases when they are loaded. */
 
-import { headlineOf, nameOf } from '../report/headline/headline.ts'
+import { headlineOf, nameOf, outcomeTitles, type StoredHeadline } from '../report/headline/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
-import type { OutcomeName } from '../store/outcome.ts'
+import { isDeathOutcome, type OutcomeName } from '../store/outcome.ts'
 import { traits } from '../store/traits.ts'
 import type { CampaignRun, Example, Finding, Sighting } from './finding.ts'
-import { failureNamed } from './signatures.ts'
+import { failureNamed, originalSignatureOf, word } from './signatures.ts'
 
 /** The stored form of a type, in which older releases left out a field. */
 type Stored<Loaded, Field extends keyof Loaded> = Omit<Loaded, Field> & Partial<Pick<Loaded, Field>>
@@ -21,8 +21,16 @@ export function workloadInGroup(group: string): string {
 /** A run in the summary of a campaign. */
 export function translatedCampaignRun(stored: Stored<CampaignRun, 'failures'>): CampaignRun {
   const run = withSeedNumber(withFailures(stored))
-  if (run.outcome === 'valid') return run
-  const found = { ...run, ...(run.id.startsWith(whileShrinking) && { isFromShrinking: true }) }
+  if (run.outcome === 'valid') return run.title === undefined ? run : { ...run, ...partsIn(run) }
+  const failures = run.failures.map(({ headline, ...failure }) =>
+    headline ? { ...failure, headline: { ...headline, ...partsIn({ ...failure, ...headline }) } } : failure,
+  )
+  const found = {
+    ...run,
+    ...partsIn(run),
+    failures,
+    ...(run.id.startsWith(whileShrinking) && { isFromShrinking: true }),
+  }
   if (run.traits !== undefined) return found
   return { ...found, ...headlineIn(run), traits: run.outcome === 'illegal' ? traitsIn(run.cause) : [] }
 }
@@ -74,7 +82,10 @@ function translatedSighting<Seen extends Sighting>(stored: Seen): Seen {
     ...stored,
     // The type promises the field, but the file may lack it.
     workloads: stored.workloads ?? [...new Set(Object.keys(stored.groups).map(workloadInGroup))].sort(),
-    ...(stored.first?.startsWith(whileShrinking) && { isFirstFromShrinking: true }),
+    ...(stored.first?.startsWith(whileShrinking) && {
+      isFirstFromShrinking: true,
+      first: stored.first.replace(/ another finding \(.*\)$/, ' a different finding'),
+    }),
   }
   const { common } = sighting
   const trait = Object.values(traits).find(({ stored }) => common?.endsWith(stored))
@@ -83,7 +94,7 @@ function translatedSighting<Seen extends Sighting>(stored: Seen): Seen {
 
 type Shrinkable = Pick<Example, 'isShrunk' | 'rate'>
 
-interface Headed {
+interface Headed extends Pick<StoredHeadline, 'details'> {
   readonly outcome: OutcomeName
   readonly title?: string
   /** The whole headline as one paragraph. */
@@ -91,8 +102,33 @@ interface Headed {
   readonly signature?: string
 }
 
+/** Releases up to 0.6.0 had the details only in the cause, and the name of the problem only in the title. */
+function partsIn({
+  cause,
+  details,
+  outcome,
+  signature,
+  title,
+}: Headed): Pick<StoredHeadline, 'details' | 'problemName'> {
+  if (details !== undefined) return {}
+  const start = `${title ?? outcomeTitles[outcome]}. `
+  const rest = (cause.startsWith(start) ? cause.slice(start.length) : cause).replace(
+    /^(.*\.) (The log of \S+ ends with:\n)/,
+    '$1\n$2',
+  )
+  const kind = signature === undefined ? '' : failureNamed({ signature: originalSignatureOf(signature) }).cause
+  const spelled = title?.slice(0, kind.length) ?? ''
+  const problemName = isDeathOutcome(outcome) ? title?.match(/ with (.+)/)?.[1] : word(spelled) === kind && spelled
+  return { ...(rest !== cause && { details: rest }), ...(problemName && { problemName }) }
+}
+
+function headlineIn(stored: Headed): StoredHeadline {
+  const titled = withTitle(stored)
+  return { ...titled, ...partsIn({ ...stored, ...titled }) }
+}
+
 /** 0.1.0 stored no titles, so the signature names the anomaly. */
-function headlineIn({ cause, outcome, signature, title }: Headed): { title: string; cause: string } {
+function withTitle({ cause, outcome, signature, title }: Headed): { title: string; cause: string } {
   if (title !== undefined) return { title, cause }
   const now = outcome === 'illegal' ? rewordedWhy(cause) : rewordedCause(cause)
   const kind = signature === undefined ? '' : failureNamed({ signature }).cause

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { outcomeTitles } from '../report/headline/headline.ts'
+import { outcomeTitles, type StoredHeadline } from '../report/headline/headline.ts'
 import { count, plural } from '../report/wording/figures.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
@@ -18,7 +18,7 @@ import { type RevisionRange, rangeOf } from './revisions.ts'
 import { failureNamed, labelOf } from './signatures.ts'
 
 /** A finding as its last campaign saw it. */
-export interface FindingRow extends Sighting, RevisionRange {
+export interface FindingRow extends Sighting, RevisionRange, Pick<StoredHeadline, 'details' | 'problemName'> {
   readonly signature: string
   readonly outcome: OutcomeName
   /** The first campaign that saw it. */
@@ -57,7 +57,7 @@ export function rowOf(finding: Finding, root: string): FindingRow {
   const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, repeat, run, rate, isShrunk } = example
+  const { title, cause, details, problemName, repeat, run, rate, isShrunk } = example
   const size = example.size ?? (run === undefined ? undefined : storedSize(join(root, run)))
   const repeatOf = (name: string): string[] => [storedRun(join(root, name))?.environment.repeat ?? []].flat()
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
@@ -69,6 +69,8 @@ export function rowOf(finding: Finding, root: string): FindingRow {
     ...rangeOf(sightings),
     title: titleOf({ outcome, cause, ...(title && { title }) }),
     cause,
+    details,
+    problemName,
     ...(repeat === undefined ? {} : { repeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
     ...(size && { faults: size.faults, operations: size.operations }),
@@ -117,9 +119,8 @@ export function titleOf({ outcome, title }: Titled): string {
 }
 
 /** The example and the cause, which follow the title. */
-export function detailsOf(row: Titled): string {
-  const start = `${titleOf(row)}. `
-  return row.cause.startsWith(start) ? row.cause.slice(start.length) : row.cause
+export function detailsOf({ cause, details }: Pick<FindingRow, 'cause' | 'details'>): string {
+  return details ?? cause
 }
 
 /** The stored status `known` would read as if a known issue excused the finding. */
@@ -157,10 +158,7 @@ export function seenText(row: FindingRow): string {
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
   const retested = retestText(row) && `; retest: ${retestText(row)}`
-  // The id of a simulated try ends with the name of this very finding.
-  const where = row.isFirstFromShrinking
-    ? first?.replace(/ another finding \(.*\)$/, ' a different finding')
-    : `in ${first}`
+  const where = row.isFirstFromShrinking ? first : `in ${first}`
   return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}${retested}`
 }
 

@@ -42,13 +42,14 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
   return card(
     finding,
     links,
-    html`<p class="story">${withoutOutput(detailsOf(row))}</p>${source && html`<p class="output clues">${sourceLine(source)}</p>`}${facts}`,
+    html`<p class="story">${withoutOutput(row)}</p>${source && html`<p class="output clues">${sourceLine(source)}</p>`}${facts}`,
   )
 }
 
-/** Leaves out a quoted log, with the sentence that introduces it. */
-function withoutOutput(details: string): string {
-  return details.replace(/((?<=\.) [^.\n]*:)?\n.*/s, '')
+/** Leaves out clues and quoted logs. The error of a setup goes on in its further lines, so that cut is marked. */
+function withoutOutput(row: FindingRow): string {
+  const [sentences = '', ...output] = detailsOf(row).split('\n')
+  return row.outcome === 'harness' && output.length > 0 ? `${sentences} …` : sentences
 }
 
 /** The card of a finding that needs no attention. */

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { storeFindings } from '../findings/findings.fixture.ts'
-import { withFailures } from '../findings/older-releases.ts'
+import { translatedFindingRow, withFailures } from '../findings/older-releases.ts'
 import type { FindingRow } from '../findings/rows.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import { listed, readRows } from '../store/list/run-list.ts'
@@ -107,7 +107,11 @@ test('the bars of a campaign need no inline style, which the policy of `serve` b
 
 test('the log of a crash is on the page of its finding, and not in the list', () => {
   const cause = 'n1 exited (at raft.js:3). The log of n1 ends with:\nout of range'
-  new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(stale, { cause })] }), [], 'ended')
+  new SiteWriter({ dir, root }).write(
+    summaryOf({ findings: [translatedFindingRow(row(stale, { cause }))] }),
+    [],
+    'ended',
+  )
   expect(read('index.html')).toContain('>n1 exited (at raft.js:3).<')
   expect(read(findingFile(stale))).toContain('out of range')
 })

@@ -10,6 +10,7 @@ import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { unservedNote } from '../../nemesis/recovery/baseline.ts'
+import { withDescription, withFieldsOfSentences } from './older-sentences.ts'
 import type { ShownOperation } from './operations.ts'
 import { type Anomaly, hasNotBegun, noticeableLagMs, type Outcome, type SetupError } from './outcome.ts'
 import { anomalyProblem, ruleProblem } from './problems.ts'
@@ -85,7 +86,8 @@ export type StoredOutcome = Omit<Outcome, 'problems'> & Partial<Pick<Outcome, 'p
 
 export function translatedOutcome(stored: StoredOutcome): Outcome {
   // Later releases store `traits` in every outcome.
-  return withProblems(stored.traits === undefined ? rewordedOutcome(withProblems(stored), stored) : stored)
+  const reworded = stored.traits === undefined ? rewordedOutcome(withProblems(stored), stored) : stored
+  return withFieldsOfSentences(withProblems(reworded))
 }
 
 /** Derives the problems from the headline, unless the outcome lists them. */
@@ -95,7 +97,7 @@ export function withProblems(stored: StoredOutcome): Outcome {
   return {
     ...stored,
     problems: problems ?? [
-      ...(anomaly ? [anomalyProblem(anomaly)] : []),
+      ...(anomaly ? [anomalyProblem(withDescription(anomaly))] : []),
       ...(outcome === 'node-crash' ? [{ ...headline, type: 'crash' } as const] : []),
       ...(outcome === 'stuck' ? [{ ...headline, type: 'recovery' } as const] : []),
       ...(invariant ? [ruleProblem(invariant)] : []),

@@ -60,6 +60,8 @@ export interface Anomaly {
   readonly key: string
   /** The explanation in one sentence. */
   readonly sentence: string
+  /** `sentence` without the class at its start. Absent if it does not begin with the class. */
+  readonly description?: string
   /** The kind of anomaly, such as `stale read`, if it has a name. */
   readonly class?: string
   /** How much of the history it affects: `12 of 210 acknowledged appends (5.71 %)`. Absent if that was not counted. */
@@ -147,6 +149,8 @@ export interface Problem extends Reason {
   readonly timesUs: readonly number[]
   /** Whether a fault had begun before the first occurrence. Absent if that is unknown. */
   readonly isAfterFault?: boolean
+  /** The parts of `cause`, if it quotes the log of a node. `what` has the sentences before the log. */
+  readonly quote?: { readonly what: string; readonly node: string; readonly logEnd: string }
   /** The example of an anomaly. It need not be the first occurrence. */
   readonly anomaly?: Anomaly
   /** The facts from which `why` is worded, for the example or the first occurrence. Absent if the run has no events. */

@@ -1,4 +1,6 @@
 /** The kinds of failure of the system that a run showed: anomalies, crashes, broken rules, and a failed recovery. */
+
+import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import type { Anomaly, Problem, Reason } from './outcome.ts'
@@ -50,10 +52,21 @@ export function withFaults(problem: Problem, evidence: readonly FaultEvidence[])
 }
 
 /** The sentences of an anomaly, for places without a title. Those of the checker's models begin with their name. */
-export function namedSentence({ class: kind, damage, sentence }: Anomaly): string {
-  if (damage === undefined) return sentence
-  const name = `${kind}: `
-  return `${kind}, ${damage}: ${sentence.startsWith(name) ? sentence.slice(name.length) : sentence}`
+export function namedSentence({ class: kind, damage, sentence, description = sentence }: Anomaly): string {
+  return damage === undefined ? sentence : `${kind}, ${damage}: ${description}`
+}
+
+/** The cause of a node's death, followed by the end of its log. */
+export function causeWithLog(
+  what: string,
+  { node, logEnd }: Pick<Death, 'node' | 'logEnd'>,
+): Pick<Problem, 'cause' | 'quote'> {
+  if (logEnd === undefined) return { cause: what }
+  return { cause: `${what}. ${logHeading(node)}\n${logEnd}`, quote: { what, node, logEnd } }
+}
+
+export function logHeading(node: string): string {
+  return `The log of ${node} ends with:`
 }
 
 /** An anomaly occurs when the last operation of its sentence returns. */

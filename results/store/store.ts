@@ -162,7 +162,8 @@ function withMaskedError(event: HistoryEvent): HistoryEvent {
 }
 
 /** The fields of events, evidence, outcome and environment that hold sentences. */
-const sentenceFields = /^(cause|message|why|circumstances|what|notes|effect|skipped|how|where|systemVersion)$|error$/i
+const sentenceFields =
+  /^(cause|message|why|circumstances|what|logEnd|notes|effect|skipped|how|where|systemVersion)$|error$/i
 
 /** A replacer for `JSON.stringify`. Secrets are masked only in sentences, so names, keys and values stay as they are. */
 function maskSentences(field: string, value: unknown): unknown {

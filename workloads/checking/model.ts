@@ -40,18 +40,20 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
   const [anomaly, ...others] = examined.anomalies
   if (anomaly === undefined) {
     if (!hasRules) return examined.verdict === 'valid' ? undefined : 'undecided'
-    const reason = examined.partitionCount === 0 ? nothingPolled : examined.undecided[0]?.reason
+    if (examined.partitionCount === 0) return `vacuous: ${nothingPolled}`
+    const { reason, obstacle } = examined.undecided[0] ?? {}
     if (reason === undefined) return undefined
-    return reason === nothingPolled ? `vacuous: ${reason}` : `undecided: ${reason}`
+    return obstacle?.kind === 'vacuous' ? `vacuous: ${reason}` : `undecided: ${reason}`
   }
   const violationOf = (found: Anomaly): Violation => {
-    const { arrows, confirmed, damage, example, input, key, shown, text, times } = found
+    const { arrows, confirmed, damage, description, example, input, key, shown, text, times } = found
     const kind = kindOf(model, found)
     if (!hasRules) {
       const ids = new Set(shown.map(({ id }) => id))
       return {
         kind,
         text,
+        description,
         damage,
         operations: operations.filter(({ index }) => ids.has(index)),
         arrows,
@@ -61,7 +63,7 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
     }
     const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
     // The whole text ends with the counts of all kinds, which the damage of each kind has too.
-    return { kind, text: example ?? text, damage, key, operations: described }
+    return { kind, text: example ?? text, description, damage, key, operations: described }
   }
   const note = unexaminedNote(examined.unexamined)
   return {

@@ -42,6 +42,8 @@ export interface Violation {
   readonly kind: string
   /** Describes one example of the violation in a few short sentences. Reports put the kind above it, as the title. */
   readonly text: string
+  /** If `text` is the kind, a colon and a description: that description. Reports show it below the title. */
+  readonly description?: string | undefined
   /** How much of the history is affected, for the title: `3 of 120 elements`. */
   readonly damage?: string | undefined
   /** The few operations that show the violation. `text` replaces the description of one in reports. */
@@ -65,6 +67,15 @@ export interface Violation {
  * nothing to check. The package exports this type as `Finding`.
  */
 export type WorkloadVerdict = Violation | 'undecided' | `undecided: ${string}` | `vacuous: ${string}` | undefined
+
+/** Decodes the string that a workload's `check` has returned. `undefined` if it has none of the documented forms. */
+export function decodeUndecided(returned: string): { reason?: string; isVacuous?: true } | undefined {
+  const [tag, ...rest] = returned.split(': ')
+  const isVacuous = tag === 'vacuous' && rest.length > 0
+  if (tag !== 'undecided' && !isVacuous) return undefined
+  const reason = rest.join(': ')
+  return { ...(reason !== '' && { reason }), ...(isVacuous && { isVacuous }) }
+}
 
 /** What a check knows about the run, besides its operations. */
 export interface RunFacts {

@@ -4,7 +4,7 @@ import { isObject } from '../../cluster/base/schema.ts'
 import { describeThrown, describeValue, isOverTime, withinTime } from '../../cluster/interfaces/user-code.ts'
 import { asStored, conform, isJson, type OperationSpec } from '../../cluster/interfaces/workload-spec.ts'
 import { readable } from '../../cluster/machine/processes/program-output.ts'
-import type { Op, Violation, WorkloadVerdict } from '../checking/op.ts'
+import { decodeUndecided, type Op, type Violation, type WorkloadVerdict } from '../checking/op.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { isScripted } from '../generators/script.ts'
 import type { Workload } from './workload.ts'
@@ -124,7 +124,7 @@ export function guardedCheck(workload: Workload, check: (operations: readonly Op
 /** Says what a check has returned and what was expected. `undefined` if it is a `WorkloadVerdict` about this history. */
 function findingProblem(found: unknown, history: readonly Op[]): string | undefined {
   const shown = (value: unknown): string => readable(describeValue(value), 100)
-  if (found === undefined || (isString(found) && /^(undecided(: |$)|vacuous: )/.test(found))) return undefined
+  if (found === undefined || (isString(found) && decodeUndecided(found))) return undefined
   if (typeof found !== 'object' || found === null || Array.isArray(found) || found instanceof Promise)
     return `${shown(found)}; expected { kind, text, operations }, 'undecided', or undefined for a valid history`
   const violation: Record<string, unknown> = { ...found }
@@ -140,6 +140,7 @@ function findingProblem(found: unknown, history: readonly Op[]): string | undefi
     kind: [isString, 'a string'],
     text: [isString, 'a string'],
     operations: [listOf(isOp), 'a list of operations of the history, each with an optional string as `text`'],
+    description: [optional(isString), 'a string'],
     damage: [optional(isString), 'a string'],
     key: [optional(isString), 'a string'],
     timesUs: [optional(listOf(Number.isFinite)), 'a list of numbers'],

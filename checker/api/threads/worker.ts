@@ -82,9 +82,16 @@ function outcomeOf<Op>(
   { signal, timeLimitMs, onProgress, annotations }: WorkerCheckOptions,
 ): Promise<CheckResult<Op>> {
   let explored = 0
-  const gaveUp = (reason: string): CheckResult<Op> => {
+  const gaveUp = (kind: 'time' | 'memory', reason: string): CheckResult<Op> => {
     const base = { key: undefined, operations, size: operations.length, engine: 'none', explored }
-    const partition: PartitionResult<Op> = { ...base, verdict: 'unknown', linearization: [], blocked: [], reason }
+    const partition: PartitionResult<Op> = {
+      ...base,
+      verdict: 'unknown',
+      linearization: [],
+      blocked: [],
+      reason,
+      obstacle: { kind },
+    }
     const result: CheckResult<Op> = { verdict: 'unknown', partitions: [partition], explored }
     return annotations === undefined ? result : { ...result, annotations }
   }
@@ -95,7 +102,7 @@ function outcomeOf<Op>(
       settle()
     }
     const abort = () => end(() => reject(signal?.reason))
-    const tooLong = () => end(() => resolve(gaveUp(`the thread was terminated after ${timeLimitMs} ms`)))
+    const tooLong = () => end(() => resolve(gaveUp('time', `the thread was terminated after ${timeLimitMs} ms`)))
     const hasTimer = timeLimitMs !== undefined && timeLimitMs + graceMs <= longestTimerMs
     const timer = hasTimer ? setTimeout(tooLong, timeLimitMs + graceMs) : undefined
     signal?.addEventListener('abort', abort, { once: true })
@@ -111,7 +118,7 @@ function outcomeOf<Op>(
     })
     worker.on('error', (error) => {
       const isMemory = error instanceof Error && 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY'
-      end(() => (isMemory ? resolve(gaveUp('the thread ran out of memory')) : reject(error)))
+      end(() => (isMemory ? resolve(gaveUp('memory', 'the thread ran out of memory')) : reject(error)))
     })
     worker.on('exit', (code) => end(() => reject(new Error(`the thread of the check ended with code ${code}`))))
   })

@@ -72,8 +72,8 @@ function linesOf<S, I, O>(
       if (kind === 'refused' || (kind === 'waits' && free.length === 0)) lines.push({ depth, kind, op, text })
     }
     const isChoice = branches.length > 1
-    return branches.every(({ op, next, text, holds }) => {
-      const words = isChoice ? text.replace(/^comes next[^;]*/, 'may come next') : text
+    return branches.every(({ op, next, text, asChoice = text, holds }) => {
+      const words = isChoice ? asChoice : text
       lines.push({ depth, kind: 'placed', op, text: words, ...(holds === undefined ? {} : { holds }) })
       const rest = left.filter((at) => at !== op)
       return next.every((after) => fails(rest, after, isChoice ? depth + 1 : depth))
@@ -95,7 +95,7 @@ function candidate<S, I, O>(
   { core, left, numbers }: Standing<I, O>,
   op: number,
   state: S,
-): Pick<ProofLine, 'kind' | 'text' | 'holds'> & { readonly next: readonly S[] } {
+): Pick<ProofLine, 'kind' | 'text' | 'holds'> & { readonly next: readonly S[]; readonly asChoice?: string } {
   const operation = core[op]
   if (operation === undefined) return { kind: 'waits', text: '', next: [] }
   const first = left.find((at) => (core[at]?.return ?? Number.POSITIVE_INFINITY) < operation.call)
@@ -112,8 +112,9 @@ function candidate<S, I, O>(
   const why =
     isAlone && rest.length > 0 ? 'comes next, because it ended before any other operation began' : 'comes next'
   const holds = stateAfter(after, core, model)
-  const text = isQuiet(model, operation) ? 'fits here and changes nothing' : `${why}; then the state is ${holds}`
-  return { kind: 'placed', text, holds, next }
+  if (isQuiet(model, operation)) return { kind: 'placed', text: 'fits here and changes nothing', holds, next }
+  const effect = `then the state is ${holds}`
+  return { kind: 'placed', text: `${why}; ${effect}`, asChoice: `may come next; ${effect}`, holds, next }
 }
 
 /**

@@ -86,8 +86,8 @@ const budgetGrowth = 8
 const sharedBudgetGrowth = 1.25
 
 const endings = {
-  work: { undecided: budgetExhausted, unattempted: `${budgetExhausted} before its turn` },
-  time: { undecided: 'time is up', unattempted: 'time was up before its turn' },
+  work: { undecided: budgetExhausted, unattempted: `${budgetExhausted} before its turn`, obstacle: { kind: 'budget' } },
+  time: { undecided: 'time is up', unattempted: 'time was up before its turn', obstacle: { kind: 'time' } },
   illegal: {
     undecided: 'another part of the history is illegal, and the check ended before its next turn',
     unattempted: 'another part of the history is illegal, and the check ended before its turn',

@@ -2,8 +2,8 @@
 
 import type { Model, Procedure } from '../../base/model.ts'
 import type { Operation } from '../../base/operation.ts'
-import { budgetExhausted, type Decision, type Limits } from '../../base/procedure.ts'
-import type { PartitionResult, Verdict } from '../../base/result.ts'
+import { type Decision, type Limits, outOfTime } from '../../base/procedure.ts'
+import type { Obstacle, PartitionResult, Verdict } from '../../base/result.ts'
 import { defaultBytes, Search } from '../general/search.ts'
 import { replayIndexes } from './replay.ts'
 import type { Watch } from './watch.ts'
@@ -22,6 +22,7 @@ export interface Ending {
   readonly unattempted: string
   /** For a partition that used up the budget of each of its turns. */
   readonly undecided: string
+  readonly obstacle?: Obstacle
 }
 
 export class Partition<S, I, O, Op extends Operation<I, O>> {
@@ -59,7 +60,7 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
     this.#explored += decision.explored
     // If a step of the model was told that the time is up, its result may be wrong, and so may be the decision.
     if (turn.watch.hasStepSeenExpiry) {
-      this.#decision = { verdict: 'unknown', order: [], explored: decision.explored, reason: 'time is up' }
+      this.#decision = { verdict: 'unknown', order: [], explored: decision.explored, ...outOfTime }
       return decision.explored
     }
     const extent = decision.verdict === 'valid' ? 'whole' : 'part'
@@ -102,9 +103,16 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
     const decision = this.#decision
     const base = { key, operations, size: operations.length, engine, explored: this.#explored }
     if (decision === undefined) {
-      return { ...base, verdict: 'unknown', linearization: [], blocked: [], reason: ended.unattempted }
+      return {
+        ...base,
+        verdict: 'unknown',
+        linearization: [],
+        blocked: [],
+        reason: ended.unattempted,
+        ...(ended.obstacle && { obstacle: ended.obstacle }),
+      }
     }
-    const { verdict, order, stuck: stuckAt, core, unconfirmedCore, reason } = decision
+    const { verdict, order, stuck: stuckAt, core, unconfirmedCore } = decision
     const linearization = itemsAt(operations, order)
     if (verdict === 'valid') return { ...base, verdict, linearization, blocked: [] }
     const stuck = stuckAt === undefined ? undefined : at(operations, stuckAt)
@@ -118,7 +126,7 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
       ...(verdict === 'illegal' && unconfirmedCore !== undefined
         ? { unconfirmedCore: itemsAt(operations, unconfirmedCore) }
         : {}),
-      ...(verdict === 'unknown' ? { reason: reasonOf(reason, ended) } : {}),
+      ...(verdict === 'unknown' ? reasonOf(decision, ended) : {}),
     }
   }
 }
@@ -127,9 +135,11 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
  * The reason why a partition is undecided. If its engine only ran out of the budget of one turn, the reason is why
  * there was no turn with a larger budget.
  */
-function reasonOf(given: string | undefined, ended: Ending): string {
-  if (given === undefined || given === '') return ended.undecided
-  return given.startsWith(budgetExhausted) ? ended.undecided + given.slice(budgetExhausted.length) : given
+function reasonOf(decision: Decision, ended: Ending): { reason: string; obstacle?: Obstacle } {
+  const { reason: own = '', progress } = decision
+  const isOfTurn = own === '' || decision.obstacle?.kind === 'budget'
+  const [reason, obstacle] = isOfTurn ? [ended.undecided, ended.obstacle] : [own, decision.obstacle]
+  return { reason: progress === undefined ? reason : `${reason}: ${progress}`, ...(obstacle && { obstacle }) }
 }
 
 /** The operations that were called before `stuck` returned and are not in the order. */

@@ -141,7 +141,7 @@ function inWatches(operations: readonly EtcdOperation[]): Contradiction | undefi
     return {
       pair: [skipped.index, index],
       kind,
-      text: (at) => `${kind}: ${ofSkipped(watcher, skipped.writer, skipped, at)}`,
+      text: (at) => ofSkipped(watcher, skipped.writer, skipped, at),
     }
   }
   return undefined

@@ -1,5 +1,6 @@
 /** Explains why a history of etcd is illegal: by two answers that contradict each other, or by one that no order allows. */
 import type { CoreExplanation, PartitionContext } from '../../base/object-model.ts'
+import { namedText } from '../../base/text/named.ts'
 import { type At, changesOf, clientRequest, contradictionIn, type EtcdOperation, placesOf } from './contradictions.ts'
 import { describeAnswer, eventText, keyText } from './describe.ts'
 import { type Action, type EtcdAnswer, type EtcdRequest, isIn, type KeyRange, noLease } from './requests.ts'
@@ -16,7 +17,7 @@ export function explain(
   { operations }: PartitionContext<EtcdRequest, EtcdAnswer>,
 ): string | Explanation | undefined {
   const found = contradictionIn(core)
-  if (found !== undefined) return found.kind === undefined ? found.text(at) : { kind: found.kind, text: found.text(at) }
+  if (found !== undefined) return found.kind === undefined ? found.text(at) : namedText(found.kind, found.text(at))
   const last = core.at(-1)
   if (last === undefined || core.length > maxChanges + 1) return undefined
   const wrong = ofWrongBatch(last, at) ?? ofCompacted(last, operations, at) ?? ofLeases(last, core, operations, at)
@@ -81,7 +82,7 @@ function ofWrongBatch(watcher: EtcdOperation, at: At): Explanation | undefined {
     'event' in fault
       ? `${eventText(fault.event)}${kind === 'duplicate entry' ? ' twice' : ''}`
       : `revision ${fault.revision} ${fault.after === 'start' ? 'from before its start' : `when it had reached revision ${fault.after}`}`
-  return { kind, text: `${kind}: ${clientRequest(watcher)} delivered ${what} ${at(watcher.return)}.` }
+  return namedText(kind, `${clientRequest(watcher)} delivered ${what} ${at(watcher.return)}.`)
 }
 
 /** Explains a read that was refused as compacted, although no compaction can have gone past its revision. */

@@ -20,7 +20,8 @@
  */
 import type { Model, StepContext } from '../../base/model.ts'
 import type { Operation } from '../../base/operation.ts'
-import { budgetExhausted } from '../../base/procedure.ts'
+import { outOfBudget, outOfTime } from '../../base/procedure.ts'
+import type { Obstacle } from '../../base/result.ts'
 import { type History, historyOf, orderOf } from './configuration.ts'
 import { isFarther, Walk } from './walk.ts'
 
@@ -46,6 +47,7 @@ export interface SearchResult {
   readonly explored: number
   /** If unknown: the reason. */
   readonly reason?: string
+  readonly obstacle?: Obstacle
 }
 
 export const defaultBytes = 2 ** 30
@@ -106,11 +108,11 @@ export class Search<S, I, O> {
       if (verdict !== 'unknown') return this.#resultOf(walk, verdict, explored)
       const isStalled = walk === this.#likely && walk.farthest.passed === passed
       this.#turnsWithoutProgress = isStalled ? this.#turnsWithoutProgress + 1 : 0
-      const reason = explored >= budget ? budgetExhausted : this.#limitReached(isOver)
-      if (reason === undefined) continue
+      const limit = explored >= budget ? outOfBudget : this.#limitReached(isOver)
+      if (limit === undefined) continue
       const other = this.#depthFirst
       const best = other !== undefined && isFarther(other.farthest, this.#likely.farthest) ? other : this.#likely
-      return { ...this.#resultOf(best, verdict, explored), reason }
+      return { ...this.#resultOf(best, verdict, explored), ...limit }
     }
   }
 
@@ -120,10 +122,12 @@ export class Search<S, I, O> {
     return this.#depthFirst
   }
 
-  #limitReached(isOver: () => boolean): string | undefined {
-    if (isOver()) return 'time is up'
+  #limitReached(isOver: () => boolean): Pick<SearchResult, 'reason' | 'obstacle'> | undefined {
+    if (isOver()) return outOfTime
     const isFull = this.#history.machine.bytes > this.#maxBytes
-    return isFull ? 'the states of the model do not fit into the memory allowed' : undefined
+    return isFull
+      ? { reason: 'the states of the model do not fit into the memory allowed', obstacle: { kind: 'memory' } }
+      : undefined
   }
 
   #resultOf({ farthest }: Walk, verdict: SearchResult['verdict'], explored: number): SearchResult {

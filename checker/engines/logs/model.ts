@@ -1,6 +1,7 @@
 /** Logs and watches as a named model. Its procedure checks the rules of `check-log.ts`, and orders no operations. */
 import type { LogRules, ObjectModel } from '../../base/object-model.ts'
 import type { Decision } from '../../base/procedure.ts'
+import { namedText } from '../../base/text/named.ts'
 import { plural } from '../../base/text/plural.ts'
 import { type CheckedLog, checkLog } from './check-log.ts'
 import { codec, functions, type LogInput, type LogOperation, type LogOutput } from './operations.ts'
@@ -39,8 +40,8 @@ function logWith(rules: LogRules): ObjectModel<null, LogInput, LogOutput> {
     explain(_core, at, { operations }) {
       const result = checked(operations)
       const [first, ...others] = result.anomalies.map(({ kind, key, example, count }) => {
-        const text = `${kind}: ${sentenceOf(example, key, at)}`
-        return { kind, key, text, operations: proofOf(example), extent: { count, of: result.entries } }
+        const named = namedText(kind, sentenceOf(example, key, at))
+        return { ...named, key, operations: proofOf(example), extent: { count, of: result.entries } }
       })
       if (first === undefined) return summaryOf(result)
       return { ...first, text: `${first.text} ${damageOf(result)}`, example: first.text, others }
@@ -69,7 +70,8 @@ function decisionOf(result: CheckedLog, operations: readonly LogOperation[]): De
     return { ...base, verdict: 'illegal', unconfirmedCore: proofOf(first.example).map((op) => operations.indexOf(op)) }
   }
   const reason = missingEvidence(result)
-  return reason === undefined ? { ...base, verdict: 'valid' } : { ...base, verdict: 'unknown', reason }
+  if (reason === undefined) return { ...base, verdict: 'valid' }
+  return { ...base, verdict: 'unknown', reason, obstacle: { kind: result.polled === 0 ? 'vacuous' : 'incomplete' } }
 }
 
 /** Why a history that breaks no rule is still not valid. */

@@ -68,7 +68,7 @@
 
 import type { KvInput, KvOutput, KvState } from '../../base/history/kv-operations.ts'
 import type { Procedure } from '../../base/model.ts'
-import { budgetExhausted, type Decision, type Limits, refuseForMemory } from '../../base/procedure.ts'
+import { type Decision, type Limits, outOfBudget, outOfTime, refuseForMemory } from '../../base/procedure.ts'
 import { orderOfBlocks } from './block-order.ts'
 import { blocksOf } from './blocks.ts'
 import { likelyHistory } from './likely.ts'
@@ -136,9 +136,17 @@ export function searchRegister(given: RegisterHistory, limits: Limits): Decision
   if (verdict === 'valid') return { verdict, order: orderOf(farthest.trail), explored }
   if (verdict === 'illegal') return { verdict, explored, ...firstImpassable(history, search, limits) }
   const { byReturn } = history
-  const reason = `${explored < limits.budget ? 'time is up' : budgetExhausted}: the best order found passes ${farthest.passed} of ${byReturn.length} returns`
+  const limit = explored < limits.budget ? outOfTime : outOfBudget
+  const progress = `the best order found passes ${farthest.passed} of ${byReturn.length} returns`
   const stuck = byReturn[farthest.passed]?.operation
-  return { verdict, order: orderOf(farthest.trail), explored, reason, ...(stuck === undefined ? {} : { stuck }) }
+  return {
+    verdict,
+    order: orderOf(farthest.trail),
+    explored,
+    ...limit,
+    progress,
+    ...(stuck === undefined ? {} : { stuck }),
+  }
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { type Arrow, type IsolationLevel, type Item, isolationLevels } from '../../base/object-model.ts'
 import { byCall } from '../../base/operation.ts'
+import { namedText } from '../../base/text/named.ts'
 import { anomalyOf } from './anomaly.ts'
 import { type Extent, extentOf } from './extent.ts'
 import { Arranger, type Proof } from './graph/order.ts'
@@ -22,6 +23,8 @@ export interface IsolationExplanation {
   /** The anomaly that breaks this level, such as `write skew`; `undefined` if no level is broken. */
   readonly kind: string | undefined
   readonly text: string
+  /** `text` without the kind at its start. Absent if `text` does not begin with the kind. */
+  readonly description?: string | undefined
   /** The transactions of the anomaly, and those whose reads prove it. They break the level even without all others. */
   readonly operations: readonly Transaction[]
   /** For a cycle: why each transaction must come before the next one. */
@@ -80,15 +83,10 @@ export function explainIsolation(
   const arrows = reasons?.map(({ from, to, text }) => ({ from: placeOf(from), to: placeOf(to), text }))
   const isTangled = kind === noOrder || operations.length > maxPlain
   const hasOther = isTangled && !kept.includes(promised) && !implies(broken, promised)
-  const sentences = [
-    kind === noOrder ? text : `${kind}: ${text}`,
-    headline,
-    ...(hasOther ? simplerAnomaly(history, arranger, promised) : []),
-  ]
+  const sentences = [text, headline, ...(hasOther ? simplerAnomaly(history, arranger, promised) : [])]
   return {
     ...levels,
-    kind,
-    text: sentences.join(' '),
+    ...(kind === noOrder ? { kind, text: sentences.join(' ') } : namedText(kind, sentences.join(' '))),
     operations,
     ...(arrows && { arrows }),
     ...(extent && { extent }),

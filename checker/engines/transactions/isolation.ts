@@ -76,7 +76,7 @@ function decide(model: Store, history: TxnHistory, level: IsolationLevel, limits
     if (isUsable && found.verdict === 'valid' && replayIndexes(model, transactions, found.order, 'whole') === undefined)
       return valid()
   }
-  return { verdict: 'unknown', order: [], explored, ...(own.reason === undefined ? {} : { reason: own.reason }) }
+  return { ...own, order: [], explored }
 }
 
 function keepsSessions(transactions: readonly Transaction[], order: readonly number[]): boolean {

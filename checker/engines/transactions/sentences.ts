@@ -94,7 +94,7 @@ class CycleWords {
       const read = `${this.#name(witness.reader)} read ${key} ${seen}`
       const writer = this.#transactions[to]
       if (isUnread(step))
-        return `${read} but without ${writer && !isPending(writer) ? what.replace('the', 'the acknowledged') : what}`
+        return `${read} but without ${writer && !isPending(writer) ? this.#change(change, 'the acknowledged') : what}`
       return witness.reader === to ? `${read} and appended ${itemText(change.item)} to it` : `${read} before ${what}`
     }
     const too = this.#kind !== 'lost update' && isUpdate(this.#transactions, step) ? ` and changed ${key} too` : ''
@@ -108,8 +108,8 @@ class CycleWords {
     return nameOf(this.#transactions, index)
   }
 
-  #change({ f, item, writer }: Change): string {
-    return `the ${f === 'w' ? 'write' : 'append'} of ${itemText(item)} by ${this.#name(writer)}`
+  #change({ f, item, writer }: Change, article = 'the'): string {
+    return `${article} ${f === 'w' ? 'write' : 'append'} of ${itemText(item)} by ${this.#name(writer)}`
   }
 }
 

@@ -11,7 +11,7 @@ import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../../results/findings/wanted.ts'
-import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import { storedHeadlineOf } from '../../../results/report/headline/headline.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../../results/store/run.ts'
@@ -169,7 +169,7 @@ export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { exp
     run: basename(dir),
     repeat,
     cause: '',
-    ...(outcome && { title: headlineOf(outcome).title, cause: explanationOf(outcome), size: sizeOf(plan, outcome) }),
+    ...(outcome && { ...storedHeadlineOf(outcome), size: sizeOf(plan, outcome) }),
     ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
     isShrunk: hit !== undefined,
     ...(rate && { rate }),

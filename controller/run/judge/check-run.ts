@@ -113,7 +113,9 @@ function isInterrupted({ run }: RunCheckOptions): boolean {
 
 function checkedKind({ anomaly, cause, count, name, timesUs: [firstUs] }: Problem): CheckedKind {
   const first = firstUs === undefined ? 'an unknown time' : moment(firstUs)
-  return { key: anomaly?.key, kind: name, text: cause, count, first }
+  // The cause is the only place of the damage.
+  const description = anomaly?.damage === undefined ? anomaly?.description : undefined
+  return { key: anomaly?.key, kind: name, text: cause, description, count, first }
 }
 
 /** For the part of a guarantee that is code of the workload. It is about all operations, and needs the final reads. */

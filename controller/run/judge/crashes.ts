@@ -4,7 +4,7 @@ import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
 import { outcomeTitles } from '../../../results/report/headline/headline.ts'
 import { count, moment, shortenedAtWord } from '../../../results/report/wording/figures.ts'
-import { occurrences, type Problem } from '../../../results/store/problems.ts'
+import { causeWithLog, occurrences, type Problem } from '../../../results/store/problems.ts'
 
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */
 export function crashProblems(deaths: readonly Death[]): Problem[] {
@@ -12,13 +12,12 @@ export function crashProblems(deaths: readonly Death[]): Problem[] {
   return byName(crashes).map(({ first, name, same }) => {
     const detail = isOnceEach(same) ? nodesOf(same) : `${nodesOf(same)} (${count(same.length)} crashes)`
     const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
-    const log = first.logEnd === undefined ? '' : `. The log of ${first.node} ends with:\n${first.logEnd}`
     return {
       outcome: 'node-crash',
       type: 'crash',
       name,
       title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortenedAtWord(name, 80)}`}`,
-      cause: `${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})${log}`,
+      ...causeWithLog(`${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})`, first),
       ...occurrences(same.map(({ timeUs }) => timeUs)),
     }
   })
@@ -32,15 +31,14 @@ export function runawayProblems(deaths: readonly Death[], faults: readonly Fault
   return deaths
     .filter(({ cause }) => cause === 'runaway')
     .map((death) => {
-      const { logEnd, node, timeUs, what } = death
+      const { node, timeUs, what } = death
       const name = crashName(death)
-      const log = logEnd === undefined ? '' : `. The log of ${node} ends with:\n${logEnd}`
       return {
         outcome: 'runaway',
         type: 'crash',
         name,
         title: `${outcomeTitles.runaway}: ${node} with ${shortenedAtWord(name, 80)}`,
-        cause: `${node} ${what} ${circumstances}${log}`,
+        ...causeWithLog(`${node} ${what} ${circumstances}`, death),
         ...occurrences([timeUs]),
       }
     })

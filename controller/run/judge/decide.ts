@@ -6,7 +6,13 @@ import { countsOf } from '../../../results/store/counts.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../results/store/problems.ts'
-import { type NamedModel, opOf, type Violation, type WorkloadVerdict } from '../../../workloads/checking/op.ts'
+import {
+  decodeUndecided,
+  type NamedModel,
+  opOf,
+  type Violation,
+  type WorkloadVerdict,
+} from '../../../workloads/checking/op.ts'
 import { type Guarantee, violationOf } from '../../../workloads/definition/guarantee.ts'
 import { WorkloadError } from '../../../workloads/definition/guard.ts'
 import { decideKeyValue, type Verdict } from './key-value.ts'
@@ -64,13 +70,18 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
   if (isInterrupted && (check || (model && traitsOf(model.name).needsFinalReads)))
     return { ...spent(), verdict: 'unchecked' }
   if (found === undefined) return { ...spent(), verdict: 'valid' }
-  const reason = found.replace(/^\w+(: )?/, '')
-  const isVacuous = found.startsWith('vacuous')
-  return { ...spent(), verdict: 'unknown', ...(reason !== '' && { reason }), ...(isVacuous && { isVacuous }) }
+  return { ...spent(), verdict: 'unknown', ...decodeUndecided(found) }
 }
 
 function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly Matched[]): Anomaly {
-  const { arrows, confirmed, kind, operations, damage = appendDamage(lostAppends(recorded), kind) } = violation
+  const {
+    arrows,
+    confirmed,
+    description,
+    kind,
+    operations,
+    damage = appendDamage(lostAppends(recorded), kind),
+  } = violation
   const shown = arrows ? operations : operations.slice(0, maxShown)
   const wanted = new Set(shown.map(({ index }) => index))
   const byIndex = new Map(
@@ -83,6 +94,8 @@ function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly
   return {
     key: violation.key ?? core[0]?.key ?? '',
     sentence: violation.text,
+    // A workload may have replaced the text or the kind that it got from a model.
+    ...(description && violation.text === `${kind}: ${description}` && { description }),
     class: kind,
     ...(damage && { damage }),
     core,

@@ -79,7 +79,7 @@ function occurrencesIn(found: Found | undefined, recorded: readonly Matched[]): 
 }
 
 function anomalyOf(found: Found, recorded: readonly Matched[]): Anomaly {
-  const { key = '', kind, text, damage, shown, mentioned, core, confirmed, weaker, input } = found
+  const { key = '', kind, text, description, damage, shown, mentioned, core, confirmed, weaker, input } = found
   const proof = confirmed ? proofOf(input.model, core, shown) : undefined
   // In a core, part of a response may have been removed, so the operations are shown as recorded.
   const ids = new Set(shown.map(({ id }) => id))
@@ -90,6 +90,7 @@ function anomalyOf(found: Found, recorded: readonly Matched[]): Anomaly {
   return {
     key,
     sentence: text,
+    ...(description === undefined ? {} : { description }),
     ...(kind === undefined ? {} : { class: kind }),
     ...(damage === undefined ? {} : { damage }),
     core: shown.flatMap(({ id }) => byId.get(id) ?? []).map(shownOperation),

@@ -23,9 +23,13 @@ export function withRepetitions(verdict: Verdict, repetitions: Repetitions | und
 }
 
 function explained(anomaly: Anomaly, { writes }: Repetitions): Anomaly {
-  const { core, sentence } = anomaly
+  const { core, description, sentence } = anomaly
   const write = writes.find(({ process, timeUs }) => core.some((op) => op.process === process && op.callUs === timeUs))
   if (write === undefined) return anomaly
   const repeated = `The ${write.f} that began at ${moment(write.timeUs)} was sent again with the same client id and serial, as \`promises.exactlyOnce\` allows.`
-  return { ...anomaly, sentence: `${sentence} ${repeated}` }
+  return {
+    ...anomaly,
+    sentence: `${sentence} ${repeated}`,
+    ...(description && { description: `${description} ${repeated}` }),
+  }
 }

@@ -8,7 +8,7 @@ import { tallyOf } from '../../../results/coverage/tally.ts'
 import { failuresOf, kindsOf } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
-import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
+import { explanationOf, storedHeadlineOf } from '../../../results/report/headline/headline.ts'
 import { DamagedRunError, readRun } from '../../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import { hintsOf } from '../../../results/summaries/hints.ts'
@@ -119,9 +119,10 @@ export function finishedRun(
     group,
     workload: asWord(plan.workload.name),
     outcome: outcome.outcome,
-    ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title, traits: outcome.traits ?? [] }),
-    ...(outcome.warnings && { title: headlineOf(outcome).title }),
-    cause: explanationOf(outcome),
+    ...(outcome.outcome !== 'valid' && { traits: outcome.traits ?? [] }),
+    ...(outcome.outcome !== 'valid' || outcome.warnings
+      ? storedHeadlineOf(outcome)
+      : { cause: explanationOf(outcome) }),
     ...(failures[0] && { signature: failures[0].signature }),
     failures,
     ...(bug === undefined ? {} : { bug }),

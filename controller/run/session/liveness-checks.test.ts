@@ -253,7 +253,8 @@ describe('a node that needs long to catch up', () => {
   test.each([true, false])('is reported with the time that it really had. Open recovery: %s', (hasOpenRecovery) => {
     const plan = { faults: restart([catchUp]), hasOpenRecovery }
     const { evidence, history, outcome } = runModel({ model: slow(Infinity), plan })
-    const seconds = Number(/^(\d+) s after the last fault, some nodes/.exec(outcome.cause)?.[1])
+    const seconds = outcome.recovery!.boundMs / 1000
+    expect(outcome.cause).toContain(`${seconds} s after the last fault, some nodes`)
     // The final reads begin one second after the recovery.
     const readUs = history.find(({ timeUs }) => timeUs > 5e6)!.timeUs
     expect((readUs - 1e6 - evidence[0]!.endedUs!) / 1e6 - seconds).toBeCloseTo(0.5, 0)

@@ -21,7 +21,14 @@ export function stallOf(records: Records): Stall | undefined {
   if (kind === 'idle lag') {
     const idle = examinations.find(({ idle }) => idle?.toUs === records.timesUs[0])?.idle
     const nodes = idle && runningAt(idle.toUs, records)
-    return nodes && { fromUs: idle.fromUs, toUs: idle.toUs, nodes, lagging: namedIn(idle.behind, nodes) }
+    return (
+      nodes && {
+        fromUs: idle.fromUs,
+        toUs: idle.toUs,
+        nodes,
+        lagging: nodes.filter((node) => idle.lagging?.includes(node)),
+      }
+    )
   }
   if (type !== 'recovery' || recovery === undefined) return undefined
   const nodes = runningAt(lastUs, records)
@@ -32,7 +39,8 @@ export function stallOf(records: Records): Stall | undefined {
   const toUs = sentUs - lastUs > (recovery.boundMs * 1000) / 2 ? sentUs : lastUs
   const period = { fromUs: Math.max(healedUs, toUs - recovery.boundMs * 1000), toUs }
   if (recovery.servedMs === undefined) return { ...period, nodes, lagging: [] }
-  const lagging = [...new Set([...namedIn(recovery.behind, nodes), ...(recovery.hung?.nodes ?? [])])]
+  const behind = nodes.filter((node) => recovery.lagging?.includes(node))
+  const lagging = [...new Set([...behind, ...(recovery.hung?.nodes ?? [])])]
   return lagging.length === 0 ? undefined : { ...period, nodes, lagging }
 }
 
@@ -40,9 +48,4 @@ function runningAt(timeUs: number, records: Records): string[] {
   const removed = lastChanges(records, timeUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
   const down = records.down.flatMap(({ node, fromUs, toUs }) => (fromUs < timeUs && timeUs <= toUs ? node : []))
   return records.nodes.filter((node) => !removed.includes(node) && !down.includes(node))
-}
-
-/** Each line about a node that is behind begins with its name. */
-function namedIn(behind: readonly string[], nodes: readonly string[]): string[] {
-  return nodes.filter((node) => behind.some((line) => line.startsWith(`${node}: `)))
 }

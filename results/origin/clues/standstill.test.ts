@@ -69,7 +69,7 @@ function explained(lagging: string | undefined, play: Play, healthy = healthyRaf
   )
   const started = nodes.map((node): SystemEvent => ({ type: 'node-started', node, timeUs: -2 }))
   const planned = { id: 'f1', fault: 'kill', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 1 }
-  const behind = lagging === undefined ? { behind: [] } : { servedMs: 1, behind: [`${lagging}: applied 100 of 300`] }
+  const behind = lagging === undefined ? { behind: [] } : { servedMs: 1, behind: ['any words'], lagging: [lagging] }
   const origin = originOf(
     { type: 'recovery', timesUs: [] },
     {

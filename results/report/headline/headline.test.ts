@@ -41,7 +41,9 @@ test.each<[string, Judged]>([
 })
 
 test('the example does not repeat the name, and the output of a program stays apart', () => {
-  expect(headlineOf(illegal({ class: 'stale read', sentence: 'stale read: n1 did it.' })).example).toBe('n1 did it.')
+  expect(
+    headlineOf(illegal({ class: 'stale read', sentence: 'stale read: n1 did it.', description: 'n1 did it.' })).example,
+  ).toBe('n1 did it.')
   expect(headlineOf(setup('start', 'its log ends with:\nport taken'))).toMatchObject({
     title: 'The system did not start',
     example: 'Its log ends with:',

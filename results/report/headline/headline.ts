@@ -4,7 +4,7 @@
  */
 import { isOnlyStale } from '../../store/origin.ts'
 import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../../store/outcome.ts'
-import { isMembershipRule } from '../../store/problems.ts'
+import { isMembershipRule, logHeading, type Problem } from '../../store/problems.ts'
 import { count, moment, plural, shortened } from '../wording/figures.ts'
 import { type ClueLine, clueLines } from './clues.ts'
 
@@ -21,10 +21,13 @@ export interface Headline {
   readonly clues: readonly ClueLine[]
   /** Lines that a program printed, such as the end of a crashed node's log. They may be many, so they come last. */
   readonly output: readonly string[]
+  /** The first line of `output` is a sentence that introduces a log. */
+  readonly hasLogHeading?: true
 }
 
 /** The fields of an outcome that a headline needs. */
 export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
+  Pick<Problem, 'quote'> &
   Partial<
     Pick<
       Outcome,
@@ -53,7 +56,10 @@ export function headlineOf(judged: Judged | undefined): Headline {
   const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
   const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
   const text = isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)
-  const [first = '', ...output] = text.replace(/^(.*\.) (The log of \S+ ends with:\n)/, '$1\n$2').split('\n')
+  const { quote } = headlineProblem(judged) ?? judged
+  const [first = '', ...output] = (quote ? `${quote.what}.\n${logHeading(quote.node)}\n${quote.logEnd}` : text).split(
+    '\n',
+  )
   return {
     title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
     example: asSentence(first),
@@ -61,7 +67,13 @@ export function headlineOf(judged: Judged | undefined): Headline {
     ...(judged.isCircumstantial && { isCircumstantial: true }),
     clues: clueLines(judged.clues),
     output,
+    ...(quote && { hasLogHeading: true }),
   }
+}
+
+/** An outcome has the cause of the problem that heads it. */
+function headlineProblem({ cause, problems }: Judged): Problem | undefined {
+  return problems?.find((problem) => problem.cause === cause)
 }
 
 const warningTitles: Readonly<Record<Warning['kind'], string>> = {
@@ -101,15 +113,34 @@ export function linesBelowTitle({ example, cause, clues, output }: Headline): st
 }
 
 /** The field `example` of a summary. The sentence that introduces a log stays in its first line. */
-export function exampleWithOutput({ example, output }: Headline): string {
-  return [example, ...output].join('\n').replace(/^(.*\.)\n(The log of \S+ ends with:\n)/, '$1 $2')
+export function exampleWithOutput({ example, output, hasLogHeading }: Headline): string {
+  return hasLogHeading ? `${example} ${output.join('\n')}` : [example, ...output].join('\n')
+}
+
+/** A headline as campaigns and findings store it. */
+export interface StoredHeadline {
+  readonly title: string
+  /** The whole headline. Its first line has all sentences. */
+  readonly cause: string
+  /** `cause` without the title at its start. Default: all of `cause`. */
+  readonly details?: string | undefined
+  /** The name of the problem, with the capitals and the punctuation that a signature lacks. */
+  readonly problemName?: string | undefined
+}
+
+export function storedHeadlineOf(judged: Judged): StoredHeadline {
+  const { title, example, cause, clues, output } = headlineOf(judged)
+  const textOf = (...sentences: string[]): string =>
+    [sentences.filter((part) => part !== '').join(' '), ...clues.map(({ text }) => text), ...output]
+      .join('\n')
+      .trimEnd()
+  const problemName = headlineProblem(judged)?.name
+  return { title, cause: textOf(`${title}.`, example, cause), details: textOf(example, cause), problemName }
 }
 
 /** The whole headline. Its first line has all sentences. */
 export function explanationOf(judged: Judged): string {
-  const { title, example, cause, clues, output } = headlineOf(judged)
-  const sentences = [`${title}.`, example, cause].filter((part) => part !== '').join(' ')
-  return [sentences, ...clues.map(({ text }) => text), ...output].join('\n').trimEnd()
+  return storedHeadlineOf(judged).cause
 }
 
 /** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
@@ -126,8 +157,8 @@ export function anomalyTitle(anomaly: Anomaly, { counts, problems }: Partial<Jud
 }
 
 /** The sentences of an anomaly without its name, which the title has. */
-export function exampleOf({ class: kind, sentence }: Anomaly): string {
-  return kind !== undefined && sentence.startsWith(`${kind}: `) ? sentence.slice(kind.length + 2) : sentence
+export function exampleOf({ description, sentence }: Anomaly): string {
+  return description ?? sentence
 }
 
 /** `Broken Raft invariant: election safety`, `Broken membership invariant: member vanished`. */
@@ -208,12 +239,8 @@ function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): str
   return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
 }
 
-function reasonOf({ outcome, cause, invariant, setupError, why }: Judged): string {
-  if (outcome === 'invariant' && invariant) {
-    const when = `at ${moment(invariant.timeUs)}`
-    return why?.includes(`broke the invariant ${when}`)
-      ? asSentence(cause)
-      : `${asSentence(cause)} The invariant broke ${when}.`
-  }
+function reasonOf({ outcome, cause, invariant, setupError }: Judged): string {
+  if (outcome === 'invariant' && invariant)
+    return `${asSentence(cause)} The invariant broke at ${moment(invariant.timeUs)}.`
   return setupError?.message ?? cause
 }

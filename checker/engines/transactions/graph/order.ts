@@ -13,6 +13,7 @@
 import { groupBy } from '../../../base/data/group-by.ts'
 import type { IsolationLevel } from '../../../base/object-model.ts'
 import { precedesInProcess } from '../../../base/operation.ts'
+import type { Obstacle } from '../../../base/result.ts'
 import { type Rules, rules } from '../spec/levels.ts'
 import { sessionOf, type Transaction, type TxnHistory } from '../spec/transaction.ts'
 import { conflictsIn } from './conflicts.ts'
@@ -24,7 +25,7 @@ import { type Cause, type Found, type Problem, type SearchLimits, searchOrder } 
 export type Arranged = { readonly explored: number } & (
   | { readonly verdict: 'valid'; readonly order: readonly Point[] }
   | { readonly verdict: 'illegal'; proof(): Proof }
-  | { readonly verdict: 'unknown'; readonly reason?: string }
+  | { readonly verdict: 'unknown'; readonly reason?: string; readonly obstacle?: Obstacle }
 )
 
 export interface Proof {
@@ -70,8 +71,14 @@ export class Arranger {
     if (reads === 'dirty') {
       const [key] = given.irregular.keys()
       if (key === undefined) return { verdict: 'valid', order, explored: 0 }
-      const reason = `dirty reads of the key ${key} do not show the order of its changes; append each item only once, and do not write the key`
-      return { verdict: 'unknown', reason, explored: 0 }
+      const why = `dirty reads of the key ${key} do not show the order of its changes`
+      const change = 'append each item only once, and do not write the key'
+      return {
+        verdict: 'unknown',
+        reason: `${why}; ${change}`,
+        obstacle: { kind: 'dirty-reads', why, change },
+        explored: 0,
+      }
     }
     if (conflictsIn(order, this.#history, given, reads).next().done) return { verdict: 'valid', order, explored: 0 }
     const likely = follows === 'time' ? undefined : this.#likelyOrder(level, edges, limits)
