@@ -91,7 +91,7 @@ describe('every workload for key-value stores', () => {
 function sometimesDown() {
   return ({ number, request }: Call): Answer => {
     if (number % 7 === 6) return 'silent'
-    if (number % 11 === 10) return { type: 'fail', error: 'connection refused' }
+    if (number % 11 === 10) return { type: 'fail', error: 'connection refused', contact: 'not-sent' }
     return { type: 'ok', output: request.f === 'read' ? { value: null } : {} }
   }
 }

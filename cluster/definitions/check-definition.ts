@@ -81,7 +81,7 @@ function isStray(name: string, given: unknown): boolean {
   if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
   if (name === 'steps') return !isObject(given) || !Object.values(given).some((each) => isObject(each) && 'run' in each)
   if (name === 'members') return !isObject(given) || !['list', 'add', 'remove'].some((field) => field in given)
-  if (['audit', 'promises', 'upgrade', 'workloads'].includes(name)) return !isObject(given)
+  if (['audit', 'clientErrors', 'promises', 'upgrade', 'workloads'].includes(name)) return !isObject(given)
   const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))
   return isOff && !plainFields.includes(name)
 }

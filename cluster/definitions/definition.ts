@@ -208,6 +208,8 @@ export interface SystemDefinition<Client = unknown> {
    * is refused. If true, a refused connection leaves an operation indeterminate.
    */
   readonly retries?: boolean
+  /** Says which errors of a library, command or client program come from a node. A run has a note if it needs this. */
+  readonly clientErrors?: ClientErrors
   /** Closes a connection, also one that still waits for an answer. */
   close?(client: Client): unknown
   /**
@@ -350,6 +352,14 @@ export function defineSystem<Client, const Workloads extends readonly WorkloadSp
 ): TypedDefinition<SystemDefinition<Client>, Client, Workloads>
 export function defineSystem(definition: object): object {
   return definition
+}
+
+/** Each entry is a part of an error message, in which `*` stands for any characters. `responded` is tried first. */
+export interface ClientErrors {
+  /** The node has sent this error, so it is alive. */
+  readonly responded?: readonly string[] | undefined
+  /** The client has got no response. */
+  readonly noResponse?: readonly string[] | undefined
 }
 
 /** Thrown by an operation of which it is certain that it did not and will not take effect. */

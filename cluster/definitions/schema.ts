@@ -138,6 +138,15 @@ const aProtocol = "'raft', 'maelstrom', or no protocol"
 export const raftProtocol = v.literal('raft', aProtocol)
 export const maelstromProtocol = v.literal('maelstrom', aProtocol)
 
+const errorParts = v.optional(
+  v.array(v.pipe(v.string(), v.regex(/\S/, 'a part of an error message')), 'a list of parts of error messages'),
+)
+
+export const clientErrors = object({
+  responded: described('Parts of the errors that a node sends. * stands for any characters.', errorParts),
+  noResponse: described('Parts of the errors of a client that has got no response.', errorParts),
+})
+
 export const promises = object({
   progress: described(
     'The partitions under which a connected majority acknowledges writes. Default: clean-partitions with protocol: raft.',
@@ -211,6 +220,7 @@ const clientFields = {
     v.array(v.looseObject({ name: v.string(), resolve: v.function(aFault) }, aFault), 'a list of faults'),
   ),
   retries: v.nullish(v.boolean()),
+  clientErrors: v.optional(clientErrors),
   close: v.nullish(v.function()),
   prepare: v.nullish(v.function()),
   servesClients: v.optional(v.function()),

@@ -60,13 +60,34 @@ export function resultOf(output: Json | undefined): Json | undefined {
  */
 export type Reply =
   | { readonly type: 'ok'; readonly output: Output; readonly node?: NodeId }
-  | { readonly type: 'fail'; readonly error: string; readonly leader?: NodeId }
-  | { readonly type: 'info'; readonly error: string }
+  | { readonly type: 'fail'; readonly error: string; readonly contact: Contact; readonly leader?: NodeId }
+  | { readonly type: 'info'; readonly error: string; readonly contact: Contact }
+
+/**
+ * What became of the last request of a failed operation, according to the part that saw it. Code decides by this, and
+ * `error` is for people. Only the type of the reply says whether the operation may have taken effect.
+ *
+ * - `not-sent`: it never left the client, as after a refused connection.
+ * - `no-response`: the connection ended before a whole response.
+ * - `timed-out`: the tester stopped waiting.
+ * - `responded`: the node sent an error. With `not-leader`, that error says that another node must be asked.
+ * - `unknown`: a third-party client has not said which of these happened.
+ */
+export type Contact = (typeof contacts)[number]
+
+export const contacts = ['not-sent', 'no-response', 'timed-out', 'responded', 'not-leader', 'unknown'] as const
+
+/** Whether it is certain that no response arrived. */
+export function lacksResponse(contact: Contact | undefined): boolean {
+  return contact === 'not-sent' || contact === 'no-response' || contact === 'timed-out'
+}
 
 /** The last error of a node that did not serve a request. */
 export interface Refusal {
   readonly node: NodeId
   readonly error: string
+  /** Absent in the results of liveness checks, and in runs of older releases. */
+  readonly contact?: Contact
 }
 
 /** The placeholders by which a store can recognize a repeated request. */

@@ -237,11 +237,11 @@ export function servingNodesOf(system: System): readonly NodeId[] {
 export function replyToUnreachable(cause: Unreachable): Exclude<Reply, { type: 'ok' }> {
   switch (cause) {
     case 'refused':
-      return { type: 'fail', error: 'connection refused' }
+      return { type: 'fail', error: 'connection refused', contact: 'not-sent' }
     case 'reset':
-      return { type: 'info', error: 'connection reset' }
+      return { type: 'info', error: 'connection reset', contact: 'no-response' }
     case 'timeout':
-      return { type: 'info', error: 'time-out' }
+      return { type: 'info', error: 'time-out', contact: 'timed-out' }
     default:
       return cause satisfies never
   }

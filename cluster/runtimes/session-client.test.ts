@@ -55,14 +55,19 @@ test.each([
     'a first attempt that is refused fails the op',
     ['s7', 'toN3'],
     ['n1 open', 'n1 /7/1'],
-    { type: 'fail', error: 'not_leader', leader: 'n3' },
+    { type: 'fail', error: 'not_leader', contact: 'not-leader', leader: 'n3' },
   ],
-  ['an op fails if no session opens', ['timeout'], ['n1 open'], { type: 'fail', error: 'time-out' }],
+  [
+    'an op fails if no session opens',
+    ['timeout'],
+    ['n1 open'],
+    { type: 'fail', error: 'time-out', contact: 'timed-out' },
+  ],
   [
     'refusals of later attempts leave the outcome open, within the timeout of the op',
     ['s7', 'perhaps', 'refused'],
     ['n1 open', 'n1 /7/1', 'n2 /7/1', 'n3 /7/1', 'n1 /7/1'],
-    { type: 'info', error: 'perhaps_done, then connection refused' },
+    { type: 'info', error: 'perhaps_done, then connection refused', contact: 'not-sent' },
   ],
   [
     'a session that expired before the first attempt is replaced',
@@ -74,7 +79,7 @@ test.each([
     'a session that expired between attempts leaves the outcome open',
     ['s7', 'timeout', 'expired'],
     ['n1 open', 'n1 /7/1', 'n2 /7/1'],
-    { type: 'info', error: 'time-out, then unknown_session' },
+    { type: 'info', error: 'time-out, then unknown_session', contact: 'responded' },
   ],
 ] as const)('%s', (_title, script, requests, reply) => {
   const { call, sent, replies } = scripted(script)
@@ -94,5 +99,5 @@ test('a closed client sends no further attempt', () => {
   call(undefined, 10)
   client.close()
   clock.runUntil(2_000_000)
-  expect([sent.length, replies]).toEqual([2, [{ type: 'info', error: 'perhaps_done' }]])
+  expect([sent.length, replies]).toEqual([2, [{ type: 'info', error: 'perhaps_done', contact: 'responded' }]])
 })

@@ -87,10 +87,10 @@ export class SessionClient implements Connection {
     const api = toApi(op.request)
     const isRead = api.method === 'GET'
     if (!isRead && session === undefined) return this.#open(op)
-    this.#send(op, isRead ? api : { ...api, path: `/sessions/${session}/${op.serial}${api.path}` }, (reply) => {
+    this.#send(op, isRead ? api : { ...api, path: `/sessions/${session}/${op.serial}${api.path}` }, (reply, body) => {
       if (reply.type === 'ok') return op.done(op.node === this.#options.node ? reply : { ...reply, node: op.node })
       if (reply.type === 'info') op.unclear = { node: op.node, error: reply.error }
-      if (reply.error === 'unknown_session') {
+      if (body?.error === 'unknown_session') {
         this.#session = undefined
         return op.unclear || this.#isOver(op) ? giveUp(op, reply) : this.#open(op)
       }
@@ -117,7 +117,7 @@ export class SessionClient implements Connection {
       // The op itself was not sent, even if the session may have been opened.
       if (reply.type !== 'ok') return op.done({ ...reply, type: 'fail' })
       this.#session = Number(body?.session)
-      if (this.#isOver(op)) return op.done({ type: 'fail', error: 'time-out' })
+      if (this.#isOver(op)) return op.done({ type: 'fail', error: 'time-out', contact: 'timed-out' })
       this.#attempt(op, this.#session)
     })
   }
@@ -139,7 +139,7 @@ export class SessionClient implements Connection {
   }
 }
 
-function giveUp({ done, unclear }: Op, { error }: Failure): void {
-  if (!unclear) done({ type: 'fail', error })
-  else done({ type: 'info', error: error === unclear.error ? error : `${unclear.error}, then ${error}` })
+function giveUp({ done, unclear }: Op, { contact, error }: Failure): void {
+  if (!unclear) done({ type: 'fail', error, contact })
+  else done({ type: 'info', error: error === unclear.error ? error : `${unclear.error}, then ${error}`, contact })
 }

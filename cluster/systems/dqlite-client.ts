@@ -5,6 +5,8 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { withContact } from '../definitions/clients/client-errors.ts'
+import type { Contact } from '../interfaces/operation.ts'
 
 export const roles = { voter: 0, standby: 1, spare: 2 } as const
 
@@ -20,6 +22,7 @@ export interface Server {
 /** An error that the server has sent. The connection is still usable. */
 export class Failure extends Error {
   readonly status: number
+  readonly contact: Contact = 'responded'
 
   constructor(status: number, message: string) {
     super(`${message} (status ${status})`)
@@ -147,7 +150,7 @@ export class DqliteClient {
   async #take(bytes: number): Promise<Buffer> {
     while (this.#received.length < bytes) {
       const { done, value } = await this.#chunks.next()
-      if (done) throw new Error('connection closed')
+      if (done) throw withContact(new Error('connection closed'), 'no-response')
       this.#received = Buffer.concat([this.#received, value])
     }
     const taken = this.#received.subarray(0, bytes)

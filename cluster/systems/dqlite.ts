@@ -172,7 +172,7 @@ async function inTransaction<Result>(
   } catch (error) {
     if (isCommitSent) throw error
     // Closing the connection rolls the transaction back. A deposed leader also closes the databases of its connections.
-    throw new SurelyFailed(reasonOf(error), { isClientBroken: isOpen || !isRefusal(error) })
+    throw new SurelyFailed(reasonOf(error), { cause: error, isClientBroken: isOpen || !isRefusal(error) })
   }
 }
 
@@ -188,7 +188,7 @@ async function execWhenUnlocked(client: DqliteClient, sql: string): Promise<void
 }
 
 function classifyChange(error: unknown): never {
-  throw isRefusal(error) ? new SurelyFailed(reasonOf(error)) : error
+  throw isRefusal(error) ? new SurelyFailed(reasonOf(error), { cause: error }) : error
 }
 
 /** A node refuses a request before it proposes an entry, if it does not lead or another change is in progress. */

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClientSession, Collection, Document, MongoClient, ReadConcernLevel, WriteConcernSettings } from 'mongodb'
 import { DefinitionError } from '../base/definition-error.ts'
+import { contactOf, withContact } from '../definitions/clients/client-errors.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import type { TxnPart, Value } from '../interfaces/operation.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
@@ -181,7 +182,7 @@ async function stepDownIfAt(mongo: MongoClient, address: string): Promise<void> 
     const { isWritablePrimary, me } = await admin.command({ hello: 1 })
     if (isWritablePrimary && me === address) await admin.command({ replSetStepDown: 3, secondaryCatchUpPeriodSecs: 1 })
   } catch (error) {
-    throw new SurelyFailed(String(error)) // No change was sent.
+    throw new SurelyFailed(String(error), { cause: error }) // No change was sent.
   }
 }
 
@@ -196,13 +197,13 @@ const invalidChanges = ['InvalidReplicaSetConfig', 'NewReplicaSetConfigurationIn
 /** The version makes this a compare-and-set, so a late request cannot undo a later change. */
 async function reconfigure(mongo: MongoClient, change: (members: Document[]) => Document[]): Promise<void> {
   const { config } = await configOf(mongo).catch((error: DriverError) => {
-    throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error)) // No change was sent.
+    throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error), { cause: error }) // No change was sent.
   })
   await mongo
     .db('admin')
     .command({ replSetReconfig: { ...config, version: config.version + 1, members: change(config.members) } })
     .catch((error: { codeName?: string }) => {
-      throw invalidChanges.includes(error.codeName ?? '') ? new SurelyFailed(String(error)) : error
+      throw invalidChanges.includes(error.codeName ?? '') ? new SurelyFailed(String(error), { cause: error }) : error
     })
 }
 
@@ -257,7 +258,8 @@ async function read({ kv, level }: Client, _id: string): Promise<Value> {
  * confirms it. The write has changed nothing in either case.
  */
 async function confirm(client: Client, key: string, isExpected: (found: Value) => boolean): Promise<void> {
-  if (!isExpected(await read(client, key))) throw new SurelyFailed('the write matched nothing, but a later read did')
+  if (!isExpected(await read(client, key)))
+    throw withContact(new SurelyFailed('the write matched nothing, but a later read did'), 'responded')
 }
 
 async function inTransaction<Result>(
@@ -268,11 +270,11 @@ async function inTransaction<Result>(
   try {
     session.startTransaction({ readConcern: { level: 'snapshot' }, writeConcern })
     const result = await work(session).catch((error: DriverError) => {
-      throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error)) // No commit was sent.
+      throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error), { cause: error }) // No commit was sent.
     })
     // The driver repeats a commit once, so even a refusal does not prove that the first attempt failed.
     await session.commitTransaction().catch((error: unknown) => {
-      throw new Error(String(error))
+      throw withContact(new Error(String(error)), contactOf(error))
     })
     return result
   } finally {
@@ -303,5 +305,5 @@ function isRefusal({ name, code }: DriverError): boolean {
 /** Rethrows an error of the driver, as a `SurelyFailed` if the request was refused or never sent. */
 export function classify(error: DriverError): never {
   if (isRefusal(error)) throw new SurelyFailed('not_leader')
-  throw error.name === 'MongoServerSelectionError' ? new SurelyFailed(String(error)) : error
+  throw error.name === 'MongoServerSelectionError' ? new SurelyFailed(String(error), { cause: error }) : error
 }

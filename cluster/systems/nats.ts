@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DirectStreamAPI } from '@nats-io/jetstream'
+import { withContact } from '../definitions/clients/client-errors.ts'
 import { http } from '../definitions/clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
@@ -92,7 +93,7 @@ export const natsSystem = thirdPartySystem(
           return true
         } catch (error) {
           if (error instanceof Error && error.message.includes('wrong last sequence')) {
-            throw new SurelyFailed(error.message)
+            throw withContact(new SurelyFailed(error.message), 'responded')
           }
           throw error
         }

@@ -81,7 +81,7 @@ export const patroniSystem = thirdPartySystem(
 
 async function atPrimary(sql: SqlTransaction): Promise<SqlTransaction> {
   const leads = await isPrimary(sql).catch((error: Error) => {
-    throw new SurelyFailed(error.message, { isClientBroken: true }) // The transaction has not begun.
+    throw new SurelyFailed(error.message, { cause: error, isClientBroken: true }) // The transaction has not begun.
   })
   if (!leads) throw new SurelyFailed('not_leader')
   return sql

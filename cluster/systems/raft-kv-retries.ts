@@ -1,5 +1,6 @@
 /** Gives the definition of `raft-kv-blind` a client that retries in a session, as the library of a real store would. */
 
+import { withContact } from '../definitions/clients/client-errors.ts'
 import { type HttpClient, HttpError, http } from '../definitions/clients/http.ts'
 import { type DefinedNode, defineSystem, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
 import type { Output, Request, Value } from '../interfaces/operation.ts'
@@ -46,7 +47,13 @@ function retryingClient({ address, all, id }: DefinedNode, settings: SessionSett
       new Promise((resolve, reject) =>
         session.call(request, retryMs, (reply) => {
           if (reply.type === 'ok') resolve(reply.output)
-          else reject(reply.type === 'fail' ? new SurelyFailed(reply.error) : new Error(reply.error))
+          else
+            reject(
+              withContact(
+                reply.type === 'fail' ? new SurelyFailed(reply.error) : new Error(reply.error),
+                reply.contact,
+              ),
+            )
         }),
       ),
     close() {

@@ -1,4 +1,5 @@
 import { DefinitionError } from '../base/definition-error.ts'
+import { withContact } from '../definitions/clients/client-errors.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import type { Lease } from './requests.ts'
@@ -66,14 +67,16 @@ export const redisSentinelSystem = thirdPartySystem(
           try {
             return await client.sendCommand(command)
           } catch (error) {
-            if (error instanceof Error && refusals.test(error.message)) throw new SurelyFailed(error.message)
+            if (error instanceof Error && refusals.test(error.message))
+              throw withContact(new SurelyFailed(error.message), 'responded')
             throw error
           }
         },
         /** Replicas answer GET too, so one transaction also asks for the role. */
         async readAtMaster(key: string) {
           const [role, value] = await client.multi().addCommand(['ROLE']).addCommand(['GET', key]).exec()
-          if (!String(role).startsWith('master')) throw new SurelyFailed('READONLY: the node is a replica')
+          if (!String(role).startsWith('master'))
+            throw withContact(new SurelyFailed('READONLY: the node is a replica'), 'responded')
           return value
         },
         /** Replicas serve it too. One that lags returns fewer entries, which a poll may. */

@@ -1,4 +1,6 @@
 /** What the SQL databases have in common: their start by an ordinary user, their levels, and their transactions. */
+
+import { withContact } from '../definitions/clients/client-errors.ts'
 import { type CommandLine, type DefinedNode, SurelyFailed } from '../definitions/definition.ts'
 import type { TxnPart } from '../interfaces/operation.ts'
 import { changesOf, type Transfer } from './requests.ts'
@@ -75,13 +77,13 @@ async function inTransaction<Result>(sql: SqlTransaction, execute: () => Promise
       () => false,
       () => true,
     )
-    throw new SurelyFailed(error instanceof Error ? error.message : String(error), { isClientBroken })
+    throw new SurelyFailed(error instanceof Error ? error.message : String(error), { cause: error, isClientBroken })
   }
   try {
     await sql.query('commit')
   } catch (error) {
     const { sqlState, code, message } = error as { sqlState?: string; code?: string; message?: string }
-    if (sql.rolledBack.includes(sqlState ?? code ?? '')) throw new SurelyFailed(message)
+    if (sql.rolledBack.includes(sqlState ?? code ?? '')) throw withContact(new SurelyFailed(message), 'responded')
     throw error
   }
   return result

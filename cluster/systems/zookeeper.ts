@@ -1,4 +1,6 @@
 import { connect as openSocket, type Socket } from 'node:net'
+import { withContact } from '../definitions/clients/client-errors.ts'
+import { noteContact } from '../definitions/clients/raw-responses.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 
@@ -110,6 +112,7 @@ export class ZooKeeperSession {
   /** Returns the answer without its header; `undefined` if the request was refused. */
   async call(type: number, ...payload: readonly Buffer[]): Promise<Buffer | undefined> {
     const answer = await this.#send(int(1), int(type), ...payload)
+    noteContact('responded')
     const code = answer.readInt32BE(12)
     if (refusals.includes(code)) return undefined
     if (code !== 0) throw new Error(`ZooKeeper responded with error ${code}`)
@@ -162,7 +165,7 @@ export class ZooKeeperSession {
   }
 
   #fail(error: Error): void {
-    this.#end ??= error
+    this.#end ??= withContact(error, 'no-response')
     for (const { reject } of this.#waiting.splice(0)) reject(this.#end)
   }
 }

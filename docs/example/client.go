@@ -28,7 +28,7 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		result := map[string]any{"type": "ok"}
+		result := map[string]any{"type": "ok", "responded": true}
 		json.NewDecoder(response.Body).Decode(&result)
 		response.Body.Close()
 		if response.StatusCode == 409 {

@@ -13,4 +13,4 @@ for line in sys.stdin:
         node.request("PUT", "/" + op["key"], json.dumps({"value": op["value"]}))
     response = node.getresponse()
     result = "fail" if response.status == 409 else "ok"
-    print(json.dumps({"type": result, **json.load(response)}), flush=True)
+    print(json.dumps({"type": result, "responded": True, **json.load(response)}), flush=True)

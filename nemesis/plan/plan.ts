@@ -227,6 +227,8 @@ export interface Recovery {
   }
   /** Absent if no node of a black box has stopped responding. */
   readonly hung?: HungNodes
+  /** The nodes that count as working only because of an error that may or may not be a response. Absent if none does. */
+  readonly unclear?: readonly UnclearError[]
   /** The clients' operations that succeeded after the heal although the check failed. Absent if there were none. */
   readonly stillServed?: {
     readonly nodes: readonly NodeId[]
@@ -234,6 +236,11 @@ export interface Recovery {
     /** The nodes at which none succeeded. Absent in runs of older versions. */
     readonly others?: readonly NodeId[]
   }
+}
+
+export interface UnclearError extends Refusal {
+  /** No node gave this error before the first fault. */
+  readonly isNew: boolean
 }
 
 /** Nodes that had responded earlier in the run, and failed all requests after the final reads. */

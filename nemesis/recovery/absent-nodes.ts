@@ -2,7 +2,6 @@
 
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { setDeadline } from '../../cluster/base/clock.ts'
-import type { Recovery } from '../plan/plan.ts'
 import { checkRecovery, type RecoveryOptions } from './recovery.ts'
 
 const pollUs = 50_000
@@ -15,14 +14,17 @@ export function checkFullRecovery(options: RecoveryOptions): Cancel {
   const cancelBound = setDeadline(clock, boundMs * 1000, () => {
     isLate = true
   })
-  const awaitNodes = (recovery: Recovery): void => {
+  const awaitNodes: typeof done = (recovery, failures) => {
     const nodes = system.absentNodes?.() ?? []
     if (nodes.length > 0 && !isLate) {
-      cancelStep = clock.after(pollUs, () => awaitNodes(recovery))
+      cancelStep = clock.after(pollUs, () => awaitNodes(recovery, failures))
       return
     }
     cancelBound()
-    done(nodes.length === 0 ? recovery : { ...recovery, absent: { nodes, isByCommand: system.commands !== undefined } })
+    done(
+      nodes.length === 0 ? recovery : { ...recovery, absent: { nodes, isByCommand: system.commands !== undefined } },
+      failures,
+    )
   }
   let cancelStep = checkRecovery({ ...options, done: awaitNodes })
   return () => {

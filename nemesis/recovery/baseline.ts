@@ -4,7 +4,7 @@
  */
 
 import type { Cancel } from '../../cluster/base/clock.ts'
-import type { Refusal, Reply, Request } from '../../cluster/interfaces/operation.ts'
+import { lacksResponse, type Refusal, type Reply, type Request } from '../../cluster/interfaces/operation.ts'
 import { type NodeId, servingNodesOf } from '../../cluster/interfaces/system.ts'
 import { scratchRequests } from '../../cluster/interfaces/workload-spec.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -20,6 +20,8 @@ export interface Baseline {
   readonly refusals: readonly Refusal[]
   /** Why no node served the probe. Absent if one did. */
   readonly unserved?: string
+  /** No node served the probe, and its last request to some node timed out. */
+  readonly hasProbeTimedOut?: boolean
 }
 
 export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'baseline' | 'done'> {
@@ -62,8 +64,15 @@ export function probesOf(
 
 export function measureBaseline({ done, read, ...options }: BaselineOptions): Cancel {
   const { system } = options
-  const settled = ({ behind, servedMs }: Recovery): void => {
-    if (servedMs === undefined) return done({ hasOneLeader: true, behind: [], refusals: [], unserved: behind.join() })
+  const settled = ({ behind, servedMs }: Recovery, failures: readonly Refusal[]): void => {
+    if (servedMs === undefined)
+      return done({
+        hasOneLeader: true,
+        behind: [],
+        refusals: [],
+        unserved: behind.join(),
+        hasProbeTimedOut: failures.some(hasTimedOut),
+      })
     const hasOneLeader = system.hasOneLeader?.() ?? true
     const end = (refusals: readonly Refusal[]): void => done({ hasOneLeader, behind, refusals })
     if (read === undefined) end([])
@@ -77,33 +86,25 @@ export function measureBaseline({ done, read, ...options }: BaselineOptions): Ca
 
 /** How many nodes may serve no final read. Roles move between nodes, so only their number is kept. */
 export function refusingCount(baseline: Baseline | undefined): number {
-  return baseline?.refusals.filter((refusal) => !isSilent(refusal)).length ?? 0
+  return baseline?.refusals.filter((refusal) => !hasTimedOut(refusal)).length ?? 0
 }
 
 /** A node that hangs has not refused anything. */
-export function isSilent({ error }: Refusal): boolean {
-  return error === 'time-out'
+export function hasTimedOut({ contact }: Pick<Refusal, 'contact'>): boolean {
+  return contact === 'timed-out'
 }
 
-/** Errors of clients that got no response at all. Any other error may be a node's refusal, as from a secondary. */
-const noResponse =
-  /^(time-out|connection (refused|reset)|socket hang up)$|\bE(CONN(REFUSED|RESET)|(HOST|NET)UNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b/
-
-export function isResponse(error: string): boolean {
-  return !noResponse.test(error)
-}
-
-/** `not_leader`, `409 not the leader`, `NotLeader`. A healthy follower responds so, which is not worth a note. */
+/** `not_leader`, `409 not the leader`, `NotLeader`. A healthy follower responds so, which is not worth a note. Decides no outcome. */
 export function isFollowersRefusal(error: string): boolean {
   return /not[ _-]?(the |a )?leader/i.test(error)
 }
 
 /** Describes a node at which no operation succeeded. Only a node that never responded may have a wrong address. */
-export function unservedNote(node: NodeId, errors: readonly string[]): string {
-  const response = errors.findLast(isResponse)
+export function unservedNote(node: NodeId, failures: readonly Omit<Refusal, 'node'>[]): string {
+  const response = failures.findLast(({ contact }) => !lacksResponse(contact))
   return response === undefined
-    ? `${node} never responded (${errors.at(-1)}). Check its address in the definition`
-    : `no operation succeeded at ${node} (${response})`
+    ? `${node} never responded (${failures.at(-1)?.error}). Check its address in the definition`
+    : `no operation succeeded at ${node} (${response.error})`
 }
 
 /** Says what the run could not check because of the baseline, and how the definition could allow it. */
@@ -111,7 +112,7 @@ export function baselineNotes({ behind, hasOneLeader, refusals, unserved }: Base
   if (unserved !== undefined)
     return [`the probe failed before any fault: ${unserved}. Recovery was checked by the clients' operations instead`]
   const notes = refusals
-    .filter((refusal) => !isSilent(refusal) && !isFollowersRefusal(refusal.error))
+    .filter((refusal) => !hasTimedOut(refusal) && !isFollowersRefusal(refusal.error))
     .map(
       ({ error, node }) =>
         `${node} refused reads before any fault (${error}), so reads were not required from every node`,
@@ -176,7 +177,9 @@ function askEachNode(
       replies.set(node, reply)
       if (replies.size < connections.size) return
       cancel()
-      const refusals = [...replies].flatMap(([node, last]) => (last.type === 'ok' ? [] : { node, error: last.error }))
+      const refusals = [...replies].flatMap(([node, last]) =>
+        last.type === 'ok' ? [] : { node, error: last.error, contact: last.contact },
+      )
       done(refusals.sort((a, b) => (a.node < b.node ? -1 : 1)))
     })
   }

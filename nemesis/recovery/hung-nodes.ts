@@ -1,18 +1,25 @@
 /**
  * Finds the nodes that worked earlier in a run, and fail every request after its faults. The other nodes can serve all
  * requests meanwhile. A timeout or a reset connection always counts as failing. A refusal or a redirect counts only after
- * a restart, and if the healthy cluster served every request at every node. Uses callbacks, never promises.
+ * a restart, and if the healthy cluster served every request at every node. An error that may or may not be a response
+ * counts as a refusal, and is reported if a node passes only because of that. Uses callbacks, never promises.
  */
 
 import { type HistoryEvent, matched } from 'porcupine-ts/formats'
 import { type Cancel, setDeadline } from '../../cluster/base/clock.ts'
+import { entryFor } from '../../cluster/definitions/clients/client-errors.ts'
+import { type Contact, lacksResponse, type Refusal } from '../../cluster/interfaces/operation.ts'
 import { type NodeId, servingNodesOf } from '../../cluster/interfaces/system.ts'
-import type { HungNodes } from '../plan/plan.ts'
-import { isResponse, isSilent } from './baseline.ts'
+import { contactIn, type Responses } from '../../workloads/clients/responses.ts'
+import type { Recovery, UnclearError } from '../plan/plan.ts'
+import { hasTimedOut } from './baseline.ts'
 import type { RecoveryOptions } from './recovery.ts'
+
+export type HungResult = Pick<Recovery, 'hung' | 'unclear'>
 
 export interface HungOptions extends Pick<RecoveryOptions, 'system' | 'clock' | 'boundMs' | 'probes'> {
   readonly history: readonly HistoryEvent[]
+  readonly responses: Responses
   /** The nodes that have died and started again. */
   readonly restarted: readonly NodeId[]
   /** When the first fault began, or else the recovery. Times are those of the history. */
@@ -23,34 +30,72 @@ export interface HungOptions extends Pick<RecoveryOptions, 'system' | 'clock' | 
   readonly shortBoundMs: number
   /** Time limit of the first request to a node. */
   readonly timeoutMs: number
-  /** Called once, unless the check was cancelled. Always called asynchronously. */
-  readonly done: (hung: HungNodes | undefined) => void
 }
 
+/** Whether an operation counts as having got a response. A success has no contact. */
+type Reading = (contact: Contact | undefined) => boolean
+
+const mayHaveResponded: Reading = (contact) => !lacksResponse(contact)
+const hasSurelyResponded: Reading = (contact) => !lacksResponse(contact) && contact !== 'unknown'
+
 /** The members that once responded, and have not shown since the heal that they work. */
-export function suspectsOf(options: Omit<HungOptions, 'done'>): NodeId[] {
-  const { healedUs, history, system } = options
-  const works = signOfLife(options)
+export function suspectsOf(options: HungOptions, hasResponded = mayHaveResponded): NodeId[] {
+  const { healedUs, system } = options
+  const works = signOfLife(options, hasResponded)
   const responded = new Set<NodeId>()
   const alive = new Set<NodeId>()
-  for (const { error, node, timeUs } of repliesIn(history)) {
-    if (error === undefined || isResponse(error)) responded.add(node)
-    if (error !== undefined && !isResponse(error)) alive.delete(node)
-    else if (timeUs >= healedUs && works(node, error)) alive.add(node)
+  for (const { contact, node, timeUs } of repliesIn(options)) {
+    if (mayHaveResponded(contact)) responded.add(node)
+    if (!hasResponded(contact)) alive.delete(node)
+    else if (timeUs >= healedUs && works(node, contact)) alive.add(node)
   }
   return servingNodesOf(system).filter(
     (node) => responded.has(node) && !alive.has(node) && (system.memberState?.(node) ?? 'member') === 'member',
   )
 }
 
-/** Sends requests to each suspect until it works or the time is over. */
-export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions): Cancel {
-  const { clock, done, probes, system, timeoutMs } = options
-  const works = signOfLife(options)
+/**
+ * The nodes that would be suspects if unknown errors were no responses. `settled` have hung or surely worked since, and
+ * `probed` has the unknown errors of the requests that followed the history.
+ */
+export function unclearNodes(
+  options: HungOptions,
+  settled: readonly NodeId[] = [],
+  probed: readonly Refusal[] = [],
+): Pick<Recovery, 'unclear'> {
+  const early = new Set<string>()
+  const last = new Map<NodeId, string>()
+  for (const { contact, error = '', node, timeUs } of repliesIn(options)) {
+    if (contact !== 'unknown') continue
+    if (timeUs < options.healthyUntilUs) early.add(error)
+    if (timeUs >= options.healedUs) last.set(node, error)
+  }
+  for (const { error, node } of probed) last.set(node, error)
+  if (early.size + last.size === 0) return {}
+  const usual = new Set([...early].map(entryFor))
+  const unclear = suspectsOf(options, hasSurelyResponded).flatMap((node): UnclearError[] => {
+    // An unknown error before the faults may be all that excuses the refusals of a restarted node.
+    const error = last.get(node) ?? [...early][0]
+    return error === undefined || settled.includes(node) ? [] : [{ node, error, isNew: !usual.has(entryFor(error)) }]
+  })
+  return unclear.length === 0 ? {} : { unclear }
+}
+
+/** Sends requests to each suspect until it works or the time is over. Calls `done` asynchronously, unless it is cancelled. */
+export function checkHungNodes(
+  suspects: readonly NodeId[],
+  options: HungOptions,
+  done: (result: HungResult) => void,
+): Cancel {
+  const { clock, probes, system, timeoutMs } = options
+  const works = signOfLife(options, mayHaveResponded)
+  const surelyWorks = signOfLife(options, hasSurelyResponded)
   // A wait that can only lead to a note need not be generous.
   const boundMs = mayBeNormal(suspects, options) ? options.shortBoundMs : options.boundMs
   const silent = new Set(suspects)
-  const errors = new Map<NodeId, string>()
+  const working: NodeId[] = []
+  const errors = new Map<NodeId, Refusal>()
+  const unknown: Refusal[] = []
   const cleanups: Cancel[] = []
   const cancel = (): void => {
     silent.clear()
@@ -59,11 +104,11 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
   const finish = (): void => {
     const nodes = [...silent]
     cancel()
-    if (nodes.length === 0) return done(undefined)
-    const refusals = nodes
-      .map((node) => ({ node, error: errors.get(node) ?? 'time-out' }))
-      .filter((each) => !isSilent(each))
-    done({ nodes, forMs: boundMs, mayBeNormal: mayBeNormal(nodes, options), ...(refusals.length > 0 && { refusals }) })
+    const unclear = unclearNodes(options, [...nodes, ...working], unknown)
+    if (nodes.length === 0) return done(unclear)
+    const refusals = nodes.flatMap((node) => errors.get(node) ?? []).filter((each) => !hasTimedOut(each))
+    const hung = { nodes, forMs: boundMs, mayBeNormal: mayBeNormal(nodes, options) }
+    done({ ...unclear, hung: { ...hung, ...(refusals.length > 0 && { refusals }) } })
   }
   // Requests overlap: a slow node needs a long timeout, and one that drops requests for a while needs a new request.
   const ask = (attempt: number): void => {
@@ -75,7 +120,10 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
       const connection = system.connect(node)
       cleanups.push(() => connection.close())
       connection.call(request, attempt === 1 ? boundMs : timeoutMs, (reply) => {
-        if (reply.type !== 'ok' && !works(node, reply.error)) return void errors.set(node, reply.error)
+        const failure = reply.type === 'ok' ? undefined : { node, error: reply.error, contact: reply.contact }
+        if (failure && !works(node, failure.contact)) return void errors.set(node, failure)
+        if (failure?.contact === 'unknown') unknown.push(failure)
+        if (surelyWorks(node, failure?.contact)) working.push(node)
         if (silent.delete(node) && silent.size === 0) finish()
       })
     }
@@ -88,36 +136,37 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
 }
 
 /**
- * Returns whether a request with this error shows a working node. In many systems a healthy follower refuses requests, so
+ * Returns whether a request with this contact shows a working node. In many systems a healthy follower refuses requests, so
  * a refusal is suspicious only if each node has served some before the faults, and no node has refused one.
  */
-function signOfLife({
-  healthyUntilUs,
-  history,
-  restarted,
-  system,
-}: Omit<HungOptions, 'done'>): (node: NodeId, error: string | undefined) => boolean {
+function signOfLife(
+  options: HungOptions,
+  hasResponded: Reading,
+): (node: NodeId, contact: Contact | undefined) => boolean {
+  const { healthyUntilUs, restarted, system } = options
   const served = new Set<NodeId>()
   let hasRefused = false
-  for (const { askedUs, error, node, timeUs } of repliesIn(history)) {
+  for (const { askedUs, contact, node, timeUs } of repliesIn(options)) {
     if (askedUs >= healthyUntilUs) break
-    if (error === undefined) served.add(node)
-    else hasRefused ||= timeUs < healthyUntilUs && isResponse(error)
+    if (contact === undefined) served.add(node)
+    else hasRefused ||= timeUs < healthyUntilUs && hasResponded(contact)
   }
   const doAllServe = !hasRefused && servingNodesOf(system).every((node) => served.has(node))
-  return (node, error) => error === undefined || (isResponse(error) && !(doAllServe && restarted.includes(node)))
+  return (node, contact) =>
+    contact === undefined || (hasResponded(contact) && !(doAllServe && restarted.includes(node)))
 }
 
 /**
  * In some systems only a leader responds, so a former leader is silent although it is healthy. That is ruled out if no
  * node was silent before the faults, and several nodes responded then or respond now.
  */
-function mayBeNormal(hung: readonly NodeId[], { healthyUntilUs, history, system }: HungOptions): boolean {
+function mayBeNormal(hung: readonly NodeId[], options: HungOptions): boolean {
+  const { healthyUntilUs, system } = options
   const asked = new Set<NodeId>()
   const early = new Set<NodeId>()
   const responded = new Set<NodeId>()
-  for (const { askedUs, error, node } of repliesIn(history)) {
-    const hasResponded = error === undefined || isResponse(error)
+  for (const { askedUs, contact, node } of repliesIn(options)) {
+    const hasResponded = mayHaveResponded(contact)
     if (hasResponded) responded.add(node)
     if (askedUs < healthyUntilUs) asked.add(node)
     if (askedUs < healthyUntilUs && hasResponded) early.add(node)
@@ -127,11 +176,12 @@ function mayBeNormal(hung: readonly NodeId[], { healthyUntilUs, history, system 
 }
 
 /** The end of each operation, for the node that was asked and for the one to which it redirected the client. */
-function* repliesIn(history: readonly HistoryEvent[]) {
+function* repliesIn({ history, responses }: HungOptions) {
   for (const { invocation, completion } of matched(history)) {
     if (completion === undefined) continue
     const { error, timeUs } = completion
+    const contact = contactIn(completion, responses)
     for (const node of new Set([invocation.node, completion.node]))
-      if (node !== undefined) yield { node, error, timeUs, askedUs: invocation.timeUs }
+      if (node !== undefined) yield { node, error, contact, timeUs, askedUs: invocation.timeUs }
   }
 }

@@ -36,7 +36,7 @@ function run(script: (nowMs: () => number) => Partial<Script>, { lateMs = 0 } = 
 const leaderFrom =
   (fromMs: number, nowMs: () => number) =>
   ({ node, request }: Call): Answer => {
-    if (node !== 'n3') return { type: 'fail', error: 'not_leader', leader: 'n3' }
+    if (node !== 'n3') return { type: 'fail', error: 'not_leader', contact: 'not-leader', leader: 'n3' }
     if (nowMs() < fromMs) return 'silent'
     return { type: 'ok', output: request.f === 'read' ? { value: 1 } : {} }
   }
@@ -147,7 +147,7 @@ test('if two nodes name each other as the leader, the check still tries the thir
     answer: ({ node, request }): Answer =>
       node === 'n3'
         ? { type: 'ok', output: request.f === 'read' ? { value: 1 } : {} }
-        : { type: 'fail', error: 'not_leader', leader: node === 'n1' ? 'n2' : 'n1' },
+        : { type: 'fail', error: 'not_leader', contact: 'not-leader', leader: node === 'n1' ? 'n2' : 'n1' },
   }))
   at(10_000)
   expect(results[0]?.servedMs).toBeLessThan(500)

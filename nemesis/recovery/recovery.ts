@@ -5,7 +5,7 @@
 
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { setDeadline } from '../../cluster/base/clock.ts'
-import type { Reply, Request } from '../../cluster/interfaces/operation.ts'
+import type { Refusal, Reply, Request } from '../../cluster/interfaces/operation.ts'
 import {
   type Connection,
   type NodeId,
@@ -35,8 +35,8 @@ export interface RecoveryOptions {
   readonly baseline?: { readonly hasOneLeader: boolean; readonly behind: readonly string[] } | undefined
   /** What else must be over before the system has recovered, in words. */
   readonly unsettled?: () => readonly Lag[]
-  /** Called once, unless the check was cancelled. Always called asynchronously. */
-  readonly done: (recovery: Recovery) => void
+  /** Called once, unless the check was cancelled. Always called asynchronously. `failures` has the last error of each node. */
+  readonly done: (recovery: Recovery, failures: readonly Refusal[]) => void
 }
 
 const statusTimeoutMs = 500
@@ -86,7 +86,7 @@ class Check {
   #isOver = false
   #attempt = 0
   #node = 0
-  readonly #lastErrors = new Map<NodeId, string>()
+  readonly #lastErrors = new Map<NodeId, Refusal>()
   /** The most requests of one attempt that were served. */
   #mostServed = 0
   #servedMs: number | undefined
@@ -154,7 +154,7 @@ class Check {
 
   #tryNext(node: NodeId, reply: Exclude<Reply, { type: 'ok' }>): void {
     const { clock } = this.#options
-    this.#lastErrors.set(node, reply.error)
+    this.#lastErrors.set(node, { node, error: reply.error, contact: reply.contact })
     if (reply.type === 'info') {
       this.#connections.get(node)?.close()
       this.#connections.delete(node)
@@ -225,18 +225,22 @@ class Check {
 
   #finish(caughtUpMs?: number): void {
     const { awaitOp, boundMs, done, probes } = this.#options
-    const errors = refusalsText(Array.from(this.#lastErrors, ([node, error]) => ({ node, error })))
+    const failures = [...this.#lastErrors.values()]
+    const errors = refusalsText(failures)
     const unserved = awaitOp
       ? 'no client operation succeeded'
       : `no node served the probe's ${probes(1)[this.#mostServed]?.f} (last error: ${errors || 'no response yet'})`
     const servedMs = this.#servedMs
     this.cancel()
-    done({
-      ...(servedMs === undefined ? {} : { servedMs }),
-      ...(caughtUpMs === undefined ? {} : { caughtUpMs }),
-      ...lagFields(servedMs === undefined ? [{ text: unserved }] : this.#behind),
-      boundMs,
-    })
+    done(
+      {
+        ...(servedMs === undefined ? {} : { servedMs }),
+        ...(caughtUpMs === undefined ? {} : { caughtUpMs }),
+        ...lagFields(servedMs === undefined ? [{ text: unserved }] : this.#behind),
+        boundMs,
+      },
+      failures,
+    )
   }
 }
 

@@ -6,6 +6,7 @@
  * parts that may be quoted. The steps in `run.ts` come first; they handle the changes that raised the version of a file.
  */
 
+import { contactOf } from '../../cluster/definitions/clients/client-errors.ts'
 import type { Death } from '../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
@@ -146,7 +147,7 @@ function translatedNote(note: string, outcome: Outcome): string | undefined {
   if (lagMs !== undefined && (Number(lagMs) < noticeableLagMs || outcome.verdict === 'illegal')) return undefined
   if (hasNotBegun(outcome) && (lagMs !== undefined || note.startsWith('only 0 of 0 '))) return undefined
   const [, node, error = ''] = /^no op at (\S+) succeeded; the last error was: (.*)\. Is the address/s.exec(note) ?? []
-  return node === undefined ? rewordedCause(note) : unservedNote(node, [error])
+  return node === undefined ? rewordedCause(note) : unservedNote(node, [{ error, contact: contactOf(error) }])
 }
 
 /** The number of lost appends, which stood at the start of the cause. */

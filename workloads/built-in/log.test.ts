@@ -55,7 +55,7 @@ function ran(view: View, given = {}) {
   return { kind: typeof found === 'object' ? found.kind : found, main, final: all.slice(main.length), endUs, logs }
 }
 
-const refusal: Answer = { type: 'fail', error: 'not the leader' }
+const refusal: Answer = { type: 'fail', error: 'not the leader', contact: 'responded' }
 const atN3 =
   (view: View): View =>
   (entries, call) =>

@@ -10,9 +10,9 @@ const system = new ScriptedSystem({ nodes, scheduler: new Scheduler() })
 const { leaders } = system
 const make = (client = 0) => new ClientView(client, nodes, seededRandom(1))
 const believed = (view: ClientView) => view.nodeFor({ at: 'leader' }, leaders)
-const info: Reply = { type: 'info', error: 'time-out' }
-const refused: Reply = { type: 'fail', error: 'connection refused' }
-const notLeader = (leader: string): Reply => ({ type: 'fail', error: 'not_leader', leader })
+const info: Reply = { type: 'info', error: 'time-out', contact: 'timed-out' }
+const refused: Reply = { type: 'fail', error: 'connection refused', contact: 'not-sent' }
+const notLeader = (leader: string): Reply => ({ type: 'fail', error: 'not_leader', contact: 'not-leader', leader })
 const ok: Reply = { type: 'ok', output: { value: 1 } }
 
 test('clients send their first ops to different nodes', () => {

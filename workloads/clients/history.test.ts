@@ -36,7 +36,7 @@ test('after an info the client continues with an unused process number', () => {
   const history = new History({ clock: new Scheduler(), startUs: 0, clients: 3 })
   for (const type of ['info', 'fail', 'info'] as const) {
     history.invoke(1, { f: 'read', key: 'k0', node: 'n1' })
-    history.complete(1, { type, error: 'time-out' })
+    history.complete(1, { type, error: 'time-out', contact: 'timed-out' })
   }
   expect(history.events.map(({ type, process }) => `${type} ${process}`)).toEqual([
     'invoke 1',
@@ -55,7 +55,7 @@ test('time never goes back, even if the clock does', () => {
   const history = new History({ clock, startUs: 0, clients: 1 })
   history.invoke(0, { f: 'read', key: 'k0', node: 'n1' })
   nowUs = 90
-  expect(history.complete(0, { type: 'info', error: 'time-out' }).timeUs).toBe(100)
+  expect(history.complete(0, { type: 'info', error: 'time-out', contact: 'timed-out' }).timeUs).toBe(100)
 })
 
 test('a client with an open op cannot begin another', () => {

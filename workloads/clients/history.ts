@@ -70,6 +70,7 @@ export class History {
   /** Frees the memory of the events. The list in `events` is empty afterwards. */
   clear(): void {
     this.#events.length = 0
+    this.responses.contacts.clear()
   }
 
   counts(): Counts {
@@ -109,6 +110,7 @@ export class History {
     const node = reply.type === 'ok' ? reply.node : undefined
     this.#open[client] = undefined
     const event = this.#record(client, node === undefined ? invocation : { ...invocation, node }, reply)
+    if (reply.type !== 'ok') this.responses.contacts.set(event.index, reply.contact)
     const invoked = this.#invoked[client]
     if (response && invoked) this.responses.add(invoked, event, response)
     if (reply.type === 'info') this.#replaceProcess(client)

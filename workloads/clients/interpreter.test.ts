@@ -91,7 +91,9 @@ test('a client follows a hint, and keeps the connection to the node that gave it
   const { clock, history, system } = begin({
     generator: writes(3),
     answer: ({ node }) =>
-      node === 'n3' ? { type: 'ok', output: {} } : { type: 'fail', error: 'not_leader', leader: 'n3' },
+      node === 'n3'
+        ? { type: 'ok', output: {} }
+        : { type: 'fail', error: 'not_leader', contact: 'not-leader', leader: 'n3' },
   })
   clock.runUntil(1_000_000)
   expect(history.events.filter(({ type }) => type !== 'invoke').map(({ type, node }) => `${type} ${node}`)).toEqual([

@@ -169,7 +169,7 @@ class Interpreter implements Interpretation {
     client.abandon = () => {
       if (!isOpen || isAbandoned) return
       isAbandoned = true
-      this.#ended(client, node, { type: 'info', error: 'time-out' })
+      this.#ended(client, node, { type: 'info', error: 'time-out', contact: 'timed-out' })
     }
     connection.call(request, timeoutFor?.(client.number, request) ?? opTimeoutMs, (reply, response) => {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)

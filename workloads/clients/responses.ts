@@ -1,6 +1,7 @@
 /** Keeps the raw responses of a run in bounded memory. Only those of an anomaly's example are ever stored. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { NodeId, Response } from '../../cluster/interfaces/operation.ts'
+import { contactOf } from '../../cluster/definitions/clients/client-errors.ts'
+import type { Contact, NodeId, Response } from '../../cluster/interfaces/operation.ts'
 
 /** The oldest responses get half of this, for the first anomaly. The newest get the other half, for the final reads. */
 const defaultBytes = 32_000_000
@@ -14,7 +15,16 @@ interface Malformed {
   readonly response: Response
 }
 
+/** What became of the request of a completion. `undefined` unless the operation has failed. */
+export function contactIn({ error, index, type }: HistoryEvent, responses: Responses | undefined): Contact | undefined {
+  if (type === 'invoke' || type === 'ok') return undefined
+  // A history that was read from its file has only the wording.
+  return responses?.contacts.get(index) ?? contactOf(error)
+}
+
 export class Responses {
+  /** By the index of each failed completion. They stay out of the history, whose format and hashes are released. */
+  readonly contacts = new Map<number, Contact>()
   /** By the index of the completion: the node that responded, if the history names another one. */
   readonly nodes = new Map<number, NodeId>()
   /** The responses whose result had the wrong type: the first one, and the times of all. */

@@ -5,13 +5,16 @@ import type { Clock } from '../../base/clock.ts'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { isObject } from '../../base/schema.ts'
 import type { ChangeReply, Member, MemberRequests, Via } from '../../interfaces/members.ts'
+import type { Reply } from '../../interfaces/operation.ts'
 import type { NodeAccess } from '../../interfaces/system.ts'
 import { describeThrown } from '../../interfaces/user-code.ts'
 import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, Members, SystemDefinition } from '../definition.ts'
 import { hostNamesOf } from '../host-names.ts'
 import { nodeNamed } from '../nodes.ts'
-import { closeClient, isSurelyFailed, textOf } from './client-connection.ts'
+import { closeClient, isSurelyFailed } from './client-connection.ts'
+import { contactOf, textOf } from './client-errors.ts'
+import { RawResponses } from './raw-responses.ts'
 
 export interface RequestOptions {
   readonly definition: SystemDefinition
@@ -24,16 +27,7 @@ export interface RequestOptions {
   onMistake(what: string): void
 }
 
-type Response<Value> =
-  | { readonly type: 'ok'; readonly value: Value }
-  | (Exclude<ChangeReply, { type: 'ok' }> & {
-      /** The request was sent, and no response arrived. */
-      readonly isUnanswered?: true
-    })
-
-/** The codes and messages with which clients report that a request was cut off before its response. */
-const lostResponse =
-  /ECONNRESET|EPIPE|ETIMEDOUT|UND_ERR_(SOCKET|\w+_TIMEOUT)|ERR_HTTP2_|ERR_STREAM_PREMATURE_CLOSE|TimeoutError|socket hang up|connection (was )?(closed|lost|dropped|reset|terminated)|ended (without a status|within a message)|exited with code undefined/i
+type Response<Value> = { readonly type: 'ok'; readonly value: Value } | Exclude<Reply, { type: 'ok' }>
 
 export function memberRequests(options: RequestOptions & { readonly members: Members<unknown> }): MemberRequests {
   const { members, nodes } = options
@@ -113,6 +107,7 @@ export function sendChange<Value>(
 ): Promise<Response<Value>> {
   const node = nodeNamed(via.node, nodes)
   const client = Promise.resolve(node).then((each) => definition.connect(each))
+  const responses = new RawResponses(node)
   let [isSent, isOver] = [false, false]
   return new Promise((resolve) => {
     const end = (response: Response<Value>): void => {
@@ -123,8 +118,7 @@ export function sendChange<Value>(
       closeClient(definition, client)
       resolve(response)
     }
-    const giveUp = (): void =>
-      end(isSent ? { type: 'info', error: 'time-out', isUnanswered: true } : { type: 'fail', error: 'time-out' })
+    const giveUp = (): void => end({ type: isSent ? 'info' : 'fail', error: 'time-out', contact: 'timed-out' })
     const cancelTimeout = clock.after(via.timeoutMs * 1000, giveUp)
     signal.addEventListener('abort', giveUp)
     const perform = async (): Promise<void> => {
@@ -132,21 +126,15 @@ export function sendChange<Value>(
       // A request that timed out while it was connecting counts as `fail`, so it must never be sent.
       if (isOver) return
       isSent = true
-      end({ type: 'ok', value: await guard(async () => request(connected, node)) })
+      end({ type: 'ok', value: await guard(async () => responses.observe(() => request(connected, node))) })
     }
     perform().catch((error: unknown) => {
       if (error instanceof DefinitionError) onMistake(error.message)
       // No response of a node can cause this error.
       if (error instanceof ReferenceError) onMistake(`${field} threw ${describeThrown(error)}`)
-      if (!isSent || isSurelyFailed(error, definition.retries)) return end({ type: 'fail', error: textOf(error) })
-      end({ type: 'info', error: textOf(error), ...(hasLostResponse(error) && { isUnanswered: true }) })
+      const type = !isSent || isSurelyFailed(error, definition.retries) ? 'fail' : 'info'
+      const contact = contactOf(error, { node, seen: responses.contact, stated: definition.clientErrors })
+      end({ type, error: textOf(error), contact })
     })
   })
-}
-
-/** A definition in TypeScript may use any client, and throw any error for a refusal. */
-function hasLostResponse(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
-  const code = 'code' in error ? String(error.code) : ''
-  return lostResponse.test(`${error.name} ${code} ${error.message}`) || hasLostResponse(error.cause)
 }

@@ -54,7 +54,7 @@ test('a late error of one call does not close the client of the next', async () 
     close: (client) => closed.push(client),
     operations: { write: (client) => responses[Number(client)]?.promise },
   })
-  expect(await call(1)).toEqual({ type: 'info', error: 'time-out' })
+  expect(await call(1)).toEqual({ type: 'info', error: 'time-out', contact: 'timed-out' })
   const next = call()
   responses[0]?.reject(new Error('reset'))
   await nextTurn()
@@ -73,7 +73,7 @@ test.each([
     close: (client) => closed.push(client),
     operations: { write: () => Promise.reject(new SurelyFailed('lost', { isClientBroken })) },
   })
-  const failure = { type: 'fail', error: 'lost' }
+  const failure = { type: 'fail', error: 'lost', contact: 'unknown' }
   expect([await call(), await call()]).toEqual([failure, failure])
   await nextTurn()
   expect(closed).toEqual(expected)

@@ -2,12 +2,13 @@
 
 import type { Clock } from '../../base/clock.ts'
 import { DefinitionError, MalformedResult } from '../../base/definition-error.ts'
-import type { Delivery, Json, Output, Reply, Request, Response } from '../../interfaces/operation.ts'
+import type { Contact, Delivery, Json, Output, Reply, Request, Response } from '../../interfaces/operation.ts'
 import type { Connection } from '../../interfaces/system.ts'
 import { describeThrown, describeValue } from '../../interfaces/user-code.ts'
 import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
 import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
+import { contactOf, textOf, withContact } from './client-errors.ts'
 import { ClientStream, isStream } from './client-stream.ts'
 import { RawResponses } from './raw-responses.ts'
 import { callOperation, outputOf } from './signatures.ts'
@@ -111,15 +112,15 @@ class Channel {
         ...(isMalformed && { isMalformed, ...(node && { node }) }),
       })
     }
-    const unclear = (error: string): void => {
+    const unclear = (error: string, contact: Contact): void => {
       if (progress.isOver) return // The client may belong to the next call by now.
       this.#drop() // A late answer must not be taken for that to the next request.
       // A read changes nothing, so it does not matter whether it was executed.
       const isReadOnly = this.#options.workload.operations[request.f]?.readOnly === true || responses.isOnlyReading
-      end(progress.isSent && !isReadOnly ? { type: 'info', error } : { type: 'fail', error })
+      end({ type: progress.isSent && !isReadOnly ? 'info' : 'fail', error, contact })
     }
     const cancelTimeout = this.#options.clock.after(timeoutMs * 1000, () =>
-      progress.stopWaiting ? progress.stopWaiting() : unclear('time-out'),
+      progress.stopWaiting ? progress.stopWaiting() : unclear('time-out', 'timed-out'),
     )
     this.#perform(request, progress).then(
       (output) => end({ type: 'ok', output, ...(responses.responder && { node: responses.responder }) }),
@@ -130,13 +131,16 @@ class Channel {
           this.#options.onMistake(`${error.message}${hasWorked ? refusalAdvice(responses) : ''}`, error)
         // No response of a node can cause this error. Most others, such as a `TypeError`, can follow from a fault.
         if (error instanceof ReferenceError) this.#options.onMistake(`${request.f} threw ${describeThrown(error)}`)
-        const isDefinite = isSurelyFailed(error, this.#options.definition.retries)
+        const { definition, node } = this.#options
+        const seen = error instanceof MalformedResult ? 'responded' : responses.contact
+        const contact = contactOf(error, { seen, node, stated: definition.clientErrors })
+        const isDefinite = isSurelyFailed(error, definition.retries)
         const isBroken = error instanceof Error && 'isClientBroken' in error && error.isClientBroken === true
         if (isBroken && !progress.isOver) this.#drop()
         // If nothing was sent, the client has no connection, so the next call needs a new client.
         if (progress.isSent && isDefinite && this.#stream === undefined)
-          end({ type: 'fail', error: textOf(error) }, { isSurelyFailed: true })
-        else unclear(textOf(error))
+          end({ type: 'fail', error: textOf(error), contact }, { isSurelyFailed: true })
+        else unclear(textOf(error), contact)
       },
     )
   }
@@ -151,7 +155,7 @@ class Channel {
   }
 
   async #perform(request: Request, progress: Progress): Promise<Output> {
-    if (this.#isClosed) throw new Error('the connection was closed')
+    if (this.#isClosed) throw closedError()
     const { clock, definition, node, workload } = this.#options
     const spec = workload.operations[request.f]?.stream
     if (spec && this.#stream?.isContinuedBy(request)) {
@@ -162,14 +166,14 @@ class Channel {
     this.#client ??= Promise.resolve(definition.connect(node))
     const client = await this.#client
     // A call that timed out while it was connecting is recorded as `fail`, so its request must never be sent.
-    if (progress.isOver || this.#isClosed) throw new Error('the connection was closed')
+    if (progress.isOver || this.#isClosed) throw closedError()
     progress.isSent = true
     const returned = await progress.responses.during(() => callOperation(definition, client, request))
     if (!isStream(returned)) return this.#outputOf(request, returned)
     const stream = new ClientStream(returned, request)
     if (spec === undefined || progress.isOver || this.#isClosed) {
       stream.close()
-      if (spec) throw new Error('the connection was closed')
+      if (spec) throw withContact(closedError(), 'no-response')
       throw new DefinitionError(`${request.f} returned a stream; the workload ${workload.name} expects one result`)
     }
     this.#stream = stream
@@ -267,6 +271,6 @@ export function isSurelyFailed(error: unknown, retries = false): boolean {
   return isDefinite(error.cause)
 }
 
-export function textOf(error: unknown): string {
-  return readable(error instanceof Error ? error.message || error.name : String(error))
+function closedError(): Error {
+  return withContact(new Error('the connection was closed'), 'not-sent')
 }

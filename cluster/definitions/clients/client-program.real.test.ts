@@ -43,7 +43,11 @@ async function readsAndWrites(client: string, build: readonly string[]): Promise
       new Promise((resolve) => system.connect(node).call(request, 5000, resolve))
     expect(await call('n1', { f: 'write', key: 'a', value: 121_004 })).toEqual({ type: 'ok', output: {} })
     expect(await call('n1', { f: 'read', key: 'a' })).toEqual({ type: 'ok', output: { value: 121_004 } })
-    expect(await call('n2', { f: 'write', key: 'a', value: 1 })).toEqual({ type: 'fail', error: 'not the primary' })
+    expect(await call('n2', { f: 'write', key: 'a', value: 1 })).toEqual({
+      type: 'fail',
+      error: 'not the primary',
+      contact: 'responded',
+    })
   } finally {
     await new Promise<void>((resolve) => system.stop(resolve))
   }

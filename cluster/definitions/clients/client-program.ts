@@ -11,7 +11,7 @@ import { orphanGuard } from '../../machine/processes/children.ts'
 import { processTree, signalTo } from '../../machine/processes/process-tree.ts'
 import { lineSplitter, readable } from '../../machine/processes/program-output.ts'
 import { type CommandLine, SurelyFailed } from '../definition.ts'
-import { noteRequest, noteResponse } from './raw-responses.ts'
+import { noteContact, noteRequest, noteResponse } from './raw-responses.ts'
 
 export interface ClientProgram {
   /** Sends one operation, such as `{ f: 'write', key: 'k1', value: 5 }`, and returns the `value` of the answer. */
@@ -41,7 +41,10 @@ export function program(command: CommandLine, directory = process.cwd()): Client
       spares.delete(running)
     }
     noteRequest(() => JSON.stringify(request))
+    noteContact(undefined)
     const answer = await running.call(request)
+    if (answer.type === 'ok' || answer.responded === true) noteContact('responded')
+    else if (answer.responded === false) noteContact('no-response')
     noteResponse(JSON.stringify(answer), undefined, { body: answer })
     return answer
   }
@@ -81,6 +84,8 @@ interface Answer {
   readonly type: 'ok' | 'fail' | 'info'
   readonly value?: unknown
   readonly error?: unknown
+  /** Whether the node has responded, if the program says so. */
+  readonly responded?: unknown
 }
 
 /** The exit code of a shell, and of setpriv, if there is no such program. */

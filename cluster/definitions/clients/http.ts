@@ -6,9 +6,9 @@ import { stringifyExact } from '../../base/exact-json.ts'
 import { undici } from '../../base/lazy-packages.ts'
 import { parsed, parsedExactly } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
-import type { Received } from '../../interfaces/operation.ts'
+import type { Contact, Received } from '../../interfaces/operation.ts'
 import { lineSplitter } from '../../machine/processes/program-output.ts'
-import { noteRequest, noteResponse } from './raw-responses.ts'
+import { noteContact, noteRequest, noteResponse } from './raw-responses.ts'
 import { tlsOptions } from './tls.ts'
 
 export interface HttpOptions {
@@ -68,6 +68,7 @@ export class HttpError extends Error {
   readonly status: number
   readonly body: string
   readonly isSurelyFailed: boolean
+  readonly contact: Contact = 'responded'
 
   constructor(status: number, body: string, isSurelyFailed: boolean) {
     super(`status ${status}: ${quotedBody(body)}`)
@@ -91,15 +92,22 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
   const errorOf = (status: number, text: string): HttpError =>
     new HttpError(status, text, options.surelyFailed?.includes(status) ?? false)
   const exchange = async (request: HttpRequest): Promise<HttpResponse> => {
-    const answer = await send(request)
-    const text = await answer.body.text()
-    const received = { status: answer.statusCode, body: parsed(text) }
-    noteResponse(`status ${received.status} ${text}`, address, received)
-    const location = answer.headers.location?.toString()
-    return { status: received.status, body: received.body, text, location, headers: answer.headers }
+    try {
+      const answer = await send(request)
+      const text = await answer.body.text()
+      noteContact('responded')
+      const received = { status: answer.statusCode, body: parsed(text) }
+      noteResponse(`status ${received.status} ${text}`, address, received)
+      const location = answer.headers.location?.toString()
+      return { status: received.status, body: received.body, text, location, headers: answer.headers }
+    } catch (error) {
+      noteContact('no-response')
+      throw error
+    }
   }
   const stream = async (request: HttpRequest): Promise<AsyncIterable<Uint8Array>> => {
     const answer = await send(request)
+    noteContact('responded')
     if (!isSuccess(answer.statusCode)) throw errorOf(answer.statusCode, await answer.body.text())
     answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
     return answer.body

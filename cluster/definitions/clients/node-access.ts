@@ -3,7 +3,8 @@
 import type { NodeAccess } from '../../interfaces/system.ts'
 import { readable } from '../../machine/processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from '../definition.ts'
-import { closeClient, textOf } from './client-connection.ts'
+import { closeClient } from './client-connection.ts'
+import { textOf } from './client-errors.ts'
 import { RawResponses } from './raw-responses.ts'
 
 export function nodeAccess(definition: SystemDefinition, nodes: readonly DefinedNode[]): NodeAccess {

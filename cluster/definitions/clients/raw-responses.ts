@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { masked, maskedDefinition } from '../../base/secrets.ts'
 import type { DefinedNode } from '../../interfaces/defined-node.ts'
-import type { Delivery, NodeId, Received, RequestIds } from '../../interfaces/operation.ts'
+import type { Contact, Delivery, NodeId, Received, RequestIds } from '../../interfaces/operation.ts'
 import { describeValue } from '../../interfaces/user-code.ts'
 
 const current = new AsyncLocalStorage<RawResponses>()
@@ -16,6 +16,12 @@ const maskedLength = 8192
 /** Called by a client for each response. `address` is that of its sender. Has no effect outside of an operation. */
 export function noteResponse(text: string, address?: string, received?: Received): void {
   current.getStore()?.add(text, address, received)
+}
+
+/** Called by a client with what it knows about its last request. `undefined` leaves the question to its error. */
+export function noteContact(contact: Contact | undefined): void {
+  const operation = current.getStore()
+  if (operation) operation.contact = contact
 }
 
 /** Called by a client for each request. `text` is called only in the trial before a run. */
@@ -39,6 +45,8 @@ export class RawResponses {
   ids: RequestIds | undefined
   /** Set by a client while an operation that changes data has not begun its change. */
   isOnlyReading = false
+  /** What became of the last request, if its client has noted that. */
+  contact: Contact | undefined
   /** The last request of an operation in the trial. */
   sent: string | undefined
   readonly #asked: DefinedNode
@@ -52,9 +60,14 @@ export class RawResponses {
     this.#asked = asked
   }
 
+  /** Runs a function of a definition, whose clients then report to this object. */
+  observe<Result>(request: () => Result): Result {
+    return current.run(this, request)
+  }
+
   /** Runs an operation of a definition. If its client notes no response, its return value stands in for one. */
   async during(operation: () => unknown): Promise<unknown> {
-    const returned = await current.run(this, operation)
+    const returned = await this.observe(operation)
     const isStream = Symbol.asyncIterator in Object(returned)
     if (this.#texts.length === 0 && returned !== undefined && !isStream) this.add(`returned ${describeValue(returned)}`)
     return returned

@@ -95,7 +95,7 @@ async function repeat({ goesOn, name, step, ...options }: Attempts, nodes: reado
       for (const { steps = {} } of nodes) defineSecret(steps, name, response.value, 'steps')
       return true
     }
-    if (response.isUnanswered) silent = node
+    if (response.type === 'info' && ['no-response', 'timed-out'].includes(response.contact)) silent = node
     const why = silent && nodes.length > 1 ? '. It may have performed the step, so no other node was asked' : ''
     if (options.signal.aborted || !goesOn(node, `${response.error}${why}`)) break
     await sleep(retryMs)

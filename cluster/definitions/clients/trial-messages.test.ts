@@ -52,7 +52,12 @@ test('the trial waits for a leader before it advises on a refusal with the statu
 })
 
 function failed(node: string, body: object, { status = 200, isSurelyFailed = true } = {}): Call {
-  return { node, request, reply: { type: 'fail', error: '' }, response: { last: { status, body }, isSurelyFailed } }
+  return {
+    node,
+    request,
+    reply: { type: 'fail', error: '', contact: 'responded' },
+    response: { last: { status, body }, isSurelyFailed },
+  }
 }
 
 test.each<[string, Call[], RegExp]>([

@@ -215,7 +215,7 @@ function showRefusal(
 }
 
 function isTimeout(call: Call | undefined): boolean {
-  return call !== undefined && call.reply.type !== 'ok' && call.reply.error === 'time-out'
+  return call !== undefined && call.reply.type !== 'ok' && call.reply.contact === 'timed-out'
 }
 
 /**

@@ -135,7 +135,11 @@ describe('a write', () => {
     const server = createServer()
     const { call } = clientOf(store, [await listening(server)], directory)
     server.close()
-    expect(await call(write)).toEqual({ type: 'fail', error: expect.stringContaining('ECONNREFUSED') })
+    expect(await call(write)).toEqual({
+      type: 'fail',
+      error: expect.stringContaining('ECONNREFUSED'),
+      contact: 'not-sent',
+    })
   })
 
   test('gets a new connection after GOAWAY', async () => {
@@ -176,6 +180,7 @@ test.skipIf(!isInstalled('openssl'))('with TLS, the certificate must name the no
   expect(await clientOf(tls, [port], directory).call(write)).toEqual({
     type: 'fail',
     error: expect.stringContaining('does not match'),
+    contact: 'not-sent',
   })
 })
 

@@ -5,6 +5,7 @@ import { stringifyExact, withNumbers } from '../../base/exact-json.ts'
 import { contextOf, extract } from '../../base/placeholders.ts'
 import type { Methods } from '../../base/proto-files.ts'
 import type { Request } from '../../interfaces/operation.ts'
+import { withContact } from '../clients/client-errors.ts'
 import { conditionsOf } from '../clients/conditions.ts'
 import { presentOperation } from '../clients/raw-responses.ts'
 import { operationsFor } from '../clients/signatures.ts'
@@ -144,7 +145,8 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   const meanings = { mismatch, ok, surelyFailed, value }
   const create = typeof fromAbsent === 'object' ? senderOf(field, { ...meanings, ...fromAbsent }, shared) : send
   return async (client, args) => {
-    if (fromAbsent === false && args.from === null) throw new SurelyFailed('not sent, as fromAbsent is false')
+    if (fromAbsent === false && args.from === null)
+      throw withContact(new SurelyFailed('not sent, as fromAbsent is false'), 'not-sent')
     return args.from === null ? create(client, args) : send(client, args)
   }
 }

@@ -11,6 +11,7 @@ import {
   addresses,
   allowOutside,
   audit,
+  clientErrors,
   commandFields,
   maelstromProtocol,
   names,
@@ -319,6 +320,10 @@ const clientFields = {
     v.optional(v.union([v.boolean(), ...conditions.options], "true, false, or a condition such as { leader: '{id}' }")),
   ),
   retries: described('Whether the client may retry requests. Default: false.', v.nullish(v.boolean())),
+  clientErrors: described(
+    "Which errors of a command or client program come from a node: { responded: ['not the leader'], noResponse: ['EOF'] }.",
+    v.optional(clientErrors),
+  ),
   servesClients: described('The nodes that serve clients. Default: all.', v.optional(names)),
   protocol: described(
     'raft checks the rules of Raft on the messages between the nodes, and on the terms from leads.term or logEvents.',

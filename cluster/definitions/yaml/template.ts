@@ -138,6 +138,7 @@ export function clientFields(
       faults: faultsIn(fields.faults, file, (field, request) => questionOf(field, request, methods)),
     }),
     ...(retries && { retries }),
+    ...(fields.clientErrors && { clientErrors: fields.clientErrors }),
     ...(protocol && { protocol }),
     ...(fields.promises && { promises: fields.promises }),
     ...(fields.audit !== undefined && { audit: fields.audit as AuditSettings | false }),

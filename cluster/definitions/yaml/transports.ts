@@ -1,19 +1,20 @@
 /** Sends a request of a definition in YAML to one node: over HTTP or gRPC, as a line over TCP, by a command, or through its client. */
 import { existsSync, statSync } from 'node:fs'
-import { isAbsolute, resolve } from 'node:path'
+import { basename, isAbsolute, resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { stringifyExact } from '../../base/exact-json.ts'
 import { execa } from '../../base/lazy-packages.ts'
 import { contextOf, fill, fillJson, fillWords, parsed, parsedExactly } from '../../base/placeholders.ts'
 import type { Method, Methods } from '../../base/proto-files.ts'
 import { masked } from '../../base/secrets.ts'
-import type { Json, Received } from '../../interfaces/operation.ts'
+import type { Contact, Json, Received } from '../../interfaces/operation.ts'
+import { withContact } from '../clients/client-errors.ts'
 import { errorIn, exchangeWith } from '../clients/client-program.ts'
 import { GrpcError } from '../clients/grpc/connection.ts'
 import { decodeMessage, encodeMessage } from '../clients/grpc/messages.ts'
 import { exchangeHttp, type HttpResponse, httpLines, isSuccess, parsedLines, quotedBody } from '../clients/http.ts'
 import { exchangeLine } from '../clients/line.ts'
-import { noteRequest, noteResponse } from '../clients/raw-responses.ts'
+import { noteContact, noteRequest, noteResponse } from '../clients/raw-responses.ts'
 import { words } from '../command-words.ts'
 import { type DefinedNode, SurelyFailed } from '../definition.ts'
 import type { Client } from './client.ts'
@@ -114,15 +115,18 @@ function grpcTransport(field: string, fields: Sender, method: Method): Transport
     })
   const receive = async (call: Call): Promise<Received> => {
     let message: Buffer | undefined
+    noteContact('no-response')
     try {
       for await (const each of start(call)) {
-        if (message) throw new Error('the response has several messages')
+        if (message) throw withContact(new Error('the response has several messages'), 'responded')
         message = each
       }
     } catch (error) {
       if (!(error instanceof GrpcError)) throw error
+      noteContact('responded')
       return { status: error.status, body: { $message: error.message, $metadata: error.metadata } }
     }
+    noteContact('responded')
     if (message === undefined) throw new Error('the response has the status OK, but no message')
     return { status: 'OK', body: decodeMessage(method.response, message) }
   }
@@ -132,7 +136,7 @@ function grpcTransport(field: string, fields: Sender, method: Method): Transport
     } catch (error) {
       if (!(error instanceof GrpcError)) throw error
       const why = `status ${error.status}: ${quotedBody(error.message)}`
-      throw surelyFailed.includes(error.status) ? new SurelyFailed(why) : new Error(why)
+      throw withContact(surelyFailed.includes(error.status) ? new SurelyFailed(why) : new Error(why), 'responded')
     }
   }
   return {
@@ -161,7 +165,9 @@ function lineTransport(field: string, fields: Sender): Transport {
       const address = addressOf(field, fields, node)
       const sent = typeof line === 'string' ? fill(line, context) : stringifyExact(fillJson(line, context))
       noteRequest(() => sent)
+      noteContact('no-response')
       const text = await exchangeLine(address, sent, client.signal)
+      noteContact('responded')
       const received = { body: parsed(text) }
       noteResponse(text, address, received)
       return { body: parsedExactly(text, received.body), isSuccess: true, describe: () => quotedBody(text) }
@@ -199,6 +205,7 @@ function commandTransport(command: readonly string[]): Transport {
       noteRequest(() => [file, ...rest].join(' '))
       const exit = await execa(file, rest, optionsOf(call))
       const { exitCode: status, failed, stdout } = exit
+      noteContact(contactOfExit(file, status))
       // The output of a command that was killed may be incomplete.
       if (status === undefined || (failed && status === 0)) throw new Error(exitText(file, exit))
       const received = { status, body: stdout.trim() === '' ? null : parsed(stdout) } // No output: an absent key.
@@ -220,6 +227,15 @@ function commandTransport(command: readonly string[]): Transport {
       return parsedLines(chunks())
     },
   }
+}
+
+/** A command that was killed has delivered no response. Otherwise only the exit codes of curl have a known meaning. */
+function contactOfExit(file: string, code: number | undefined): Contact | undefined {
+  if (code === undefined) return 'no-response'
+  if (basename(file) !== 'curl') return undefined
+  if ([0, 22].includes(code)) return 'responded'
+  if ([6, 7].includes(code)) return 'not-sent'
+  return [18, 28, 52, 55, 56].includes(code) ? 'no-response' : undefined
 }
 
 /**

@@ -72,9 +72,10 @@ export function fromApi({ f }: Request, { status, body }: ApiAnswer): Reply {
 
 export function failureOf({ status, body }: ApiAnswer): Exclude<Reply, { type: 'ok' }> {
   const { error = `status ${status}`, leader, reason } = body as Failure
-  if (status === 409) return { type: 'fail', error, ...(leader === undefined ? {} : { leader }) }
+  const contact = error === 'not_leader' ? 'not-leader' : 'responded'
+  if (status === 409) return { type: 'fail', error, contact, ...(leader === undefined ? {} : { leader }) }
   const type = error === 'not_done' || (status >= 400 && status < 500) ? 'fail' : 'info'
-  return { type, error: reason === undefined ? error : `${error}: ${reason}` }
+  return { type, error: reason === undefined ? error : `${error}: ${reason}`, contact }
 }
 
 interface Failure {

@@ -28,9 +28,9 @@ export interface SystemWorld {
 
 const write = (value: number): Request => ({ f: 'write', key: 'a', value })
 const read: Request = { f: 'read', key: 'a' }
-const refused: Reply = { type: 'fail', error: 'connection refused' }
-const reset: Reply = { type: 'info', error: 'connection reset' }
-const timeout: Reply = { type: 'info', error: 'time-out' }
+const refused: Reply = { type: 'fail', error: 'connection refused', contact: 'not-sent' }
+const reset: Reply = { type: 'info', error: 'connection reset', contact: 'no-response' }
+const timeout: Reply = { type: 'info', error: 'time-out', contact: 'timed-out' }
 const link: Link = { from: 'n1', to: 'n2' }
 
 export function systemSuite(name: string, makeWorld: (options: SystemWorldOptions) => SystemWorld): void {

@@ -85,25 +85,37 @@ test.each([
     write,
     409,
     { error: 'not_leader', leader: 'n2' },
-    { type: 'fail', error: 'not_leader', leader: 'n2' },
+    { type: 'fail', error: 'not_leader', contact: 'not-leader', leader: 'n2' },
   ],
-  ['a redirect without a known leader', write, 409, { error: 'not_leader' }, { type: 'fail', error: 'not_leader' }],
+  [
+    'a redirect without a known leader',
+    write,
+    409,
+    { error: 'not_leader' },
+    { type: 'fail', error: 'not_leader', contact: 'not-leader' },
+  ],
   [
     'a definite 503',
     write,
     503,
     { error: 'not_done', reason: 'overloaded' },
-    { type: 'fail', error: 'not_done: overloaded' },
+    { type: 'fail', error: 'not_done: overloaded', contact: 'responded' },
   ],
   [
     'an indefinite 503',
     write,
     503,
     { error: 'perhaps_done', reason: 'deadline' },
-    { type: 'info', error: 'perhaps_done: deadline' },
+    { type: 'info', error: 'perhaps_done: deadline', contact: 'responded' },
   ],
-  ['a 404 of a write', write, 404, { error: 'bad_request' }, { type: 'fail', error: 'bad_request' }],
-  ['a 500', write, 500, {}, { type: 'info', error: 'status 500' }],
+  [
+    'a 404 of a write',
+    write,
+    404,
+    { error: 'bad_request' },
+    { type: 'fail', error: 'bad_request', contact: 'responded' },
+  ],
+  ['a 500', write, 500, {}, { type: 'info', error: 'status 500', contact: 'responded' }],
 ] as const)('%s becomes the right reply', (_title, request, status, body, reply) => {
   expect(fromApi(request, { status, body })).toEqual(reply)
 })

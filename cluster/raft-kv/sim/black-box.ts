@@ -127,7 +127,8 @@ function queue(clock: Clock, random: Random, delayMs: readonly [number, number] 
 
 /** The reply as the client of a definition records it. */
 function plain({ f }: Request, reply: Reply): Reply {
-  if (reply.type !== 'ok') return { type: f === 'read' ? 'fail' : reply.type, error: reply.error }
+  if (reply.type !== 'ok')
+    return { type: f === 'read' ? 'fail' : reply.type, error: reply.error, contact: reply.contact }
   const { version: _version, found: _found, ...output }: Output & { version?: number; found?: unknown } = reply.output
   return { type: 'ok', output }
 }

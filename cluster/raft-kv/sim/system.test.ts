@@ -215,5 +215,5 @@ test('a request that is lost on its way to the node ends with a time-out', () =>
   cluster.run(299)
   expect(replies).toEqual([])
   cluster.run(2)
-  expect(replies).toEqual([{ type: 'info', error: 'time-out' }])
+  expect(replies).toEqual([{ type: 'info', error: 'time-out', contact: 'timed-out' }])
 })

@@ -8,7 +8,7 @@ import type { Clock } from '../../base/clock.ts'
 import { ClientConnection } from '../../definitions/clients/client-connection.ts'
 import { operationNames } from '../../definitions/clients/signatures.ts'
 import type { DefinedNode, SystemDefinition } from '../../definitions/definition.ts'
-import type { Reply, Request } from '../../interfaces/operation.ts'
+import { lacksResponse, type Reply, type Request } from '../../interfaces/operation.ts'
 import type { Connection, NodeId, NodeStatus, System } from '../../interfaces/system.ts'
 import { probeValue, scratchRequests, type WorkloadSpec } from '../../interfaces/workload-spec.ts'
 import type { Period, Signal } from './observe.ts'
@@ -32,9 +32,6 @@ const changesPerKey = 500
 /** Of the successes within this time, only the first is recorded. */
 const resolutionUs = 20_000
 
-/** Errors of a client that has not reached a server. Other errors are refusals by the node, or by a proxy before it. */
-const unreached = /timed?.?out|deadline|connect|socket|closed|reset|unreachable|\bE(CONN|HOST|NET|PIPE|NOTFOUND|AI_)/i
-
 export class Probes {
   /** When the tester ran late. */
   readonly delays: Period[] = []
@@ -43,7 +40,7 @@ export class Probes {
   /** The number of changes that each node has acknowledged. */
   readonly #changes = new Map<NodeId, number>()
   /** Refusals of healthy nodes, such as that of a replica that is asked to write. They count as responses. */
-  readonly #usualErrors = new Set(['not_leader'])
+  readonly #usualErrors = new Set<string>()
   /** Ends the wait of each probe that has no response yet. */
   readonly #pending = new Set<() => void>()
   #value = 0
@@ -186,10 +183,10 @@ export class Probes {
   }
 
   #see(node: NodeId, sentUs: number, reply: Reply): void {
-    if (reply.type !== 'ok' && unreached.test(reply.error)) return
+    if (reply.type !== 'ok' && lacksResponse(reply.contact)) return
     this.#record({ kind: 'contact', node }, sentUs)
     if (reply.type !== 'ok' && this.#options.isBeforeFaults()) this.#usualErrors.add(reply.error)
-    if (reply.type !== 'ok' && !this.#usualErrors.has(reply.error)) return
+    if (reply.type !== 'ok' && reply.contact !== 'not-leader' && !this.#usualErrors.has(reply.error)) return
     this.#record({ kind: 'response', node }, sentUs)
     this.#options.onResponse(node, sentUs)
   }

@@ -8,7 +8,7 @@ import { call, makeRun, start, type TestRun } from './fixtures/run.ts'
 
 const write = (value: number): Request => ({ f: 'write', key: 'a', value })
 const read: Request = { f: 'read', key: 'a' }
-const timeout: Reply = { type: 'info', error: 'time-out' }
+const timeout: Reply = { type: 'info', error: 'time-out', contact: 'timed-out' }
 
 /** Tests beyond `system.suite.ts`, about processes, logs and files. */
 /** On a machine without setpriv, the log of each child process begins with a warning. */

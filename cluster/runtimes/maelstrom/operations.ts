@@ -5,6 +5,8 @@
 import { MalformedResult } from '../../base/definition-error.ts'
 import { withNumbers } from '../../base/exact-json.ts'
 import { isObject } from '../../base/schema.ts'
+import { withContact } from '../../definitions/clients/client-errors.ts'
+import { noteContact } from '../../definitions/clients/raw-responses.ts'
 import {
   type AnyOperations,
   type Operations,
@@ -134,7 +136,8 @@ function linKvOperations(): Operations<MaelstromClient> {
     },
     write: (client, key, value) => call(client, 'write', { key: numberOf(key), value }),
     async cas(client, key, from, to) {
-      if (from === null) throw new SurelyFailed('unsupported: lin-kv has no compare-and-set that creates a key')
+      if (from === null)
+        throw withContact(new SurelyFailed('unsupported: lin-kv has no compare-and-set that creates a key'), 'not-sent')
       try {
         await call(client, 'cas', { key: numberOf(key), from, to })
         return true
@@ -167,6 +170,7 @@ async function call(client: MaelstromClient, type: string, fields: Body = {}): P
 
 async function exactCall(client: MaelstromClient, type: string, fields: Body = {}): Promise<Body> {
   const reply = await client.request({ type, ...fields })
+  noteContact('responded')
   if (reply.type === 'error') throw new ErrorReply(reply)
   if (reply.type !== `${type}_ok`) throw new Error(`the reply to ${type} has the type ${reply.type}`)
   return reply

@@ -51,7 +51,11 @@ test('a cut link loses also the requests that a node forwards in the name of a c
   const link = { from: 'n2', to: 'n1' }
   const write: Request = { f: 'write', key: 'k2', value: 5 }
   system.controls.links?.cut([link])
-  expect(await call(system.connect('n2'), write, 100)).toEqual({ type: 'info', error: 'time-out' })
+  expect(await call(system.connect('n2'), write, 100)).toEqual({
+    type: 'info',
+    error: 'time-out',
+    contact: 'timed-out',
+  })
   system.controls.links?.heal([link])
   expect(events.at(-1)).toMatchObject({ type: 'link-healed', link, held: 1 })
   expect(await call(system.connect('n1'), { f: 'read', key: 'k2' })).toEqual({ type: 'ok', output: { value: null } })
@@ -64,7 +68,11 @@ test('a cut link loses also the requests that a node forwards in the name of a c
 })
 
 test.each([
-  { weather: { ...calm, lossPercent: 100 }, reply: { type: 'info', error: 'time-out' }, counts: { dropped: 1 } },
+  {
+    weather: { ...calm, lossPercent: 100 },
+    reply: { type: 'info', error: 'time-out', contact: 'timed-out' },
+    counts: { dropped: 1 },
+  },
   { weather: { ...calm, duplicatePercent: 100 }, reply: { type: 'ok', output: {} }, counts: { duplicated: 0 } },
 ])('a forwarded request on a link with $counts is answered with $reply.type', async ({ weather, reply, counts }) => {
   const link = { from: 'n2', to: 'n1' }

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Reply, Request } from '../../../cluster/interfaces/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
-import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/recovery/baseline.ts'
+import { type Baseline, baselineNotes, hasTimedOut, unservedNote } from '../../../nemesis/recovery/baseline.ts'
 import { cutMs } from '../../run/responses/experiments.ts'
 import type { Checklist } from './checklist.ts'
 
@@ -12,9 +12,9 @@ export function tellBaseline(checklist: Checklist, baseline: Baseline): void {
   const { refusals, unserved } = baseline
   const slow = 'If requests take longer than a second, raise --op-timeout'
   if (unserved !== undefined)
-    return checklist.fail(`without any fault, ${unserved}${unserved.includes('time-out') ? `. ${slow}` : ''}`)
+    return checklist.fail(`without any fault, ${unserved}${baseline.hasProbeTimedOut ? `. ${slow}` : ''}`)
   for (const note of baselineNotes(baseline)) checklist.advise(note)
-  const silent = refusals.filter(isSilent).map(({ node }) => node)
+  const silent = refusals.filter(hasTimedOut).map(({ node }) => node)
   if (silent.length === 0) return
   checklist.fail(
     `${silent.join(', ')} did not respond to reads. A run would be stuck. ${slow}. Exclude an arbiter with \`servesClients\``,
@@ -41,11 +41,11 @@ export async function askEach(
 ): Promise<void> {
   for (const node of servingNodesOf(system)) {
     const connection = system.connect(node)
-    const errors: string[] = []
+    const errors: Exclude<Reply, { type: 'ok' }>[] = []
     for (const request of requests) {
       const reply = await new Promise<Reply>((resolve) => connection.call(request, Math.max(cutMs, timeoutMs), resolve))
       if (reply.type === 'ok') break
-      errors.push(reply.error)
+      errors.push(reply)
     }
     connection.close()
     if (errors.length === requests.length) checklist.advise(unservedNote(node, errors))

@@ -14,7 +14,7 @@ import { scratchRequests } from '../../../cluster/interfaces/workload-spec.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { type Baseline, isSilent, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
+import { type Baseline, hasTimedOut, measureBaseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
 import { changes, restartFaults, whyNotInjected } from '../../../nemesis/registry.ts'
 import { fieldsText } from '../../../results/coverage/table.ts'
 import { plural } from '../../../results/report/wording/figures.ts'
@@ -121,7 +121,7 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
   const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
   tellBaseline(checklist, baseline)
-  if (baseline.unserved?.includes('time-out') || baseline.refusals.some(isSilent)) adviseSimulation(checklist, plan)
+  if (baseline.hasProbeTimedOut || baseline.refusals.some(hasTimedOut)) adviseSimulation(checklist, plan)
   if (checklist.exitCode !== 0) return false
   if (!baseline.hasOneLeader) await quoteRoles(checklist, system)
   checklist.addFindings(await checkHealthy(system, subjectOfResponses(check)))

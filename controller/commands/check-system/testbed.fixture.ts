@@ -52,11 +52,11 @@ export function testbedWith(store: Store, kind: TestbedOptions['kind'] = {}, lim
     if (electionMs === Number.POSITIVE_INFINITY) [leader, fromMs] = ['n2', 0]
   }
   const replyOf = (node: NodeId): Reply => {
-    if (away.has(node)) return { type: 'info', error: 'time-out' }
-    if (lost.has(node)) return { type: 'fail', error: 'status 503' }
+    if (away.has(node)) return { type: 'info', error: 'time-out', contact: 'timed-out' }
+    if (lost.has(node)) return { type: 'fail', error: 'status 503', contact: 'responded' }
     const hasQuorum = 2 * (nodes.length - new Set([...away, ...lost]).size) > nodes.length
     const serves = hasQuorum && !away.has(leader) && performance.now() >= fromMs && (forwards || node === leader)
-    return serves ? { type: 'ok', output: {} } : { type: 'fail', error: 'not_leader' }
+    return serves ? { type: 'ok', output: {} } : { type: 'fail', error: 'not_leader', contact: 'not-leader' }
   }
   const system: Pick<System, 'connect' | 'controls' | 'nodes'> = {
     nodes,
@@ -77,7 +77,7 @@ export function testbedWith(store: Store, kind: TestbedOptions['kind'] = {}, lim
     connect: (node) => ({
       call(_request, timeoutMs, done) {
         const isLate = away.size > 0 && slowChangeMs > timeoutMs
-        done(isLate ? { type: 'info', error: 'time-out' } : replyOf(node))
+        done(isLate ? { type: 'info', error: 'time-out', contact: 'timed-out' } : replyOf(node))
       },
       close: () => undefined,
     }),

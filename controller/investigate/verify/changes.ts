@@ -1,5 +1,7 @@
 /** Says what else an edit has changed, because a failure can also disappear without a fix. */
 import { dirname } from 'node:path'
+import { contactOf } from '../../../cluster/definitions/clients/client-errors.ts'
+import { lacksResponse } from '../../../cluster/interfaces/operation.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { coveragePointNames, coveragePointTitles } from '../../../results/coverage/count.ts'
 import { coveragePointsOf, type RunCoveragePoints } from '../../../results/coverage/of-run.ts'
@@ -19,7 +21,7 @@ export interface RunBehaviour {
 }
 
 const ofResponses = /^(operations|client|connect|surelyFailed|servesClients|follow|retries|isolation|promises|group)\b/
-const ofService = /^(operations|client|connect|servesClients|promises|leads|applied|group|ready)\b/
+const ofService = /^(operations|client|clientErrors|connect|servesClients|promises|leads|applied|group|ready)\b/
 
 /**
  * The fields that decide whether a failure is noticed. The tries themselves show a crash that `expectedCrashes` excuses, and
@@ -82,8 +84,6 @@ function observedAt(dir: string, plan: Plan): RunBehaviour[] {
 const fewestTries = 3
 /** More failed operations are worth a sentence if their share has doubled, and grown by this much. */
 const notableShare = 0.05
-/** Faults cause these errors, so they say nothing about an edit. */
-const ofNetwork = /^(?!status).*(time|conn|socket|closed|EPIPE)/i
 
 interface Compared {
   /** The runs with the named failure. */
@@ -131,7 +131,10 @@ function failingText(
   const totalOf = (ends: Ends): number => sum([...ends.values()].map(({ times }) => times))
   const failedIn = (ends: Ends): number => totalOf(ends) - (ends.get('')?.times ?? 0)
   const errors = [...now].filter(([error]) => error !== '').sort(([, a], [, b]) => b.times - a.times)
-  const added = errors.find(([error, each]) => !known.has(error) && each.share >= 0.5 && !ofNetwork.test(error))
+  // Faults cause lost responses, so those say nothing about an edit. Stored histories have only the wording.
+  const added = errors.find(
+    ([error, each]) => !known.has(error) && each.share >= 0.5 && !lacksResponse(contactOf(error)),
+  )
   if (added)
     return `${f} now fails with a new error in ${share(added[1].times, totalOf(now))} of its calls: ${added[0]}`
   const [earlier, later] = [failedIn(before) / totalOf(before), failedIn(now) / totalOf(now)]

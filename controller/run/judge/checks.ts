@@ -108,7 +108,9 @@ function untestedAvailability({ available }: Facts): Reason[] {
 
 function untestedOperations({ changes, plan, recorded, result, workload }: Facts): readonly Reason[] {
   const untried = workload.trial === undefined ? untriedReasons(recorded) : []
-  return untried.length > 0 ? untried : stoppedReasons({ plan, recorded, changes, evidence: result.evidence })
+  return untried.length > 0
+    ? untried
+    : stoppedReasons({ plan, recorded, changes, evidence: result.evidence, responses: result.responses })
 }
 
 function nothingToCheck({ decided: { isVacuous, reason }, result }: Facts): Reason[] {

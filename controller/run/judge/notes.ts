@@ -1,15 +1,18 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
 import { crashText, failedExitsIn, joinNotes } from '../../../cluster/interfaces/crashes.ts'
+import { lacksResponse, type Refusal } from '../../../cluster/interfaces/operation.ts'
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { sparedNotes } from '../../../nemesis/faults/node-faults.ts'
 import { stopNotes } from '../../../nemesis/faults/restart-faults.ts'
 import { hasFailed, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
-import { baselineNotes, isFollowersRefusal, isResponse, unservedNote } from '../../../nemesis/recovery/baseline.ts'
+import { baselineNotes, isFollowersRefusal, unservedNote } from '../../../nemesis/recovery/baseline.ts'
+import { unclearNotes } from '../../../nemesis/recovery/refusals.ts'
 import { moment, plural } from '../../../results/report/wording/figures.ts'
 import { quoted } from '../../../results/report/wording/shell.ts'
 import { noticeableLagMs } from '../../../results/store/outcome.ts'
 import type { Problem } from '../../../results/store/problems.ts'
+import { contactIn } from '../../../workloads/clients/responses.ts'
 import { expectedCrashNotes } from './crashes.ts'
 import { electionsIn } from './liveness/failover.ts'
 import { hungNotes, needlessFaults } from './reasons.ts'
@@ -37,6 +40,7 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
       (kind) => `the nodes sent each other no message, so the fault ${kind} could not affect them`,
     ),
     ...hungNotes(result),
+    ...unclearNotes(result.recovery?.unclear ?? []),
     ...silentNotes(result),
     ...sparedNotes(events),
     ...stopNotes(events),
@@ -88,23 +92,27 @@ export function lagNotes(lagMs = 0): string[] {
 }
 
 /** Names nodes at which no operation succeeded, which may show a mistake in the definition of the system. */
-function silentNotes({ events, history }: SessionResult): string[] {
-  const errors = new Map<string, Set<string>>()
+function silentNotes({ events, history, responses }: SessionResult): string[] {
+  const errors = new Map<string, Map<string, Refusal>>()
   const explained = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
   const leaders = new Set(electionsIn(events).map(({ node }) => node))
   // If only leaders served requests, the refusals of the other nodes are normal.
   const isLeaderOnly = leaders.size > 0 && history.every(({ node = '', type }) => type !== 'ok' || leaders.has(node))
   const asked = new Map<number, string>()
-  for (const { type, process, node, error } of history) {
+  for (const event of history) {
+    const { type, process, node, error = '' } = event
+    const contact = contactIn(event, responses)
     if (node === undefined) continue
     if (type === 'invoke') asked.set(process, node)
     // A node that has redirected a client has done its part.
     if (type === 'ok') explained.add(asked.get(process) ?? node)
-    if (error !== undefined) errors.set(node, (errors.get(node) ?? new Set<string>()).add(error))
-    if (type === 'ok' || isFollowersRefusal(error ?? '')) explained.add(node)
-    if (isLeaderOnly && !leaders.has(node) && type === 'fail' && isResponse(error ?? '')) explained.add(node)
+    if (contact) errors.set(node, (errors.get(node) ?? new Map<string, Refusal>()).set(error, { node, error, contact }))
+    if (type === 'ok' || isFollowersRefusal(error)) explained.add(node)
+    if (isLeaderOnly && !leaders.has(node) && type === 'fail' && !lacksResponse(contact)) explained.add(node)
   }
-  return [...errors].filter(([node]) => !explained.has(node)).map(([node, seen]) => unservedNote(node, [...seen]))
+  return [...errors]
+    .filter(([node]) => !explained.has(node))
+    .map(([node, seen]) => unservedNote(node, [...seen.values()]))
 }
 
 /** One note for each kind of fault, with the reason of its first occurrence. */

@@ -68,7 +68,10 @@ test.each<[string, string, Parameters<typeof reasonsOf>[1]?]>([
 test('such a run is no pass, and its cause has the error', () => {
   const { outcome } = runModel({
     workloadOptions: { rate: 20, cas: 0, deletes: 20 },
-    model: { instead: ({ request }) => (request.f === 'delete' ? { type: 'fail', error: 'broken' } : undefined) },
+    model: {
+      instead: ({ request }) =>
+        request.f === 'delete' ? { type: 'fail', error: 'broken', contact: 'responded' } : undefined,
+    },
   })
   expect([outcome.outcome, outcome.cause]).toEqual([
     'vacuous',

@@ -7,6 +7,7 @@ import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
 import { moment, plural } from '../../../results/report/wording/figures.ts'
 import type { Reason } from '../../../results/store/problems.ts'
+import { contactIn, type Responses } from '../../../workloads/clients/responses.ts'
 import { reasonFor, shortTimeoutMs } from './reasons.ts'
 
 export interface OperationsRun {
@@ -16,6 +17,7 @@ export interface OperationsRun {
   /** Those of them that may change data. */
   readonly changes: readonly Matched[]
   readonly evidence: readonly Pick<FaultEvidence, 'beganUs' | 'endedUs'>[]
+  readonly responses?: Responses | undefined
 }
 
 const fewestFailures = 5
@@ -50,7 +52,7 @@ export function stoppedReasons(run: OperationsRun): Reason[] {
 /** The failures of `f` that no fault, short timeout, follower or contention explains. */
 function unexplainedFailures(
   f: string,
-  { changes, evidence, plan, recorded }: OperationsRun,
+  { changes, evidence, plan, recorded, responses }: OperationsRun,
   { isOnlyChange }: { readonly isOnlyChange: boolean },
 ): Matched[] {
   // A follower may serve reads and refuse changes, so another change is the better witness.
@@ -63,7 +65,7 @@ function unexplainedFailures(
         beganUs <= endUs(op) && op.invocation.timeUs <= endedUs + afterFaultUs,
     )
   const isTooHasty = ({ completion }: Matched): boolean =>
-    completion?.error === 'time-out' && plan.opTimeoutMs < shortTimeoutMs
+    completion !== undefined && contactIn(completion, responses) === 'timed-out' && plan.opTimeoutMs < shortTimeoutMs
   return changes.filter((op) => witnessed.has(op) && !contended.has(op) && !isTooHasty(op) && !isDuringFault(op))
 }
 

@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Call, resultIn, type Sent } from '../../../cluster/definitions/clients/calls.ts'
 import type { Request } from '../../../cluster/interfaces/operation.ts'
 import type { Connection, NodeId, System } from '../../../cluster/interfaces/system.ts'
-import { isSilent } from '../../../nemesis/recovery/baseline.ts'
 
 /** A change of a key that no other experiment uses. */
 export interface KeyExperiment<Kind = string> {
@@ -124,8 +123,7 @@ class Nodes {
     const call = await new Promise<Call>((resolve) =>
       connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response, written })),
     )
-    if (call.reply.type !== 'ok' && isSilent({ node, error: call.reply.error }))
-      this.#timeouts.set(`${node} ${request.f}`, call)
+    if (call.reply.type !== 'ok' && call.reply.contact === 'timed-out') this.#timeouts.set(`${node} ${request.f}`, call)
     return call
   }
 

@@ -7,7 +7,10 @@ const write = { f: 'write', key: 'k', value: 5 }
 const read = { f: 'read', key: 'unused' }
 
 function call(request: Request, body: unknown, type: Reply['type'] = 'ok'): Call {
-  const reply: Reply = type === 'ok' ? { type, output: request === read ? { value: null } : {} } : { type, error: '' }
+  const reply: Reply =
+    type === 'ok'
+      ? { type, output: request === read ? { value: null } : {} }
+      : { type, error: '', contact: 'responded' }
   return { node: 'n1', request, reply, response: { texts: [JSON.stringify(body)], last: { status: 200, body } } }
 }
 

@@ -123,7 +123,7 @@ test.each([
     plan: { repeatShare: 0.3 },
     answer({ ids: { clientId, serial }, number, request: { f, key, value }, timeUs }) {
       if (f === 'read') return { type: 'ok', output: { value: data.get(key)?.join('') ?? null } }
-      if (number % 23 === 22) return { type: 'fail', error: 'refused' }
+      if (number % 23 === 22) return { type: 'fail', error: 'refused', contact: 'responded' }
       expect(serial).toBeGreaterThanOrEqual(serials.get(clientId) ?? 0)
       if (timeUs >= keepsS * 1e6 || serials.get(clientId) !== serial) data.set(key, [...(data.get(key) ?? []), value])
       serials.set(clientId, serial)

@@ -4,6 +4,7 @@
  */
 import type { LeaderTracker } from '../../../cluster/interfaces/events.ts'
 import type { Recovery } from '../../../nemesis/plan/plan.ts'
+import type { HungResult } from '../../../nemesis/recovery/hung-nodes.ts'
 import type { SessionParts } from './parts.ts'
 import { hasRecovered } from './recovery-check.ts'
 import type { Phase, SessionOptions, SessionState } from './state.ts'
@@ -71,23 +72,23 @@ export class FinalChecks {
     const { clock, kind, plan, recoveryCheck, skipRest, state } = this.#options
     const recovery = this.#recovery
     if (!kind.isBlackBox || state.isInterrupted || !recovery || recovery.absent) return next()
-    const end = (hung?: Recovery['hung']): void => {
+    const end = (result: HungResult): void => {
       const readsMs = Math.round((clock.monotonicUs() - this.#readsBeganUs) / 1000)
       this.#recovery = {
         ...recovery,
-        ...(hung && { hung }),
+        ...result,
         ...(readsMs > plan.recoveryMs && { slowReadsMs: readsMs }),
       }
       next()
     }
-    const cancel = recoveryCheck.findHungNodes((hung) => {
+    const cancelOrResult = recoveryCheck.findHungNodes((result) => {
       state.cancelWait = () => undefined
-      end(hung)
+      end(result)
     })
-    if (cancel === undefined) return end()
+    if (typeof cancelOrResult !== 'function') return end(cancelOrResult)
     // No client runs now whose end would finish an interrupted session.
     state.cancelWait = () => {
-      cancel()
+      cancelOrResult()
       clock.after(0, skipRest)
     }
   }

@@ -19,7 +19,7 @@ function run(refuses: (call: Call) => boolean) {
     const { f, key, value } = call.request
     const values = logs.get(key) ?? logs.set(key, []).get(key) ?? []
     if (f === 'send') return { type: 'ok', output: { value: values.push(Number(value)) - 1 } }
-    if (refuses(call)) return { type: 'fail', error: 'refused' }
+    if (refuses(call)) return { type: 'fail', error: 'refused', contact: 'responded' }
     return { type: 'ok', output: { value: [...values.entries()].slice(Number(value)).slice(0, 2) }, afterUs: 50_000 }
   }
   const settings = { seed: '1', faults: [], clients: 3, durationMs, recoveryMs, workloadOptions: { opsPerKey: 5 } }

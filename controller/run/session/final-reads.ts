@@ -7,6 +7,7 @@ import { type System, servingNodesOf } from '../../../cluster/interfaces/system.
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { type Baseline, probesOf, refusingCount } from '../../../nemesis/recovery/baseline.ts'
+import { contactIn, type Responses } from '../../../workloads/clients/responses.ts'
 import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { type Generator, inBatches, keysPerBatch } from '../../../workloads/generators/generator.ts'
@@ -61,7 +62,7 @@ export class FinalReads {
   run({ baseline, boundMs }: { baseline: Baseline | undefined; boundMs: number }, done: () => void): void {
     const { clock, kind } = this.#options
     const { final, readsEveryNode = false } = this.#workload
-    const { events, opsByKey } = this.#clients.history
+    const { events, opsByKey, responses } = this.#clients.history
     const [before, wanted] = [events.length, [...opsByKey.keys()]]
     const untilUs = clock.monotonicUs() + boundMs * 1000
     // Nodes that all serve reads have the whole time of the recovery to converge. Otherwise such reads never end early.
@@ -77,7 +78,7 @@ export class FinalReads {
       const keys = new Set(wanted.filter((key) => !answered.has(key)))
       const unread =
         keys.size === 0 && readsEveryNode
-          ? unreadNodes(this.#withoutChanges(reads), refusingCount(baseline))
+          ? unreadNodes(this.#withoutChanges(reads), responses, refusingCount(baseline))
           : [...keys]
       if (!kind.isBlackBox || unread.length === 0 || clock.monotonicUs() >= untilUs) {
         this.unread = unread
@@ -160,9 +161,9 @@ function answeredKeys(events: readonly HistoryEvent[]): ReadonlySet<string> {
  * Returns `KEY at NODE` for each node that answered no final read, unless there are at most `refusing` such nodes. A
  * follower that sends its clients to the leader has answered.
  */
-function unreadNodes(reads: readonly HistoryEvent[], refusing: number): string[] {
+function unreadNodes(reads: readonly HistoryEvent[], responses: Responses, refusing: number): string[] {
   const answered = new Set(
-    reads.filter(({ type, error }) => type === 'ok' || error === 'not_leader').map(({ node }) => node),
+    reads.filter((read) => read.type === 'ok' || contactIn(read, responses) === 'not-leader').map(({ node }) => node),
   )
   const silent = reads.filter(({ node }) => !answered.has(node))
   if (new Set(silent.map(({ node }) => node)).size <= refusing) return []

@@ -1,5 +1,6 @@
 /** @module-tag slow */
 import { describe, expect, test } from 'vitest'
+import { contactOf } from '../../../cluster/definitions/clients/client-errors.ts'
 import { historyTimeUs, type LivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
 import { explanationOf } from '../../../results/report/headline/headline.ts'
@@ -310,7 +311,8 @@ describe('after its restart, a node', () => {
   const plan = { faults: [fault('kill', 'n3', 1500, 500)] }
   const failing = (error: string, others: Model = {}): Model => ({
     ...others,
-    instead: (_call, { hasRestarted }) => (hasRestarted ? { type: 'fail', error } : undefined),
+    instead: (_call, { hasRestarted }) =>
+      hasRestarted ? { type: 'fail', error, contact: contactOf(error) } : undefined,
   })
 
   test.each<[string, Model, string]>([

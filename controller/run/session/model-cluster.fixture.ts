@@ -166,11 +166,12 @@ class ModelCluster {
   #answer(call: Call): Answer {
     const { forwards, instead, slowMs = 0, toCommit = this.#majority, toRead = toCommit } = this.#model
     const { node, request } = call
-    if (this.#away.has(node)) return { type: 'fail', error: 'connection refused' }
+    if (this.#away.has(node)) return { type: 'fail', error: 'connection refused', contact: 'not-sent' }
     const other = instead?.(call, { hasRestarted: this.#restarted.has(node) })
     if (other !== undefined) return other
     const peers = this.#peersOf(this.#leader)
-    if (!(forwards ? peers.includes(node) : node === this.#leader)) return { type: 'fail', error: 'not the leader' }
+    if (!(forwards ? peers.includes(node) : node === this.#leader))
+      return { type: 'fail', error: 'not the leader', contact: 'responded' }
     this.#askedUs = this.#clock.monotonicUs()
     if (peers.length < (request.f === 'read' ? toRead : toCommit)) return 'silent'
     if (peers.length < this.system.nodes.length && call.timeoutMs < slowMs) return 'silent'

@@ -92,7 +92,9 @@ test('the clients continue until the system has recovered, and a system that doe
 })
 
 test('an operation that never succeeds makes the run vacuous', () => {
-  const refuses = server(({ request }) => (request.f === 'take' ? { type: 'fail', error: 'no such route' } : undefined))
+  const refuses = server(({ request }) =>
+    request.f === 'take' ? { type: 'fail', error: 'no such route', contact: 'responded' } : undefined,
+  )
   const { cause, outcome } = run({}, refuses)
   expect([outcome, cause]).toEqual(['vacuous', expect.stringMatching(/^take never succeeded .* no such route$/)])
 })

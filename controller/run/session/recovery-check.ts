@@ -8,7 +8,7 @@ import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
 import type { Plan, Recovery } from '../../../nemesis/plan/plan.ts'
 import { checkFullRecovery } from '../../../nemesis/recovery/absent-nodes.ts'
 import type { Baseline, probesOf } from '../../../nemesis/recovery/baseline.ts'
-import { checkHungNodes, suspectsOf } from '../../../nemesis/recovery/hung-nodes.ts'
+import { checkHungNodes, type HungResult, suspectsOf, unclearNodes } from '../../../nemesis/recovery/hung-nodes.ts'
 import type { Schedule } from '../../../nemesis/schedule.ts'
 import type { Clients } from './clients.ts'
 
@@ -73,13 +73,13 @@ export class RecoveryCheck {
     return () => cancel()
   }
 
-  /** Returns `undefined`, and never calls `done`, if the final reads leave no node in doubt. */
-  findHungNodes(done: (hung: Recovery['hung']) => void): Cancel | undefined {
+  /** Returns the result at once, and never calls `done`, if the final reads leave no node to ask. */
+  findHungNodes(done: (result: HungResult) => void): Cancel | HungResult {
     const { clients, clock, events, timeLimits, plan, probes, schedule, system, timeoutMs } = this.#options
     const history = clients.history.events
     const healedUs = this.#healedUs
     // If no node serves clients, the failed recovery says it all.
-    if (!this.hasProbes || !history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return undefined
+    if (!this.hasProbes || !history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return {}
     const faultsUs = schedule.evidence().flatMap(({ beganUs }) => beganUs ?? [])
     const options = {
       system,
@@ -87,6 +87,7 @@ export class RecoveryCheck {
       probes,
       timeoutMs,
       history,
+      responses: clients.history.responses,
       healedUs,
       healthyUntilUs: Math.min(plan.durationMs * 1000, ...faultsUs),
       restarted: events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])),
@@ -94,7 +95,7 @@ export class RecoveryCheck {
       shortBoundMs: timeLimits.briefMs(0),
     }
     const suspects = suspectsOf(options)
-    return suspects.length === 0 ? undefined : checkHungNodes(suspects, { ...options, done })
+    return suspects.length === 0 ? unclearNodes(options) : checkHungNodes(suspects, options, done)
   }
 
   /** Adds what the rest of the history shows about a recovery. */

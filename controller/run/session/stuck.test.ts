@@ -63,7 +63,7 @@ function run(describe: (isLate: () => boolean) => Cluster) {
       close,
       call(request, timeoutMs, done) {
         if (timeoutMs >= latencyMs) call(request, timeoutMs, done)
-        else scheduler.after(timeoutMs * 1000, () => done({ type: 'info', error: 'time-out' }))
+        else scheduler.after(timeoutMs * 1000, () => done({ type: 'info', error: 'time-out', contact: 'timed-out' }))
       },
     }
   }
@@ -96,7 +96,7 @@ function run(describe: (isLate: () => boolean) => Cluster) {
   return { ...judge(plan, workloadNamed(workload), result!), asked: new Set(system.calls.map(({ node }) => node)) }
 }
 
-const refusal: Answer = { type: 'fail', error: 'not primary' }
+const refusal: Answer = { type: 'fail', error: 'not primary', contact: 'responded' }
 const status = (node: string, applied: number, group?: string): NodeStatus => ({
   ...{ node, role: 'follower', term: 1, leader: undefined, commit: applied, applied, counters: {} },
   ...(group && { group }),

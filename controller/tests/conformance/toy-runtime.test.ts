@@ -48,8 +48,12 @@ function toyNodes({ nodes, options, onTrace }: Setup & Observers, clock: Clock):
     connect: (node) => ({
       call({ f, key, value = null }, timeoutMs, done) {
         onTrace?.(clock.monotonicUs(), node, `${f} ${key}`)
-        if (dead.has(node)) return void clock.after(1000, () => done({ type: 'fail', error: 'connection refused' }))
-        if (paused.has(node)) return void clock.after(timeoutMs * 1000, () => done({ type: 'info', error: 'time-out' }))
+        if (dead.has(node))
+          return void clock.after(1000, () => done({ type: 'fail', error: 'connection refused', contact: 'not-sent' }))
+        if (paused.has(node))
+          return void clock.after(timeoutMs * 1000, () =>
+            done({ type: 'info', error: 'time-out', contact: 'timed-out' }),
+          )
         if (f === 'write') values.set(key, value)
         const output = f === 'read' ? { value: values.get(key) ?? null } : {}
         clock.after(1000, () => done({ type: 'ok', output }))

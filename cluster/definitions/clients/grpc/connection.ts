@@ -10,7 +10,9 @@ import { connect, type Socket } from 'node:net'
 import { unescape as unescapeUrl } from 'node:querystring'
 import { connect as connectTls } from 'node:tls'
 import { unzipSync } from 'node:zlib'
+import type { Contact } from '../../../interfaces/operation.ts'
 import { SurelyFailed } from '../../definition.ts'
+import { withContact } from '../client-errors.ts'
 import { grpcStatuses } from '../grpc-statuses.ts'
 import { type HttpOptions, maxResponseSize } from '../http.ts'
 import { hostOf, tlsOptions } from '../tls.ts'
@@ -31,6 +33,7 @@ export interface GrpcRequest {
 export class GrpcError extends Error {
   readonly status: string
   readonly metadata: Metadata
+  readonly contact: Contact = 'responded'
 
   constructor(status: string, message: string, metadata: Metadata) {
     super(message)
@@ -91,7 +94,7 @@ export class GrpcConnection {
   }
 
   async #open(): Promise<http2.ClientHttp2Session> {
-    if (this.#isClosed) throw new SurelyFailed('the connection was closed')
+    if (this.#isClosed) throw withContact(new SurelyFailed('the connection was closed'), 'not-sent')
     if (this.#session && !this.#session.closed && !this.#session.destroyed) return this.#session
     this.#connecting ??= this.#connect().finally(() => {
       this.#connecting = undefined
@@ -109,7 +112,7 @@ export class GrpcConnection {
     this.#sockets.add(socket)
     socket.on('error', () => undefined).on('close', () => this.#sockets.delete(socket))
     await once(socket, isTls ? 'secureConnect' : 'connect').catch((cause: Error) => {
-      throw new SurelyFailed(cause.message || 'the connection failed', { cause })
+      throw withContact(new SurelyFailed(cause.message || 'the connection failed', { cause }), 'not-sent')
     })
     // The open calls of a session get its errors too.
     this.#session = http2.connect(url, { createConnection: () => socket }).on('error', () => undefined)
@@ -150,7 +153,7 @@ async function* messagesIn(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer>
       size -= end
     }
   }
-  if (size > 0) throw new Error('the response ended within a message')
+  if (size > 0) throw withContact(new Error('the response ended within a message'), 'no-response')
 }
 
 /**
@@ -164,13 +167,17 @@ function isRefused({ rstCode }: http2.ClientHttp2Stream, error: unknown): boolea
 
 function requireGrpc({ ':status': status, 'content-type': type = 'none' }: http2.IncomingHttpHeaders): void {
   if (status !== undefined && !type.startsWith('application/grpc'))
-    throw new Error(`the response is not gRPC; it has the HTTP status ${status} and the content type ${type}`)
+    throw withContact(
+      new Error(`the response is not gRPC; it has the HTTP status ${status} and the content type ${type}`),
+      'responded',
+    )
 }
 
 function requireOk({ 'grpc-status': code, 'grpc-message': text = '', ...others }: http2.IncomingHttpHeaders): void {
   if (code === '0') return
   const status = grpcStatuses.find((_name, at) => String(at) === code)
-  if (status === undefined) throw new Error(`the call ended ${code ? `with the status ${code}` : 'without a status'}`)
+  if (!code) throw withContact(new Error('the call ended without a status'), 'no-response')
+  if (status === undefined) throw withContact(new Error(`the call ended with the status ${code}`), 'responded')
   const own = Object.entries(others).filter(([name]) => !/^(:|content-|date$|trailer$)|encoding$/.test(name))
   const metadata = withBinaryValues(Object.fromEntries(own), (encoded) => Buffer.from(encoded, 'base64').toString())
   throw new GrpcError(status, unescapeUrl(String(text)), metadata)
