@@ -48,18 +48,12 @@ export function obstacleToNodeSimulation({ os, nodeVersion, hasModuleHooks } = t
   }
 }
 
-/** The reason of a refusal on a Node.js that has failed the self-test. It names a release that works. */
-export function unsupportedNodeText(evidence: string, nodeVersion = thisPlatform.nodeVersion): string {
+/** The obstacle of a Node.js that has failed the self-test. It names a release that works. */
+export function unsupportedNode(evidence: string, nodeVersion = thisPlatform.nodeVersion): Obstacle {
   const others = testedVersions.filter((version) => version !== nodeVersion)
   const working = others.find((version) => majorOf(version) === majorOf(nodeVersion)) ?? others[0]
-  return `faultline does not yet support Node.js ${nodeVersion} (${working} works): ${evidence}`
-}
-
-/** The remedy for a refused simulation, if the platform was the reason. */
-export function remedyFor(why: string): string | undefined {
-  // The reason may come from a worker with another Node.js.
-  const [, working] = /^faultline does not yet support Node\.js \S+ \((\S+) works\)/.exec(why) ?? []
-  if (working) return `install Node.js ${working}, for example with \`nvm install ${working}\`, or update faultline`
-  const obstacle = obstacleToNodeSimulation()
-  return obstacle?.why === why ? obstacle.remedy : undefined
+  return {
+    why: `faultline does not yet support Node.js ${nodeVersion} (${working} works): ${evidence}`,
+    remedy: `install Node.js ${working}, for example with \`nvm install ${working}\`, or update faultline`,
+  }
 }

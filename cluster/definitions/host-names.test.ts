@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { checkDefinition, definitionWarnings } from './check-definition.ts'
 import { membersIn } from './clients/change-requests.ts'
 import type { SystemDefinition } from './definition.ts'
-import { hostnameAdvice, hostTable, unknownHostIn, unknownHosts } from './host-names.ts'
+import { hostnameAdvice, hostTable } from './host-names.ts'
 import { assignPorts, definedNodes } from './nodes.ts'
 import { isAt } from './yaml/requests.ts'
 import { templateDefinition } from './yaml/template.ts'
@@ -89,9 +89,4 @@ test.each([
   ['db.example.com', '`hosts: false`'],
 ])('the advice for %s has %s', (names, advice) => {
   expect(hostnameAdvice(names.split(' '), ['n1', 'n2', 'n3'])).toContain(advice)
-})
-
-test('the advice is found again in the text of a refusal', () => {
-  expect(unknownHostIn(`n1 looks up ${unknownHosts(['n3'], ['n1', 'n2'])} at /a.js:1`)).toContain('`nodes: 3`')
-  expect(unknownHostIn('n1 uses UDP')).toBeUndefined()
 })

@@ -48,16 +48,10 @@ export function mayNameNode(name: string): boolean {
   return !name.includes('.') || /^[^.]*\d|\.(local|internal|svc)$/.test(name)
 }
 
-/** A clause about names that were looked up in vain. `unknownHostIn` reads it. */
+/** A clause about names that were looked up in vain. */
 export function unknownHosts(names: readonly string[], known: readonly string[]): string {
   const hosts = names.length === 1 ? 'host' : 'hosts'
   return `the unknown ${hosts} ${names.join(', ')} (the nodes are ${known.join(', ')})`
-}
-
-/** The advice for the host that the refusal of a simulation names. Only its text reaches the tester's process. */
-export function unknownHostIn(refusal: string): string | undefined {
-  const [, name, known = ''] = /the unknown host (\S+) \(the nodes are (.*?)\)/.exec(refusal) ?? []
-  return name === undefined ? undefined : hostnameAdvice([name], known.split(', '))
 }
 
 /** An instruction that makes these names resolve. `known` are the host names of the nodes. */

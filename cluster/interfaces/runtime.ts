@@ -72,14 +72,25 @@ export interface SimulatedRuntime extends Runtime {
   create(setup: SimulatedSetup): Simulation | Promise<Simulation>
 }
 
+/** Why a system cannot be simulated. It is plain data, so that it can pass between processes. */
+export interface Refusal {
+  /** The reason, as a clause. */
+  readonly why: string
+  /** An instruction that removes the obstacle, if one is known. */
+  readonly remedy?: string | undefined
+  /** The obstacle is the operating system or Node.js, and not the program. */
+  readonly isOfPlatform?: true
+  /** Describes a failure that the run had shown before its repetition was refused. A clause. */
+  readonly unrepeatedFailure?: string | undefined
+}
+
 /** A program does something that cannot be simulated. Its message says what, as a clause. This is never a finding. */
 export class SimulationRefused extends Error {
-  /** Describes a failure that the run had shown before its repetition was refused. A clause. */
-  readonly unrepeatedFailure: string | undefined
+  readonly refusal: Refusal
 
-  constructor(why: string, { unrepeatedFailure }: { readonly unrepeatedFailure?: string | undefined } = {}) {
+  constructor(why: string, facts: Omit<Refusal, 'why'> = {}) {
     super(why)
-    this.unrepeatedFailure = unrepeatedFailure
+    this.refusal = { ...facts, why }
   }
 }
 

@@ -80,6 +80,8 @@ export interface Gap {
   readonly detail?: string
   /** The traffic is UDP, goes to an unlisted port, or began in no known format. A known library of Raft sends none of it. */
   readonly isOtherProtocol?: true
+  /** The messages are gRPC, and `messages.proto` does not describe them. */
+  readonly lacksProto?: true
 }
 
 /** Is called in the order of time. A message is reported as delivered before anything that its receiver then sends. */

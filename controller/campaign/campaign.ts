@@ -7,6 +7,7 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
+import type { Refusal } from '../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { type CampaignRun, idOf, isPlanned } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
@@ -35,7 +36,7 @@ import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { LongRuns } from './long-runs.ts'
 import { MajorityWaits } from './majority-waits.ts'
-import { freeReserve, growReserve, showsFullDisk } from './reserve.ts'
+import { freeReserve, growReserve } from './reserve.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { ValidExamples } from './valid-examples.ts'
 import { Budget, stopMs } from './work/budget.ts'
@@ -75,6 +76,7 @@ export class Campaign {
   readonly #validExamples: ValidExamples
   readonly #site: SiteWriter
   readonly #disk: DiskLimit | undefined
+  #isDiskFull = false
   #crash: unknown
   #writtenMs = 0
   #failed = 0
@@ -270,22 +272,23 @@ export class Campaign {
 
   /** Keeps an error for `end`, so that the results of earlier runs are still reported. */
   fail(error: unknown): void {
-    if (error instanceof NotSimulated) this.results.unrepeatedFailure ??= error.unrepeatedFailure
+    if (error instanceof NotSimulated) this.results.unrepeatedFailure ??= error.refusal.unrepeatedFailure
     if (error instanceof StoreError) this.#report(error)
-    else if (error instanceof NotSimulated && this.#options.modes.includes('real')) this.giveUpSimulation(error.why)
+    else if (error instanceof NotSimulated && this.#options.modes.includes('real')) this.giveUpSimulation(error.refusal)
     else this.#crash ??= error
   }
 
   /** Remembers that a result could not be stored. Throws errors that do not come from the disk. */
   #report(error: unknown): void {
     if (!(error instanceof StoreError)) throw error
+    this.#isDiskFull ||= error.isDiskFull
     this.#problems.add(`a result could not be stored: ${reasonOf(error)}`)
   }
 
   /** Says why the system cannot be simulated. This changes no exit code. `isExpected`: its definition or options rule it out. */
-  giveUpSimulation(reason: string, { isExpected = false }: { readonly isExpected?: boolean } = {}): void {
+  giveUpSimulation(refusal: Refusal, { isExpected = false }: { readonly isExpected?: boolean } = {}): void {
     if (this.results.notSimulated !== undefined) return
-    const why = withRemedy(reason)
+    const why = withRemedy(refusal)
     this.results.notSimulated = why
     this.results.hasDroppedSimulation = !isExpected
     if (!isExpected) annotate('warning', 'The simulation was dropped', why)
@@ -392,8 +395,8 @@ export class Campaign {
   }
 
   #incomplete(isOver: boolean): CampaignSummary['incomplete'] {
-    const causes = this.results.runs().flatMap(({ outcome, cause }) => (outcome === 'harness' ? cause : []))
-    if ([...this.#problems, ...causes].some(showsFullDisk)) return 'disk-full'
+    const hasLostRun = this.results.runs().some(({ outcome, isDiskFull }) => outcome === 'harness' && isDiskFull)
+    if (this.#isDiskFull || hasLostRun) return 'disk-full'
     if (this.#options.signal.aborted) return 'interrupted'
     if (!isOver) return 'unfinished'
     return this.#crash !== undefined || this.#problems.size > 0 ? 'error' : undefined

@@ -28,8 +28,3 @@ export function freeReserve(dir: string): void {
     // There is no reserve, or the next write reports what is wrong with the directory.
   }
 }
-
-/** Takes the sentence of a `StoreError`, which is all that a stored run or another process keeps of it. */
-export function showsFullDisk(reason: string): boolean {
-  return /could not write .*: (ENOSPC|EDQUOT)\b/.test(reason)
-}

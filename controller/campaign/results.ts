@@ -211,9 +211,17 @@ export class CampaignResults implements Results {
     if (isPlanned(run) && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
     if (isPlanned(run) && this.#planned) this.#coverage.addPlanned(this.#planned)
-    const { situations: _situations, tally: _tally, hints: _hints, usualLogErrors: _usual, blindSpots, ...listed } = run
+    const {
+      situations: _situations,
+      tally: _tally,
+      hints: _hints,
+      usualLogErrors: _usual,
+      blindSpots,
+      auditLimits,
+      ...listed
+    } = run
     this.hints.add(run)
-    if (tries === 1) this.#blindSpots.add(blindSpots)
+    if (tries === 1) this.#blindSpots.add(blindSpots, auditLimits)
     const { validListed = 10_000 } = this.#options
     if (mode === 'sim' && outcome === 'valid' && seedNumber - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
       this.#onlyCounted++

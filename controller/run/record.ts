@@ -20,6 +20,7 @@ import type { Phase } from './session/state.ts'
 export interface Recording {
   /** It includes the errors of the files. */
   readonly result: SessionResult
+  readonly isDiskFull: boolean
   /** When the main phase began, on the run's clock and as a date. Absent if it never did. */
   readonly startUs: number | undefined
   readonly clientsBeganAt: string | undefined
@@ -97,12 +98,14 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     if (signal.aborted) interrupt()
     const seen = await ended.promise
     const lagMs = Math.max(0, lag.max / 1e6 - lagResolutionMs) // The time between two turns also counts.
-    const result = withStoreErrors(seen, recorder.close(seen.evidence))
+    const errors = recorder.close(seen.evidence)
+    const result = withStoreErrors(seen, errors.map(reasonOf))
     if (result.startError instanceof UsageError) throw result.startError
     const { originUs, startUs } = session
     const mayKeepNodes = startUs !== undefined && result.frozen === undefined
     return {
       result,
+      isDiskFull: errors.some(({ isDiskFull }) => isDiskFull),
       originUs,
       startUs,
       clientsBeganAt,
@@ -123,13 +126,13 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   }
 }
 
-/** Calls `write` and returns the messages of its storage errors. */
-export function storeErrors(write: () => void): string[] {
+/** Calls `write` and returns its storage errors. */
+export function storeErrors(write: () => void): StoreError[] {
   try {
     write()
     return []
   } catch (error) {
-    if (error instanceof StoreError) return [reasonOf(error)]
+    if (error instanceof StoreError) return [error]
     throw error
   }
 }
@@ -162,8 +165,8 @@ class Recorder {
     this.#add(this.#events, event)
   }
 
-  /** Closes the files and writes the evidence. Returns the messages of all failed writes. */
-  close(evidence: readonly FaultEvidence[]): string[] {
+  /** Closes the files and writes the evidence. Returns the errors of all failed writes. */
+  close(evidence: readonly FaultEvidence[]): StoreError[] {
     return [
       ...storeErrors(() => this.#history.close()),
       ...storeErrors(() => this.#events.close()),

@@ -1,28 +1,28 @@
 /** The last step of a real run: writes its outcome and its report. If the disk is full, the caller still gets both. */
 
+import type { TextReport } from '../../results/report/text.ts'
 import { shortened } from '../../results/report/wording/figures.ts'
-import { reasonOf } from '../../results/store/disk.ts'
+import { reasonOf, showsFullDisk } from '../../results/store/disk.ts'
 import type { StoredOutcome } from '../../results/store/older-releases.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
 import type { PreparedRun } from './prepare.ts'
 import { type Recording, storeErrors } from './record.ts'
 
-export interface Report {
+export interface Report extends TextReport {
   readonly outcome: Outcome
   readonly summary: RunSummary
-  /** The report for a terminal. */
-  readonly text: string
 }
 
-export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome): Report {
+export function storeRun(run: PreparedRun, recording: Recording, found: Outcome): Report {
+  const judged: Outcome = recording.isDiskFull ? { ...found, isDiskFull: true } : found
   const { stored, traffic } = run
   const { result, originUs } = recording
   try {
     stored.writeOutcome(judged)
   } catch (error) {
     const why = reasonOf(error)
-    const outcome = withoutRecord(judged, why)
+    const outcome = withoutRecord(showsFullDisk(error) ? { ...judged, isDiskFull: true } : judged, why)
     // Without any outcome, the run would be judged again later. The terminal still shows it if this fails too.
     storeErrors(() => stored.writeOutcome(briefOutcome(outcome, why)))
     return reportFromMemory(run, recording, outcome, [])
@@ -31,7 +31,7 @@ export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome
     const messages = traffic.messagesOf(judged, result, originUs)
     if (messages.length > 0) stored.writeMessages(messages)
     recording.clearHistory() // The report reads it from its file.
-    return { outcome: judged, text: writeReport(stored.dir), summary: readSummary(stored.dir) }
+    return { outcome: judged, ...writeReport(stored.dir), summary: readSummary(stored.dir) }
   } catch (error) {
     return reportFromMemory(run, recording, judged, [`The report could not be written: ${reasonOf(error)}`])
   }
@@ -40,9 +40,11 @@ export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome
 /** A short report that needs no files. */
 function reportFromMemory(run: PreparedRun, { result }: Recording, outcome: Outcome, notes: string[]): Report {
   const { stored, plan, environment } = run
+  const text = [`${outcome.outcome}: ${outcome.cause}`, ...outcome.notes, stored.dir, ...notes].join('\n')
   return {
     outcome,
-    text: [`${outcome.outcome}: ${outcome.cause}`, ...outcome.notes, stored.dir, ...notes].join('\n'),
+    text,
+    paragraphs: [{ role: 'headline', lines: [{ text }] }],
     summary: summaryOf({ ...stored, plan, environment, outcome, evidence: result.evidence, operations: [], notes }),
   }
 }

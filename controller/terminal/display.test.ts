@@ -11,7 +11,14 @@ test('long lines are broken between words, but neither drawings nor commands tha
 })
 
 test('in a terminal the finding comes last, before the commands', () => {
-  const report = 'ILLEGAL: stale\n\nc1 read\n\nsystem    etcd\n\nnote: late\n\nreport  r.html\nrepeat  npx\n'
+  const texts = [
+    ['headline', 'ILLEGAL: stale'],
+    ['evidence', 'c1 read'],
+    ['statistics', 'system    etcd'],
+    ['statistics', 'note: late'],
+    ['commands', 'report  r.html\nrepeat  npx'],
+  ] as const
+  const report = texts.map(([role, text]) => ({ role, lines: [{ text }] }))
   expect(stripVTControlCharacters(coloured(report, 'illegal', true))).toBe(
     'system    etcd\n\nnote: late\n\nc1 read\n\nILLEGAL: stale\n\nreport  r.html\nrepeat  npx',
   )

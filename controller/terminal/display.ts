@@ -5,7 +5,7 @@ import pc from 'picocolors'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
 import { sourceLine } from '../../results/report/headline/clues.ts'
 import { explanationOf, type Judged } from '../../results/report/headline/headline.ts'
-import { warningLabel } from '../../results/report/wording/notes.ts'
+import { type Paragraph, paragraphText } from '../../results/report/text.ts'
 import type { Clues } from '../../results/store/clues.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
 import { printWorkflowCommand } from './streams.ts'
@@ -56,31 +56,27 @@ export function showProgress(line: () => string, plainMs = 600_000): ProgressLin
  * In a terminal, the finding of a report comes last, where the reader looks first. Statistics are dim. Warnings that this
  * command has already printed are left out.
  */
-export function coloured(whole: string, outcome: OutcomeName, isTerminal = process.stdout.isTTY): string {
-  const report = withoutPrintedWarnings(whole)
-  if (!isTerminal) return report
-  const [headline = '', ...others] = report
-    .trimEnd()
-    .split('\n\n')
-    .map((paragraph) => wrapped(paragraph))
-  const commands = others.pop() ?? ''
-  const isStatistics = (paragraph: string): boolean => /^(system|note:) /.test(paragraph)
+export function coloured(
+  report: readonly Paragraph[],
+  outcome: OutcomeName,
+  isTerminal = process.stdout.isTTY,
+): string {
+  const paragraphs = report.flatMap(withoutPrintedWarnings)
+  if (!isTerminal) return `${paragraphs.map(paragraphText).join('\n\n')}\n`
+  const textsOf = (wanted: Paragraph['role']): string[] =>
+    paragraphs.filter(({ role }) => role === wanted).map((paragraph) => wrapped(paragraphText(paragraph)))
   return [
-    ...others.filter(isStatistics).map(pc.dim),
-    ...others.filter((paragraph) => !isStatistics(paragraph)),
-    toneOf(outcome)(headline),
-    commands,
+    ...textsOf('statistics').map(pc.dim),
+    ...textsOf('evidence'),
+    ...textsOf('headline').map(toneOf(outcome)),
+    ...textsOf('commands'),
   ].join('\n\n')
 }
 
-function withoutPrintedWarnings(report: string): string {
-  const isNew = (line: string): boolean =>
-    !line.startsWith(warningLabel) || !wasPrinted(line.slice(warningLabel.length))
-  return report
-    .split('\n\n')
-    .map((paragraph) => paragraph.split('\n').filter(isNew))
-    .flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n')))
-    .join('\n\n')
+/** A warning that remains must not be dim, so its paragraph counts as evidence. */
+function withoutPrintedWarnings({ role, lines: all }: Paragraph): Paragraph[] {
+  const lines = all.filter(({ warning }) => warning === undefined || !wasPrinted(warning))
+  return lines.length === 0 ? [] : [{ role: lines.some(({ warning }) => warning) ? 'evidence' : role, lines }]
 }
 
 function toneOf(outcome: OutcomeName): (text: string) => string {

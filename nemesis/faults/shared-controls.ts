@@ -203,11 +203,11 @@ export class SharedControls {
     if (event.type === 'node-ready' && this.#is('frozen', event.node) && !this.#is('dead', event.node))
       this.#controls.pause?.pause(event.node)
     if (event.type !== 'node-dead') return
-    const { node, how } = event
+    const { node, crashPoint } = event
     this.#down.add(node)
     this.#unready.add(node)
     // The faults that armed the node keep it dead until they end.
-    if (how === `crash point ${this.#points.get(node)}`)
+    if (crashPoint !== undefined && crashPoint === this.#points.get(node))
       for (const { broken } of this.#on('armed', node)) broken.add(`dead ${node}`)
   }
 

@@ -19,6 +19,8 @@ export interface CoverageItem {
   readonly picks?: readonly string[]
   /** Why the campaign does not draw it, and how to get it. Absent if the campaign draws it. */
   readonly leftOut?: string
+  /** The definition excludes it, or the system and its setup cannot have it. */
+  readonly unavailable?: 'excluded' | 'unsupported'
   /** The field of the definition that would enable it. */
   readonly field?: string
   /** The user has named it, so the campaign passes only if it took effect. */
@@ -135,6 +137,7 @@ export function missingRows({ rows }: Coverage): CoverageRow[] {
 
 function rowOf(item: CoverageItem, count: Count): CoverageRow {
   const { kind, name, field, isOwn, isRequired, isBeyondDefaults } = item
+  const unavailable = count.isNeedless ? 'unsupported' : count.tries === 0 && item.unavailable
   return {
     kind,
     name,
@@ -144,7 +147,7 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
     ...(item.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
-    ...(count.effects === 0 && { advice: adviceFor(item, count) }),
+    ...(count.effects === 0 && { advice: adviceFor(item, count), ...(unavailable && { unavailable }) }),
   }
 }
 

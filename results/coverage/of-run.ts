@@ -23,6 +23,8 @@ export type RunCoveragePoints = Readonly<Partial<Record<CoveragePointName, numbe
 export interface Miss {
   readonly obstacle: (typeof obstacles)[number]
   readonly advice: string
+  /** The system lacks the ability, so the advice only says why. */
+  readonly hasNoRemedy?: true
   /** The only kind of fault that leads to the coverage point, if there is one. */
   readonly fault?: string
   /** The system does not report the coverage point, so it may have occurred. */
@@ -55,8 +57,9 @@ export function coveragePointsOf(run: RecordedRun): RunCoveragePoints {
     const unobserved = inMessages === undefined ? whyUnobserved(name, run) : undefined
     if (unobserved === undefined) return [[name, counts[name] || inMessages || missOf(name, run)]]
     const nodes = tooFewNodes(name, run)
-    const advice = nodes === undefined ? unobserved : `${unobserved} ${nodes}`
-    return [[name, { obstacle: nodes === undefined ? 'system' : 'nodes', advice, isUnobserved: true }]]
+    if (nodes === undefined) return [[name, { obstacle: 'system', ...unobserved, isUnobserved: true }]]
+    const advice = `${unobserved.advice} ${nodes.advice}`
+    return [[name, { obstacle: 'nodes', ...unobserved, ...nodes, advice, isUnobserved: true }]]
   })
   return Object.fromEntries(entries)
 }
@@ -128,32 +131,39 @@ const shownBy: Readonly<Partial<Record<GeneralCoveragePoint, readonly Report[]>>
   'snapshot-installed': ['snapshot-installed'],
 }
 
+type Advice = Pick<Miss, 'advice' | 'hasNoRemedy'>
+
 /** Returns how to make the system report the coverage point; `undefined` if it does. */
-function whyUnobserved(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): string | undefined {
+function whyUnobserved(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): Advice | undefined {
   if ((shownBy[name] ?? []).every((report) => kind.reports.includes(report))) return undefined
   const { reportingFields = [] } = kind
-  const add = (field: string): string =>
-    isDefinitionFile(plan.system.name)
+  const add = (field: string): Advice => ({
+    advice: isDefinitionFile(plan.system.name)
       ? `Add \`${field}\` to the definition.`
-      : `The built-in definition has no \`${field}\`. Your own definition can have it.`
+      : `The built-in definition has no \`${field}\`. Your own definition can have it.`,
+  })
   if (abilities[name] === 'failover')
-    return reportingFields.includes('leads') ? add('leads') : 'These nodes cannot report their leader.'
+    return reportingFields.includes('leads')
+      ? add('leads')
+      : { advice: 'These nodes cannot report their leader.', hasNoRemedy: true }
   return reportingFields.includes('logEvents')
     ? add(`logEvents.${name}`)
-    : 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.'
+    : { advice: 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.' }
 }
 
-function tooFewNodes(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): string | undefined {
+function tooFewNodes(name: GeneralCoveragePoint, { kind, plan }: RecordedRun): Advice | undefined {
   if (!needs[name].hasPeers || plan.system.nodes > 1) return undefined
-  return kind.nodes.max === 1 ? 'The system has only one node.' : 'This needs several nodes. Use `--nodes 3`.'
+  return kind.nodes.max === 1
+    ? { advice: 'The system has only one node.', hasNoRemedy: true }
+    : { advice: 'This needs several nodes. Use `--nodes 3`.' }
 }
 
 function missOf(name: GeneralCoveragePoint, run: RecordedRun): Miss {
   const { mode, plan, kind, evidence } = run
   const nodes = tooFewNodes(name, run)
-  if (nodes !== undefined) return { obstacle: 'nodes', advice: nodes }
+  if (nodes !== undefined) return { obstacle: 'nodes', ...nodes }
   const lack = kind.lacks?.find((each) => each === abilities[name])
-  if (lack !== undefined) return { obstacle: 'system', advice: lackTexts[lack] }
+  if (lack !== undefined) return { obstacle: 'system', advice: lackTexts[lack], hasNoRemedy: true }
   const { faults } = needs[name]
   if (faults.length === 0) return snapshotMiss(name, run)
   const only = faults.length === 1 && { fault: withoutTarget(faults.join()) }
@@ -162,7 +172,7 @@ function missOf(name: GeneralCoveragePoint, run: RecordedRun): Miss {
   const fault = faults.find((each) => whyNot(each) === undefined)
   if (fault === undefined) {
     const reasons = faults.map((each) => `The fault ${withoutTarget(each)} is not supported here: ${whyNot(each)}.`)
-    return { obstacle: 'system', advice: reasons.join(' '), ...only }
+    return { obstacle: 'system', advice: reasons.join(' '), hasNoRemedy: true, ...only }
   }
   const hasBegun = evidence.some(
     ({ planned, beganUs }) => beganUs !== undefined && planned.fault === withoutTarget(fault),

@@ -12,6 +12,8 @@ export interface CoveragePointRow {
   readonly runs: number
   /** The change that would reach it, or make it observable. Absent if it occurred. */
   readonly advice?: string
+  /** The system lacks the ability, so the advice only says why. */
+  readonly hasNoRemedy?: true
 }
 
 /** The sum over runs. It does not depend on their order. */
@@ -58,6 +60,13 @@ export function coveragePointRows(
     const { times, hits, miss } = total
     if (hits > 0 || miss === undefined) return { name, times, hits, runs }
     const { advice = miss.advice } = coverage.find((row) => row.kind === 'fault' && row.name === miss.fault) ?? {}
-    return { name, ...(miss.isUnobserved ? {} : { times }), hits, runs, advice }
+    return {
+      name,
+      ...(miss.isUnobserved ? {} : { times }),
+      hits,
+      runs,
+      advice,
+      ...(miss.hasNoRemedy && { hasNoRemedy: true }),
+    }
   })
 }

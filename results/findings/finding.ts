@@ -6,7 +6,7 @@ import type { Tally } from '../coverage/tally.ts'
 import type { TimeSpent } from '../coverage/time-spent.ts'
 import type { StoredHeadline } from '../report/headline/headline.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
-import type { OutcomeName } from '../store/outcome.ts'
+import type { AuditLimit, OutcomeName } from '../store/outcome.ts'
 import type { Environment, Revision } from '../store/run.ts'
 import type { Trait } from '../store/traits.ts'
 import type { RunFailure } from './failures.ts'
@@ -213,6 +213,7 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly isSteered?: boolean
   /** As in its outcome. */
   readonly hasFailedOver?: boolean
+  readonly isDiskFull?: true
   /** The known bug of the nodes. */
   readonly bug?: string
   /** The version of a third-party system, as its program prints it. */
@@ -232,6 +233,7 @@ export interface CampaignRun extends Pick<StoredHeadline, 'details' | 'problemNa
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */
   readonly blindSpots?: readonly string[]
+  readonly auditLimits?: readonly AuditLimit[]
   /** Those of its outcome. A summary lists them once for all runs. */
   readonly setupWarnings?: readonly string[]
   /** The hints of a valid run, and the patterns of the errors that it logged before any fault. Listed like `situations`. */

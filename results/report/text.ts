@@ -19,36 +19,70 @@ import { experimentsHeading, reproducerLines } from './wording/experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './wording/figures.ts'
 import { escapeWorkflowCommands, visible } from './wording/html.ts'
 import { livenessText } from './wording/liveness-checks.ts'
-import { noteLines, notesOf } from './wording/notes.ts'
+import { noteLine, notesOf } from './wording/notes.ts'
 import { responseLines } from './wording/responses.ts'
 import { quoted } from './wording/shell.ts'
 
 const barWidth = 40
 const textWidth = 34
 
-/** The whole report. Control characters and workflow commands are escaped, so that a terminal or a build ignores them. */
+export interface Paragraph {
+  readonly role: 'headline' | 'evidence' | 'statistics' | 'commands'
+  /** `warning` is the warning of the setup that a line repeats. */
+  readonly lines: readonly { readonly text: string; readonly warning?: string }[]
+}
+
+export interface TextReport {
+  readonly text: string
+  /** The same text, for a terminal that arranges it. */
+  readonly paragraphs: readonly Paragraph[]
+}
+
 export function reportText(run: LoadedRun): string {
+  return textReportOf(run).text
+}
+
+/** The whole report. Control characters and workflow commands are escaped, so that a terminal or a build ignores them. */
+export function textReportOf(run: LoadedRun): TextReport {
   const { outcome } = run
   const headline = headlineOf(outcome)
-  const paragraphs = [
-    [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`, ...linesBelowTitle(headline)],
+  const line = (text: string) => ({ text: escapeWorkflowCommands(visible(text)) })
+  const paragraph = (role: Paragraph['role'], texts: readonly string[]): Paragraph => ({ role, lines: texts.map(line) })
+  const evidence = [
     violationLines(outcome ?? {}).slice(1),
     ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
     experimentLines(outcome),
     problemLines(listedProblems(outcome), outcome?.outcome),
     hintLines(outcome ?? {}).slice(1),
-    factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
-    noteLines(notesOf(run), outcome?.setupWarnings),
-    [
+  ]
+  const { setupWarnings = [] } = outcome ?? {}
+  const notes = notesOf(run).map((note) => ({
+    ...line(noteLine(note, setupWarnings)),
+    ...(setupWarnings.includes(note) && { warning: note }),
+  }))
+  const all: Paragraph[] = [
+    paragraph('headline', [
+      `${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`,
+      ...linesBelowTitle(headline),
+    ]),
+    ...evidence.map((texts) => paragraph('evidence', texts)),
+    paragraph(
+      'statistics',
+      factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
+    ),
+    { role: 'statistics', lines: notes },
+    paragraph('commands', [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,
       ...(hasFailed(run) && !run.plan.inline ? shrinkLines(run) : []),
-    ],
+    ]),
   ]
-  return `${paragraphs
-    .filter((lines) => lines.length > 0)
-    .map((lines) => escapeWorkflowCommands(lines.map(visible).join('\n')))
-    .join('\n\n')}\n`
+  const paragraphs = all.filter(({ lines }) => lines.length > 0)
+  return { text: `${paragraphs.map(paragraphText).join('\n\n')}\n`, paragraphs }
+}
+
+export function paragraphText({ lines }: Paragraph): string {
+  return lines.map(({ text }) => text).join('\n')
 }
 
 function shrinkLines({ dir, environment, outcome }: LoadedRun): string[] {

@@ -6,12 +6,19 @@ import { tryLock } from '../../cluster/base/lock.ts'
 export class StoreError extends Error {
   override readonly name = 'StoreError'
   readonly path: string
+  readonly isDiskFull: boolean
 
-  /** `cause` is the error of the operating system. */
-  constructor(path: string, cause: unknown) {
+  /** `cause` is the error of the operating system. It loses its code on the way to another process. */
+  constructor(path: string, cause: unknown, isDiskFull = showsFullDisk(cause)) {
     super(`could not write ${path}`, { cause })
     this.path = path
+    this.isDiskFull = isDiskFull
   }
+}
+
+export function showsFullDisk(error: unknown): boolean {
+  if (error instanceof StoreError) return error.isDiskFull
+  return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }
 
 /** Returns the result of `write`. If it throws, throws a `StoreError` that names `path` instead. */

@@ -100,10 +100,20 @@ export interface AuditCoverage {
   readonly uncheckedRules: readonly string[]
   /** Those notes without their times, for the summary of a campaign. Absent in runs of older versions. */
   readonly blindSpots?: readonly string[]
+  /** Those of them that hold for the whole run, with their parts. Absent if there are none. */
+  readonly limits?: readonly AuditLimit[]
   /** The rules that stayed on, but may have missed violations, apart from changes of the members. Absent in runs of older versions. */
   readonly weakenedRules?: readonly string[]
   /** The hard cases that the messages showed. Absent if they were not understood, and in runs of older versions. */
   readonly reached?: ReachedCounts
+}
+
+export interface AuditLimit {
+  readonly note: string
+  /** The reason, as a clause. */
+  readonly why: string
+  /** Absent if no setting helps. */
+  readonly advice?: string
 }
 
 /** Durations that the workload has measured, such as the time until every node shows an element. */
@@ -222,6 +232,8 @@ export interface Outcome extends AuditResult {
   readonly expectedCrashes?: readonly string[]
   /** Those notes of a simulation that a campaign lists among its hints. */
   readonly simulationHints?: readonly { readonly name: 'shared-file' | 'retry-loop'; readonly text: string }[]
+  /** A file of the run could not be written for lack of space. */
+  readonly isDiskFull?: true
   /** The run ended early, so its history may lack the final reads. */
   readonly isInterrupted?: boolean
   /** For how long it had been waiting for the system to serve when it was interrupted. Absent if it had not. */

@@ -1,8 +1,10 @@
 /** Counts the runs of a campaign in which the audit of messages did not check some rules. */
 import { plural } from '../report/wording/figures.ts'
+import type { AuditLimit } from '../store/outcome.ts'
 import { escapeMarkdown, inlineCode } from './markdown.ts'
 
-export interface BlindSpotRow {
+/** Only a blind spot that lasted for whole runs has `why` and `advice`. */
+export interface BlindSpotRow extends Partial<AuditLimit> {
   /** The note of one such run. */
   readonly note: string
   readonly runs: number
@@ -14,11 +16,12 @@ export class BlindSpotTally {
   /** By their note without its numbers, as it may name a node. */
   readonly #rows = new Map<string, BlindSpotRow>()
 
-  add(notes: readonly string[] = []): void {
+  add(notes: readonly string[] = [], limits: readonly AuditLimit[] = []): void {
     for (const [key, note] of new Map(notes.map((each) => [each.replace(/\d+/g, ''), each]))) {
-      const known = this.#rows.get(key) ?? { note, runs: 0 }
+      const own = limits.find((limit) => limit.note === note) ?? { note }
+      const known = this.#rows.get(key) ?? { ...own, runs: 0 }
       // The choice of the note must not depend on the order of the runs.
-      this.#rows.set(key, { note: note < known.note ? note : known.note, runs: known.runs + 1 })
+      this.#rows.set(key, { ...(note < known.note ? own : known), runs: known.runs + 1 })
     }
   }
 

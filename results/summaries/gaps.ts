@@ -63,12 +63,8 @@ function openWait({ openWaits = [] }: CampaignSummary): Gap | undefined {
   }
 }
 
-/** Summaries of older releases have only the notes. */
 function noRuleChecked(summary: CampaignSummary): Gap | undefined {
-  const { blindSpots = [], coverage, finished } = summary
-  const isNoted = blindSpots.some(({ note, runs }) => runs >= finished && note.includes('did not check any rule'))
-  const hasNone = coverage?.checkedRules ? coverage.checkedRules.length === 0 : isNoted
-  return hasNone ? auditGap(summary, 'no rule of Raft') : undefined
+  return summary.coverage?.checkedRules?.length === 0 ? auditGap(summary, 'no rule of Raft') : undefined
 }
 
 function rulesUnchecked(summary: CampaignSummary, isMeant: (checkedShare: number) => boolean): Gap | undefined {
@@ -77,14 +73,12 @@ function rulesUnchecked(summary: CampaignSummary, isMeant: (checkedShare: number
   return isPartial ? auditGap(summary, `only ${length} of its ${messageRules.length} rules of Raft`) : undefined
 }
 
-/** The most frequent note has the reason, and then the remedy. */
+/** The most frequent blind spot that lasted for whole runs has the reason and the remedy. */
 function auditGap({ blindSpots = [] }: CampaignSummary, checked: string): Gap {
-  const { note = '' } = blindSpots.find((each) => !/^(for some time|from some moment)/.test(each.note)) ?? {}
-  const [, why, remedy] =
-    /because (.*?)(?:\. (.*))?$/s.exec(note.replace(/\. The audit (did not|checked) .*/s, '')) ?? []
+  const { why, advice } = blindSpots.find((each) => each.why !== undefined) ?? {}
   return {
     text: `The audit of messages checked ${checked}${why ? `, because ${why}` : ''}.`,
-    fix: remedy ?? 'Name the fields of your messages, as in `audit: { fields: { term: FIELD } }`',
+    fix: advice ?? 'Name the fields of your messages, as in `audit: { fields: { term: FIELD } }`',
   }
 }
 
@@ -134,9 +128,9 @@ function missedCoveragePoint(
   name: CoveragePointName,
   noun: string,
 ): Gap | undefined {
-  const { advice, times } = situations.find((row) => row.name === name) ?? {}
+  const { advice, hasNoRemedy, times } = situations.find((row) => row.name === name) ?? {}
   // Nothing can close the gap of a system that lacks the ability.
-  if (!advice?.includes('`')) return undefined
+  if (advice === undefined || hasNoRemedy) return undefined
   return {
     text: times === undefined ? `It is not known whether any ${noun} occurred.` : `No ${noun} occurred.`,
     fix: advice,
@@ -191,12 +185,12 @@ function isKill(row: CoverageRow): boolean {
 
 /** A flag can bring back every other fault that was left out. */
 function isUnavailable(row: CoverageRow): boolean {
-  return isExcluded(row) || /^(Not supported|A cluster that already runs|The nodes sent)/.test(row.advice ?? '')
+  return row.unavailable !== undefined
 }
 
 /** The store does not claim to survive it. */
-function isExcluded({ advice = '' }: CoverageRow): boolean {
-  return /^(Excluded|Not in `vary)/.test(advice)
+function isExcluded(row: CoverageRow): boolean {
+  return row.unavailable === 'excluded'
 }
 
 function titlesOf(rows: readonly CoverageRow[]): string {
@@ -205,7 +199,7 @@ function titlesOf(rows: readonly CoverageRow[]): string {
 
 /** More time does not help while failures end the runs. */
 function fixOr({ exitCode }: CampaignSummary, fix: string): string {
-  return exitCode === 1 ? `After the fixes, r${fix.slice(1)}` : fix
+  return exitCode === 1 ? `After the fixes, ${fix.charAt(0).toLowerCase()}${fix.slice(1)}` : fix
 }
 
 /** A campaign of the same system with the same options. Only `simulate` and `campaign` take `--faults`. */

@@ -13,6 +13,7 @@ import type { BlindSpotRow } from './blind-spots.ts'
 import type { FunctionSummary } from './functions.ts'
 import type { HintRow } from './hints.ts'
 import { summaryFiles } from './of-run.ts'
+import { withFieldsOfSentences } from './older-sentences.ts'
 
 /** Some runs with a known bug. If it is not caught, valid runs prove nothing. */
 export interface Canary {
@@ -150,11 +151,11 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
       )
     )
       return undefined
-    return {
+    return withFieldsOfSentences({
       ...summary,
       runs: runs.map(translatedCampaignRun),
       ...(findings && { findings: findings.map(translatedFindingRow) }),
-    }
+    })
   } catch {
     return undefined
   }

@@ -12,7 +12,7 @@ import { type ListedProblem, listedProblems, problemLines } from '../report/head
 import { withLinksKept } from '../report/links.ts'
 import { reportHtml } from '../report/page.ts'
 import { upgradeOf } from '../report/panels/versions.ts'
-import { reportText } from '../report/text.ts'
+import { reportText, type TextReport, textReportOf } from '../report/text.ts'
 import { escapeWorkflowCommands } from '../report/wording/html.ts'
 import { noteLines } from '../report/wording/notes.ts'
 import { type Counts, countsOf, type FaultCounts, faultCounts } from '../store/counts.ts'
@@ -30,9 +30,9 @@ export const summaryFiles = { json: 'summary.json', junit: 'junit.xml', markdown
  * Writes the report of a run as a page and as text, and its summaries. All are made from the run's files alone. Returns
  * the text. With a `finding`, the page and the text open with its failure. Throws a `StoreError` if a file cannot be written.
  */
-export function writeReport(dir: string, run = readRun(dir), finding?: FindingName): string {
+export function writeReport(dir: string, run = readRun(dir), finding?: FindingName): TextReport {
   const shown = finding ? headedBy(finding, run) : run
-  const text = reportText(shown)
+  const { text, paragraphs } = textReportOf(shown)
   const summary = summaryOf(run)
   const markdown = runMarkdown(summary, shown === run ? text : reportText(run))
   writeSummaries(dir, { json: summary, junit: runJunit(summary), markdown })
@@ -44,7 +44,7 @@ export function writeReport(dir: string, run = readRun(dir), finding?: FindingNa
     files.page,
     withLinksKept({ report: reportHtml(shown, undefined, otherFailuresOf(shown)), replaced }),
   )
-  return text
+  return { text, paragraphs }
 }
 
 /** Writes the summaries of a run or a campaign. The script of a build may print them, so they have no workflow commands. */

@@ -6,6 +6,7 @@ import { freshRoot } from '../store/list/runs.fixture.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
 import { comparedCampaigns, earlierCampaigns } from './earlier.ts'
 import { type CampaignFacts, campaignSummary } from './of-campaign.ts'
+import { withFieldsOfSentences } from './older-sentences.ts'
 import { overviewOf } from './overview.ts'
 
 const fault = (name: string, times: number, more: Partial<CoverageRow> = {}): CoverageRow => ({
@@ -57,22 +58,15 @@ test('the overview counts the faults of liveness checks, those without an effect
 })
 
 const blind = 'the audit of messages did not check any rule, because they are encrypted. Switch TLS off'
-const excluded = { isLeftOut: true, advice: 'Excluded: it never syncs.' } as const
-const unsupported = { isLeftOut: true, advice: 'Not supported: install strace.' } as const
+const excluded = { isLeftOut: true, unavailable: 'excluded', advice: 'It never syncs.' } as const
+const unsupported = { isLeftOut: true, unavailable: 'unsupported', advice: 'Please install strace.' } as const
 
 test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, string, string]>([
   [
     'no rule',
-    { blindSpots: [{ note: blind, runs: 9 }] },
+    { blindSpots: [{ note: 'any words', why: 'they are encrypted', advice: 'Switch TLS off', runs: 9 }] },
     { checkedRules: [] },
     'checked no rule of Raft, because they are encrypted.',
-    'Switch TLS off',
-  ],
-  [
-    'no rule, in an older summary',
-    { blindSpots: [{ note: blind, runs: 40 }] },
-    {},
-    'checked no rule',
     'Switch TLS off',
   ],
   [
@@ -126,6 +120,27 @@ test.each<[string, Partial<CampaignFacts>, Partial<CampaignFacts['coverage']>, s
   const { gaps } = overviewOf(summaryOf(facts, { ...coverage, rows }))
   expect(gaps[0]).toEqual({ text: expect.stringContaining(text), fix: expect.stringContaining(fix) })
   expect(gaps.at(-1)?.text).toBe('No network partitions were tried.')
+})
+
+test('a summary of an older release has the gaps that its sentences name', () => {
+  const rows = basic
+    .with(0, fault('partition', 0, { isLeftOut: true, advice: 'Excluded: it has one node.' }))
+    .with(3, fault('power', 0, { isLeftOut: true, advice: 'Not supported: install strace.' }))
+  const situations = [{ name: 'leader-change', hits: 0, runs: 40, advice: 'The system has only one node.' }] as const
+  const stored = summaryOf({ blindSpots: [{ note: blind, runs: 40 }], situations }, { rows })
+  expect(overviewOf(withFieldsOfSentences(stored)).gaps).toEqual([
+    { text: 'The audit of messages checked no rule of Raft, because they are encrypted.', fix: 'Switch TLS off' },
+    { text: 'No power cuts were tried.', fix: 'Not supported: install strace.' },
+    { text: 'No network partitions were tried.', fix: expect.stringContaining('The definition excludes them') },
+  ])
+})
+
+test.each([
+  [{ advice: 'Use more runs.' }, 1],
+  [{ advice: 'It has no `snapshots`.', hasNoRemedy: true }, 0],
+] as const)('a missed coverage point is a gap if it has a remedy, in any words: %o', (miss, length) => {
+  const situations = [{ name: 'snapshot-installed', times: 0, hits: 0, runs: 40, ...miss }] as const
+  expect(overviewOf(summaryOf({ situations })).gaps.filter(({ fix }) => fix === miss.advice)).toHaveLength(length)
 })
 
 test('a pass without any kill says so before smaller gaps, also if the definition excludes kills', () => {

@@ -75,7 +75,7 @@ export class MessageAudit implements WireListener {
   readonly #events: Events
   readonly #samples = new Samples()
   /** Why the first messages that are missing were not decoded, as a clause. */
-  #gapDetail: string | undefined
+  #explainedGap: Gap | undefined
   /** The highest index of an entry that changes the members. */
   #configurationIndex = none
 
@@ -100,10 +100,11 @@ export class MessageAudit implements WireListener {
     return this.#cluster.members.watch(control)
   }
 
-  gap({ detail, from, isOtherProtocol, to, timeUs }: Gap): void {
+  gap(gap: Gap): void {
+    const { detail, from, isOtherProtocol, to, timeUs } = gap
     const { assumptions } = this.#cluster
     const failedAssumption = { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs }
-    this.#gapDetail ??= detail
+    if (detail !== undefined) this.#explainedGap ??= gap
     this.#understanding.missed()
     if (!isOtherProtocol) assumptions.end('capture', failedAssumption)
     else if (timeUs < (assumptions.otherProtocol?.fromUs ?? Infinity)) assumptions.otherProtocol = failedAssumption
@@ -188,7 +189,7 @@ export class MessageAudit implements WireListener {
             ...blindSpots(assumptions, checked, this.reader, adviser),
             ...uncertainty(assumptions, checked, members.uncertain),
           ]
-        : [blindness(checked, this.reader, adviser, this.#gapDetail)]
+        : [blindness(checked, this.reader, adviser, this.#explainedGap)]
     const switchedOff = spots.map((spot) => ({
       ...spot,
       ...(spot.fromUs !== undefined && { fromUs: spot.fromUs - startUs }),

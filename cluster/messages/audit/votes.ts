@@ -197,10 +197,10 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
   const [voters, supporters] = [cluster.members.heldBy(from, number), [from, ...grants.keys()]]
   const tally = voters.tally(supporters)
-  const short = withoutMajority({ node: from, term: number, ...tally, mayBeMore: tally.voters < cluster.nodeCount })
+  const mayBeMore = tally.voters < cluster.nodeCount
   // The node may not think that it leads, as when the heartbeats of its earlier reign go on.
-  const acted = short?.sentence.replace('became leader', 'sent an append as leader')
-  const broken = short && { ...short, sentence: `${acted}${voters.uncounted(supporters)}` }
+  const short = withoutMajority({ node: from, term: number, ...tally, mayBeMore }, 'sent an append as leader')
+  const broken = short && { ...short, sentence: `${short.sentence}${voters.uncounted(supporters)}` }
   if (broken && candidacy === undefined) {
     const sentence = `${broken.sentence}. It never asked for votes in that term`
     const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []

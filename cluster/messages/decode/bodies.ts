@@ -4,7 +4,7 @@ import type { Decode, DecodeContext, Decoded } from '../../interfaces/message-fo
 import { withNestedJson } from './nested-json.ts'
 import type { ProtobufDecoder } from './protobuf.ts'
 import type { Frame, RawFrame } from './reading/frame.ts'
-import { messageBytesAtMost, Undecodable } from './reading/input.ts'
+import { LackingProto, messageBytesAtMost, Undecodable } from './reading/input.ts'
 import { parsedJson, plainValue, textOf } from './reading/values.ts'
 
 export interface Decoders {
@@ -41,7 +41,7 @@ function decodePayload(frame: RawFrame, side: Side, { decode, protobuf }: Decode
   if (transport === 'grpc') {
     if (protobuf) return [{ body: protobuf(payload, path, side.isFromOpener) }]
     const body = parsedJson(payload.toString())
-    if (body === undefined) throw new Undecodable('they use gRPC, and the definition has no `messages.proto`')
+    if (body === undefined) throw new LackingProto('they use gRPC, and the definition has no `messages.proto`')
     return [{ body }]
   }
   const text = payload.toString()

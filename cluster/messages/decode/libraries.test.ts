@@ -142,6 +142,7 @@ test.each([0, 2])('gRPC, with the compression %i', async (compression) => {
     { from: 'n2', body: { term: 4, success: true } },
   ])
   expect(decoded(writes).gaps[0]?.detail).toBe('they use gRPC, and the definition has no `messages.proto`')
+  expect(decoded(writes).gaps[0]?.lacksProto).toBe(true)
 })
 
 test('a wrong .proto file is a clear error', () => {

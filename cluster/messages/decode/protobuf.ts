@@ -1,6 +1,6 @@
 /** Decodes the messages of gRPC with the user's `.proto` files. */
 import { methodsIn } from '../../base/proto-files.ts'
-import { Undecodable } from './reading/input.ts'
+import { LackingProto } from './reading/input.ts'
 import { plainValue } from './reading/values.ts'
 
 /** `method` is the path of the call: `/package.Service/Method`. Throws `Undecodable`. */
@@ -14,11 +14,11 @@ export function protobufDecoder(files: readonly string[]): ProtobufDecoder {
   const methods = methodsIn('messages.proto', files)
   return (payload, method, isRequest) => {
     const type = methods.get(method)?.[isRequest ? 'request' : 'response']
-    if (type === undefined) throw new Undecodable(`\`messages.proto\` does not have the method ${method}`)
+    if (type === undefined) throw new LackingProto(`\`messages.proto\` does not have the method ${method}`)
     try {
       return plainValue(type.toObject(type.decode(payload), conversion))
     } catch {
-      throw new Undecodable(`a message of ${method} does not match the type ${type.name} in \`messages.proto\``)
+      throw new LackingProto(`a message of ${method} does not match the type ${type.name} in \`messages.proto\``)
     }
   }
 }

@@ -6,7 +6,7 @@ import { callDecode, type Decoders, messagesIn, type Side, uncompressed } from '
 import { Framing } from './framing.ts'
 import { protobufDecoder } from './protobuf.ts'
 import type { Exchange, Frame } from './reading/frame.ts'
-import { messageBytesAtMost, OtherProtocol, Undecodable } from './reading/input.ts'
+import { LackingProto, messageBytesAtMost, OtherProtocol, Undecodable } from './reading/input.ts'
 import { DecoderMemory } from './reading/memory.ts'
 import { type Ids, idsIn, OpenRequests } from './replies.ts'
 
@@ -227,7 +227,15 @@ class Stream {
     const key = `${from} ${to} ${why} ${isOtherProtocol}`
     if (gaps.has(key)) return
     gaps.add(key)
-    listener.gap({ from, to, why, detail, timeUs: nowUs, ...(isOtherProtocol && { isOtherProtocol }) })
+    listener.gap({
+      from,
+      to,
+      why,
+      detail,
+      timeUs: nowUs,
+      ...(isOtherProtocol && { isOtherProtocol }),
+      ...(error instanceof LackingProto && { lacksProto: true }),
+    })
   }
 }
 

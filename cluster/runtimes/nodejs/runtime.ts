@@ -88,7 +88,7 @@ export function isolationOf(
       if (definition.steps && fieldsWithCommands.has(definition.steps))
         throw new SimulationRefused('one of its steps is a command, and only requests are simulated')
       const obstacle = obstacleToNodeSimulation()
-      if (obstacle) throw new SimulationRefused(obstacle.why)
+      if (obstacle) throw new SimulationRefused(obstacle.why, { ...obstacle, isOfPlatform: true })
     },
   }
 }

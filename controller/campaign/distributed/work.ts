@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type PgBoss from 'pg-boss'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Refusal } from '../../../cluster/interfaces/runtime.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { doRuns, RunError, Threads } from '../../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -20,13 +21,7 @@ export type Result =
       readonly packed?: PackedRun
     }
   | { readonly crashed: Pick<PlannedRun, 'id' | 'repeat'> & { readonly cause: string } }
-  | {
-      readonly refused: {
-        readonly system: string
-        readonly why: string
-        readonly unrepeatedFailure?: string | undefined
-      }
-    }
+  | { readonly refused: Refusal & { readonly system: string } }
 
 export interface WorkOptions {
   /** Ends the work. A job that is not done is given to another worker. */
@@ -115,14 +110,7 @@ async function resultOf(
     if (finished.length < runs.length || run === undefined) return undefined
     return { finished, ms, ...(run.dir === undefined ? {} : { packed: packRun(run.dir) }) }
   } catch (error) {
-    if (error instanceof NotSimulated)
-      return {
-        refused: {
-          system: runs[0]?.plan.system.name ?? '',
-          why: error.why,
-          unrepeatedFailure: error.unrepeatedFailure,
-        },
-      }
+    if (error instanceof NotSimulated) return { refused: { ...error.refusal, system: runs[0]?.plan.system.name ?? '' } }
     if (!(error instanceof RunError)) throw error
     return { crashed: { ...error.planned, cause: String(error.cause) } }
   } finally {

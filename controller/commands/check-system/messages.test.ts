@@ -36,7 +36,7 @@ test('a correction that matches no field is reported', () => {
 test('gRPC without its schema gets the line that names it', () => {
   const s = new Script()
   const detail = 'they use gRPC, and the definition has no `messages.proto`'
-  s.audit.gap({ from: 'n1', to: 'n2', timeUs: 5e9, why: 'undecodable', detail })
+  s.audit.gap({ from: 'n1', to: 'n2', timeUs: 5e9, why: 'undecodable', detail, lacksProto: true })
   s.send('n1', 'n2', undefined, { path: '/Raft/Vote' })
   expect(judgeMessages(s.audit, {})).toEqual([{ works: false, text: expect.stringMatching(/use gRPC.* proto: FILE/) }])
   expect(judgeMessages(s.audit, { protocol: 'raft' })).toEqual([

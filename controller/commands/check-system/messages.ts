@@ -31,7 +31,7 @@ export function judgeMessages(
   const kinds = audit.reader.summary().toSorted((a, b) => messageKinds.indexOf(a.kind) - messageKinds.indexOf(b.kind))
   const has = (wanted: string): boolean => kinds.some((each) => each.kind === wanted)
   if (kind.protocol === undefined) {
-    const gap = result.switchedOff.find(({ why }) => why.includes('messages.proto'))
+    const gap = result.switchedOff.find(({ lacksProto }) => lacksProto)
     if (gap) return [{ works: false, text: lackingProto }]
     const text = `the messages between the nodes look like Raft, whose rules each run can check. ${advice.raft(kind)}`
     return has('vote') && has('append') ? [{ works: true, text }] : []

@@ -15,9 +15,9 @@ import type { Checklist } from './checklist.ts'
 
 /** Real runs do not need the simulation, so this step never fails the check. */
 export async function trySimulation(checklist: Checklist, plan: Plan): Promise<void> {
-  const { runaway, why } = await trialOf(plan)
+  const { remedy, runaway, why } = await trialOf(plan)
   if (runaway !== undefined) return checklist.advise(runawayText(runaway, plan))
-  if (why !== undefined) return checklist.note(`it runs only on real processes: ${withRemedy(why)}`)
+  if (why !== undefined) return checklist.note(`it runs only on real processes: ${withRemedy({ why, remedy })}`)
   checklist.pass(`it can be simulated, and a run repeats exactly: ${simulateCommand(plan)}`)
 }
 

@@ -219,7 +219,7 @@ async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptio
   const plan = runnablePlan(run.plan, 'sim', changes)
   const simulated = await runSimulated(plan)
   const { outcome } = simulated.outcome
-  console.log(coloured((await storeSimulated(plan, simulated, { root })).text, outcome))
+  console.log(coloured((await storeSimulated(plan, simulated, { root })).paragraphs, outcome))
   if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
   return outcomes[outcome].exitCode
 }

@@ -16,9 +16,9 @@ export function reportCommand(): Command {
       const other = otherRunGiven(root, given)
       const { dir, finding } = other ? { dir: other, finding: { signature: given } } : resolveRunOrFinding(root, given)
       const run = readJudged(dir)
-      const text = writeReport(dir, run, finding)
+      const { text, paragraphs } = writeReport(dir, run, finding)
       const shown = finding ? headedBy(finding, run) : run
-      console.log(shown.outcome === undefined ? text : coloured(text, shown.outcome.outcome))
+      console.log(shown.outcome === undefined ? text : coloured(paragraphs, shown.outcome.outcome))
       process.exitCode = run.outcome ? outcomes[run.outcome.outcome].exitCode : outcomes.unknown.exitCode
     })
 }

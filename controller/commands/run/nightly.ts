@@ -1,7 +1,7 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
 
 import { Command, Option } from 'commander'
-import { type Obstacle, obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import { type Obstacle, obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { canaryFor } from '../../../cluster/systems/index.ts'
@@ -23,7 +23,7 @@ import { seedText } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import type { PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { checkSimulable, isIsolated } from '../../run/simulate/simulate.ts'
-import { type Trial, trialOf, whyNotSimulated } from '../../run/simulate/trial.ts'
+import { type Trial, trialOf } from '../../run/simulate/trial.ts'
 import {
   addChanges,
   addDatabase,
@@ -84,7 +84,7 @@ async function nightly(options: NightlyOptions): Promise<number> {
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
     const night = await beginNight(real, { ...place, modes, maxBytes: options.limit })
     night.results.unrepeatedFailure = trial.unrepeatedFailure
-    if (trial.why !== undefined) night.giveUpSimulation(trial.why, trial)
+    if (trial.why !== undefined) night.giveUpSimulation({ why: trial.why, remedy: trial.remedy }, trial)
     if (isSimulated && !signal.aborted) {
       const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
       await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
@@ -107,8 +107,8 @@ async function simulatedNightly(options: NightlyOptions, { why, remedy }: Obstac
   // Reports invalid options for each workload now, and not during the campaign.
   for (const index of options.workloads?.keys() ?? []) seeds.at(index)
   const { plan } = seeds.at(0)
-  const refusal = isIsolated(seeds.system) ? await whyNotSimulated(plan) : undefined
-  if (refusal !== undefined) throw new NotSimulated(seeds.system, refusal)
+  const trial = isIsolated(seeds.system) ? await trialOf(plan) : {}
+  if (trial.why !== undefined) throw new NotSimulated(seeds.system, trial.why, trial)
   return inCampaign(options, async (place) => {
     const night = await beginNight(seeds, { ...place, modes: ['sim'], maxBytes: options.limit })
     night.results.onlySimulated = why
@@ -164,8 +164,7 @@ async function firstTrial(seeds: PlannedRuns, signal: AbortSignal): Promise<Tria
     checkSimulable(plan)
     return await trialOf(plan, signal)
   } catch (error) {
-    if (error instanceof NotSimulated)
-      return { why: error.why, isExpected: error.why !== obstacleToNodeSimulation()?.why }
+    if (error instanceof NotSimulated) return { ...error.refusal, isExpected: !error.refusal.isOfPlatform }
     throw error
   }
 }

@@ -177,7 +177,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   const isChanged = Object.keys(set).length > 0
   const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
   const labelled = withLabel(plan, claimLabel(root, plan.system.name))
-  const { dir, text } = await storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
+  const { dir, paragraphs } = await storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests()
   if (
     !run.isUnrepeated &&
@@ -193,7 +193,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
       `${run.seconds.toFixed(1)} simulated seconds, ${run.steps.toLocaleString('en-US')} events, fingerprint ${run.digest}\n`,
     ),
   )
-  console.log(coloured(text, outcome))
+  console.log(coloured(paragraphs, outcome))
   annotateRun(run.outcome)
   return outcomes[outcome].exitCode
 }

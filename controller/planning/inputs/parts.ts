@@ -2,18 +2,17 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
-import { obstacleToNodeSimulation, obstacleToProcesses, remedyFor } from '../../../cluster/base/platform.ts'
+import { obstacleToNodeSimulation, obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../../cluster/base/usage.ts'
 import { collectingWarnings, warn } from '../../../cluster/base/warnings.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
-import { type Mode, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import { type Mode, type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { runningCluster } from '../../../cluster/runtimes/already-running/cluster.ts'
 import { isCluster } from '../../../cluster/runtimes/already-running/definition.ts'
 import { maelstromSystem } from '../../../cluster/runtimes/maelstrom/system.ts'
-import { remedyForRefusal } from '../../../cluster/runtimes/nodejs/remedies.ts'
 import { withSimulation } from '../../../cluster/runtimes/nodejs/runtime.ts'
 import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
 import { systems } from '../../../cluster/systems/index.ts'
@@ -228,31 +227,25 @@ export function runtimeOf<Of extends Mode>(
 
 /** The system cannot be simulated, but it may run on real processes. */
 export class NotSimulated extends UsageError {
-  /** The reason, as a clause. */
-  readonly why: string
-  /** See `SimulationRefused`. */
-  readonly unrepeatedFailure: string | undefined
+  readonly refusal: Refusal
 
-  constructor(
-    name: string,
-    why: string,
-    { unrepeatedFailure }: { readonly unrepeatedFailure?: string | undefined } = {},
-  ) {
+  constructor(name: string, why: string, facts: Omit<Refusal, 'why'> = {}) {
     super({
       given: `a simulation of ${name}, but ${why}`,
-      expected: remedyFor(why)
+      expected: facts.isOfPlatform
         ? 'a platform that the simulation supports'
         : 'Node.js programs within the limits of docs/node-simulation.md',
-      type: remedyForRefusal(why) ?? realRunAdvice(name),
+      type: facts.remedy ?? realRunAdvice(name),
     })
-    this.why = why
-    this.unrepeatedFailure = unrepeatedFailure
+    this.refusal = { ...facts, why }
   }
 }
 
 /** Turns the refusal of a simulated runtime into a `UsageError`, and returns other errors as they are. */
 export function asSimulationUsage(name: string, error: unknown): unknown {
-  return error instanceof SimulationRefused ? new NotSimulated(name, masked(error.message), error) : error
+  if (!(error instanceof SimulationRefused)) return error
+  const { why, remedy } = error.refusal
+  return new NotSimulated(name, masked(why), { ...error.refusal, remedy: remedy && masked(remedy) })
 }
 
 /** Throws a `UsageError` on a machine that cannot test real processes. */

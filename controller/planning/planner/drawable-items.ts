@@ -98,7 +98,7 @@ function workloadItems(drawn: Drawn): CoverageItem[] {
     return {
       kind: 'workload',
       name,
-      leftOut: lacksOption ? 'It lacks an option of `--with`.' : whyLeftOut(name, 'workloads', drawn),
+      ...(lacksOption ? { leftOut: 'It lacks an option of `--with`.' } : whyLeftOut(name, 'workloads', drawn)),
     }
   })
 }
@@ -112,7 +112,7 @@ function faultItems(drawn: Drawn): CoverageItem[] {
     if (!drawn.faults.map(nameIn).includes(name))
       return isOnlyInProfiles(name) && !drawn.profiled
         ? []
-        : [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn), ...(fields[name] && { field: fields[name] }) }]
+        : [{ kind: 'fault', name, ...whyFaultLeftOut(name, drawn), ...(fields[name] && { field: fields[name] }) }]
     const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
     return [
       {
@@ -150,19 +150,22 @@ function isBeyondDefaults(name: string, { isVaried, ranges: { subject } }: Drawn
   return isOpen && faults.length > 0 && !isExtra(name) && !faults.map(nameIn).includes(name)
 }
 
-function whyFaultLeftOut(name: string, drawn: Drawn): string {
+type LeftOut = Pick<CoverageItem, 'leftOut' | 'unavailable'>
+
+function whyFaultLeftOut(name: string, drawn: Drawn): LeftOut {
   const { given, subject } = drawn.ranges
-  if (given.faults !== undefined && drawn.isVaried) return 'Not in `--faults`.'
+  if (given.faults !== undefined && drawn.isVaried) return { leftOut: 'Not in `--faults`.' }
   if (!drawn.isVaried || drawn.ranges.isExcluded(name)) return whyLeftOut(name, 'faults', drawn)
   const why = supportOf({ ...subject, whyUndrawn: () => undefined }, drawn.system)(name)
-  if (why !== undefined) return `Not supported: ${why}.`
-  if (drawn.whyNot(name) !== undefined) return 'Seeds before `v4` do not draw it.'
+  if (why !== undefined) return { leftOut: `Not supported: ${why}.`, unavailable: 'unsupported' }
+  if (drawn.whyNot(name) !== undefined) return { leftOut: 'Seeds before `v4` do not draw it.' }
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
-  if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
+  if (isChange && given.hasChanges === false) return { leftOut: 'Left out by `--no-changes`.' }
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
-  if (isOnlyInProfiles(name)) return `No scenario of these runs needs it. Use ${commandWith('faults', subject)}.`
+  if (isOnlyInProfiles(name))
+    return { leftOut: `No scenario of these runs needs it. Use ${commandWith('faults', subject)}.` }
   const reason = isChange ? 'Drawn only if `kill` is' : 'The workload has its own faults'
-  return `${reason}. Use ${commandWith('faults', subject)}.`
+  return { leftOut: `${reason}. Use ${commandWith('faults', subject)}.` }
 }
 
 function isOnlyInProfiles(fault: string): boolean {
@@ -172,16 +175,26 @@ function isOnlyInProfiles(fault: string): boolean {
 }
 
 /** The reasons that workloads and faults have in common. */
-function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ranges }: Drawn): string {
+function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ranges }: Drawn): LeftOut {
   const { bug, kind, mode } = ranges.subject
   if (!isVaried)
-    return `Runs with default settings use only some. ${mode === 'real' ? 'Use `--for` without `--seeds`' : 'Omit `--plain`'}.`
+    return {
+      leftOut: `Runs with default settings use only some. ${mode === 'real' ? 'Use `--for` without `--seeds`' : 'Omit `--plain`'}.`,
+    }
   const command = commandWith(field === 'faults' ? 'faults' : 'workload', ranges.subject)
-  if (bug !== undefined) return `Not needed for the bug. Use ${command}.`
+  if (bug !== undefined) return { leftOut: `Not needed for the bug. Use ${command}.` }
   const { exclude = {} } = kind.vary ?? {}
-  if (Object.hasOwn(exclude, name)) return `Excluded: ${exclude[name]?.replace(/\.$/, '')}. To run it, use ${command}.`
-  if (kind.vary?.[field] !== undefined) return `Not in \`vary.${field}\` of the definition.`
-  return `A cluster that already runs gets only its defaults. Name it in \`vary.${field}\`.`
+  if (Object.hasOwn(exclude, name))
+    return {
+      leftOut: `Excluded: ${exclude[name]?.replace(/\.$/, '')}. To run it, use ${command}.`,
+      unavailable: 'excluded',
+    }
+  if (kind.vary?.[field] !== undefined)
+    return { leftOut: `Not in \`vary.${field}\` of the definition.`, unavailable: 'excluded' }
+  return {
+    leftOut: `A cluster that already runs gets only its defaults. Name it in \`vary.${field}\`.`,
+    unavailable: 'unsupported',
+  }
 }
 
 function scenarioItems(drawn: Drawn): CoverageItem[] {

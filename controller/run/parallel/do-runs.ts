@@ -63,7 +63,7 @@ export class Threads {
     const [finished] = await once(worker, 'message').catch((cause: unknown) => {
       throw new RunError(planned, cause)
     })
-    if ('refusal' in finished) throw new NotSimulated(planned.plan.system.name, finished.refusal)
+    if ('refusal' in finished) throw new NotSimulated(planned.plan.system.name, finished.refusal.why, finished.refusal)
     return finished
   }
 

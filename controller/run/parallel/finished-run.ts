@@ -127,6 +127,8 @@ export function finishedRun(
     failures,
     ...(bug === undefined ? {} : { bug }),
     ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
+    ...(outcome.audited?.limits && { auditLimits: outcome.audited.limits }),
+    ...(outcome.isDiskFull && { isDiskFull: true }),
     ...(outcome.setupWarnings && { setupWarnings: outcome.setupWarnings }),
     ...(hints.length > 0 && { hints }),
     ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),

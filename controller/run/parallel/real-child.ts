@@ -35,7 +35,8 @@ process.on('message', async (message: ToChild) => {
     send({ finished: await collectingWarnings(warnings, run), warnings })
   } catch (error) {
     if (error instanceof UsageError) send({ usage: error.facts, warnings })
-    else if (error instanceof StoreError) send({ path: error.path, cause: error.cause, warnings })
+    else if (error instanceof StoreError)
+      send({ path: error.path, cause: error.cause, isDiskFull: error.isDiskFull, warnings })
     else send({ crash: error, warnings })
   }
 })

@@ -41,7 +41,7 @@ export type ToChild = { readonly planned: PlannedRun; readonly options: Omit<Rea
 export type FromChild = { readonly warnings: readonly string[] } & (
   | { readonly finished: FinishedRun | undefined }
   | { readonly usage: UsageFacts }
-  | { readonly path: string; readonly cause: unknown }
+  | { readonly path: string; readonly cause: unknown; readonly isDiskFull: boolean }
   | { readonly crash: unknown }
 )
 
@@ -129,7 +129,7 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
   }
   response.warnings.forEach(warn)
   if ('usage' in response) throw new UsageError(response.usage)
-  if ('path' in response) throw new StoreError(response.path, response.cause)
+  if ('path' in response) throw new StoreError(response.path, response.cause, response.isDiskFull)
   if ('crash' in response) throw response.crash
   idleChildren.add(child)
   return response.finished

@@ -25,5 +25,5 @@ handleUncaught({ onBug: crash, onMistake: (what, isInRun) => isInRun || crash(ne
 port.on('message', (planned: PlannedRun) =>
   simulate(planned)
     .then((finished) => port.postMessage(finished))
-    .catch((error) => (error instanceof NotSimulated ? port.postMessage({ refusal: error.why }) : crash(error))),
+    .catch((error) => (error instanceof NotSimulated ? port.postMessage({ refusal: error.refusal }) : crash(error))),
 )

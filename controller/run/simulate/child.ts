@@ -107,7 +107,7 @@ function residentBytes(): number {
 
 /** Programs share the built-in objects with the simulator, so one of them may have caused any error. */
 function failure(error: unknown): Response {
-  if (error instanceof SimulationRefused) return { refusal: error.message }
+  if (error instanceof SimulationRefused) return { refusal: error.message, facts: error.refusal }
   return error instanceof UsageError
     ? { usage: error.facts }
     : { refusal: `the simulating process crashed: ${format(error)}` }

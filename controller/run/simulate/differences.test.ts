@@ -39,7 +39,9 @@ describe('a run differs', () => {
 
   test('and both sides are shown', () => {
     const changed = { ...recorded(), outcome: { ...outcome!, outcome: 'stuck' as const } }
-    expect(differences(changed, run)).toEqual([{ what: 'outcome', recorded: 'stuck', now: run.outcome.outcome }])
+    expect(differences(changed, run)).toEqual([
+      { kind: 'outcome', what: 'outcome', recorded: 'stuck', now: run.outcome.outcome },
+    ])
   })
 
   test('and one sentence tells the earliest difference', () => {

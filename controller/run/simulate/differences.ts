@@ -15,6 +15,7 @@ import { checkRules } from '../judge/rules/rules.ts'
 export interface Difference {
   /** `op 17`, `evidence of fault 3`, `outcome`. */
   readonly what: string
+  readonly kind: 'op' | 'system event' | 'evidence of fault' | 'outcome'
   /** When the two runs part. Absent for the outcome, and for a fault that began in neither run. */
   readonly timeUs?: number
   readonly recorded: string
@@ -33,24 +34,26 @@ export function differences(recorded: Simulated, again: Simulated): Difference[]
     firstOf(ops, recorded.history, again.history),
     firstOf(systemEvents, recorded.events, events),
     was && firstOf(faults, recorded.evidence, again.evidence),
-    was && was !== is && !breaksNewRule(recorded, again) ? { what: 'outcome', recorded: was, now: is } : undefined,
+    was && was !== is && !breaksNewRule(recorded, again)
+      ? { kind: 'outcome' as const, what: 'outcome', recorded: was, now: is }
+      : undefined,
   ].filter((difference) => difference !== undefined)
 }
 
 /** A sentence about the earliest difference. The evidence of a fault sums up events, so it comes after them. */
 export function differenceText(all: readonly Difference[]): string {
-  const ofEvents = all.filter(({ what }) => !what.startsWith(faults.name) && what !== 'outcome')
+  const ofEvents = all.filter(({ kind }) => kind === 'op' || kind === 'system event')
   const [first = all[0]] = ofEvents.toSorted((a, b) => (a.timeUs ?? 0) - (b.timeUs ?? 0))
   if (first === undefined) return ''
-  const { what, timeUs, recorded, now } = first
-  if (what === 'outcome') return `The events are equal, but the stored run is ${recorded}, and this one is ${now}.`
+  const { kind, timeUs, recorded, now } = first
+  if (kind === 'outcome') return `The events are equal, but the stored run is ${recorded}, and this one is ${now}.`
   const when = timeUs === undefined ? '' : timeUs < 0 ? ' before the clients begin' : ` at ${moment(timeUs)}`
   return `The runs first differ${when}, where the stored run has ${recorded}, and this one has ${now}.`
 }
 
 /** One of the lists that a run stores. */
 interface List<Item> {
-  readonly name: string
+  readonly name: Difference['kind']
   timeOf(item: Item): number | undefined
   describe(item: Item): string
 }
@@ -96,7 +99,7 @@ function firstOf<Item extends object>(
     return `"${shortened(describe(item), longestText)}"${shortened(detail, longestText)}`
   }
   const when = times.length > 0 && { timeUs: Math.min(...times) }
-  return { what: `${name} ${at}`, ...when, recorded: textOf(a), now: textOf(b) }
+  return { kind: name, what: `${name} ${at}`, ...when, recorded: textOf(a), now: textOf(b) }
 }
 
 const longestText = 100

@@ -1,7 +1,7 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../../cluster/base/usage.ts'
-import type { Cutoff, EndlessLoop, Inspection } from '../../../cluster/interfaces/runtime.ts'
+import type { Cutoff, EndlessLoop, Inspection, Refusal } from '../../../cluster/interfaces/runtime.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { Finding } from '../responses/verdicts.ts'
@@ -43,7 +43,7 @@ export type Response =
       readonly loop?: EndlessLoop | undefined
     }
   | { readonly findings: readonly Finding[] }
-  | { readonly refusal: string }
+  | { readonly refusal: string; readonly facts?: Omit<Refusal, 'why'> }
   | { readonly usage: UsageFacts }
 
 /** Whether the process exits after this response. */

@@ -79,7 +79,9 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
       return unrepeatedFailure && isLost ? { ...second, run: { ...second.run, unrepeatedFailure } } : second
     } catch (error) {
       if (error instanceof Interrupted && keepsInterrupted) return unrepeated(first, stopped)
-      throw error instanceof SimulationRefused ? new SimulationRefused(error.message, { unrepeatedFailure }) : error
+      throw error instanceof SimulationRefused
+        ? new SimulationRefused(error.message, { ...error.refusal, unrepeatedFailure })
+        : error
     }
   }
   const whyUnrepeated = isCutShort ? stopped : repeats !== 'never' && isCostlyStorm(first.run) ? costly : undefined

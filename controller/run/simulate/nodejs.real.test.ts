@@ -10,7 +10,7 @@ import { run } from '../../library/run.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { runSimulated } from './simulate.ts'
-import { whyNotSimulated } from './trial.ts'
+import { trialOf } from './trial.ts'
 
 const stores = join(import.meta.dirname, '../../tests/fixtures/stores')
 const root = mkdtempSync(join(tmpdir(), 'faultline-nodejs-'))
@@ -244,7 +244,7 @@ test('the time limit ends a simulation that would take hours, and its run does n
 })
 
 test('the trial of check-system names what stands in the way', { tags: ['long'] }, async () => {
-  const why = (system: string) => whyNotSimulated(planOf({ ...short, system }))
+  const why = async (system: string) => (await trialOf(planOf({ ...short, system }))).why
   expect(await why(join(stores, 'primary.yaml'))).toBeUndefined()
   expect(await why(primaryWith((code) => `import 'node:wasi'\n${code}`))).toMatch(/loads node:wasi/)
 })

@@ -1,5 +1,5 @@
 /** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
-import { SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
+import { type Refusal, SimulationRefused } from '../../../cluster/interfaces/runtime.ts'
 import { whyNodeIsUnsupported } from '../../../cluster/runtimes/nodejs/self-test/self-test.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { asSimulationUsage, asUsage, NotSimulated, runtimeOf, systemNamed } from '../../planning/inputs/parts.ts'
@@ -29,10 +29,10 @@ export function checkSimulable({ system }: Plan): void {
 /** Call this before a program is blamed. Throws `NotSimulated` if the simulation itself fails on this Node.js. */
 export async function checkNodeSupport(
   { system: { name } }: Plan,
-  { signal, refusal }: { readonly signal?: AbortSignal | undefined; readonly refusal?: SimulationRefused } = {},
+  { signal, refusal }: { readonly signal?: AbortSignal | undefined; readonly refusal?: Refusal } = {},
 ): Promise<void> {
-  const why = isIsolated(name) ? await whyNodeIsUnsupported(signal) : undefined
-  if (why !== undefined) throw new NotSimulated(name, why, refusal)
+  const obstacle = isIsolated(name) ? await whyNodeIsUnsupported(signal) : undefined
+  if (obstacle) throw new NotSimulated(name, obstacle.why, { ...refusal, ...obstacle, isOfPlatform: true })
 }
 
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
@@ -58,7 +58,8 @@ async function simulateNow(plan: Plan, options: SimulateOptions): Promise<Simula
     const codeFingerprint = fingerprintOfRun(atStart, codeFingerprintOf(plan.system, 'sim'))
     return { ...run, ...(codeFingerprint && { codeFingerprint }) }
   } catch (error) {
-    if (error instanceof SimulationRefused) await checkNodeSupport(plan, { signal: options.signal, refusal: error })
+    if (error instanceof SimulationRefused)
+      await checkNodeSupport(plan, { signal: options.signal, refusal: error.refusal })
     throw isolation ? asSimulationUsage(name, error) : error
   }
 }

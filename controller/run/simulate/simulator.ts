@@ -135,7 +135,7 @@ export class Simulator {
     if ('run' in response || 'findings' in response) return response
     if (signal?.aborted) throw new Interrupted()
     if ('usage' in response) throw new UsageError(response.usage)
-    throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`)
+    throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`, response.facts)
   }
 
   close(): void {

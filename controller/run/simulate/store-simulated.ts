@@ -7,6 +7,7 @@ import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import type { FindingName } from '../../../results/findings/finding.ts'
 import { endOfRun } from '../../../results/report/page.ts'
+import type { TextReport } from '../../../results/report/text.ts'
 import { failureTimes } from '../../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../../results/store/outcome.ts'
 import type { Environment } from '../../../results/store/run.ts'
@@ -32,7 +33,7 @@ export async function storeSimulated(
   plan: Plan,
   run: SimulatedRun,
   options: StoreOptions,
-): Promise<{ dir: string; text: string }> {
+): Promise<TextReport & { dir: string }> {
   const { oldCode, repeat, repeatsPlanFile = repeat === undefined } = options
   const { system, workload } = partsOf(plan)
   const revision = oldCode ? oldCode.run.environment.revision : revisionOf(plan.system.name, system, options.root)
@@ -64,7 +65,7 @@ export async function storeSimulated(
   if (outcome !== run.outcome) stored.writeOutcome(outcome)
   if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
-  return { dir: stored.dir, text: writeReport(stored.dir, undefined, options.finding) }
+  return { dir: stored.dir, ...writeReport(stored.dir, undefined, options.finding) }
 }
 
 /** Puts the code of a failed run into the cache. */

@@ -1,7 +1,7 @@
 /** Finds out whether the nodes of a definition can be simulated. */
 
+import type { Refusal } from '../../../cluster/interfaces/runtime.ts'
 import { readable } from '../../../cluster/machine/processes/program-output.ts'
-import { remedyForRefusal } from '../../../cluster/runtimes/nodejs/remedies.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { NotSimulated } from '../../planning/inputs/parts.ts'
 import { Interrupted, runSimulated } from './simulate.ts'
@@ -9,13 +9,9 @@ import { Interrupted, runSimulated } from './simulate.ts'
 const trialMs = 3000
 
 /** `why` and `runaway` are absent if the nodes have served requests. */
-export interface Trial {
-  /** What stands in the way of the simulation, as a clause. */
-  readonly why?: string
+export interface Trial extends Partial<Refusal> {
   /** How a node has run wild. That is a result of the simulation, and no obstacle. */
   readonly runaway?: string
-  /** See `SimulationRefused`. */
-  readonly unrepeatedFailure?: string | undefined
 }
 
 /** Simulates a few seconds of a plan without faults, in two processes. Finds nothing if the signal ends it. */
@@ -31,18 +27,13 @@ export async function trialOf({ scenarios, sweep, ...plan }: Plan, signal?: Abor
     const works = outcome.outcome !== 'harness' && history.some(({ type }) => type === 'ok')
     return works ? { unrepeatedFailure } : { why: `in simulation, ${readable(outcome.cause, 3000)}` }
   } catch (error) {
-    if (error instanceof NotSimulated) return { why: error.why, unrepeatedFailure: error.unrepeatedFailure }
+    if (error instanceof NotSimulated) return error.refusal
     if (error instanceof Interrupted) return {}
     throw error
   }
 }
 
-export async function whyNotSimulated(plan: Plan): Promise<string | undefined> {
-  return (await trialOf(plan)).why
-}
-
 /** Adds the way to remove an obstacle, if one is known. */
-export function withRemedy(why: string): string {
-  const remedy = remedyForRefusal(why)
+export function withRemedy({ why, remedy }: Refusal): string {
   return remedy === undefined ? why : `${why}. To simulate, ${remedy}`
 }

@@ -15,8 +15,10 @@ export function notesOf({ outcome, notes }: Pick<LoadedRun, 'outcome' | 'notes'>
   return [...new Set([...(outcome?.notes ?? []), ...notes, ...inevitable])]
 }
 
-export const warningLabel = 'warning: '
+export function noteLine(note: string, setupWarnings: readonly string[]): string {
+  return `${setupWarnings.includes(note) ? 'warning' : 'note'}: ${note}`
+}
 
 export function noteLines(notes: readonly string[], setupWarnings: readonly string[] = []): string[] {
-  return notes.map((note) => `${setupWarnings.includes(note) ? warningLabel : 'note: '}${note}`)
+  return notes.map((note) => noteLine(note, setupWarnings))
 }

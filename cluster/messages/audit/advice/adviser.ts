@@ -27,6 +27,8 @@ export interface Advice {
   readonly proposal?: Proposal
   /** The line that the advice quotes. It has the settings of the definition and all proposals of the run. */
   readonly line?: string
+  /** The words of the advice before that line. */
+  readonly lead?: string
 }
 
 const mayHoldState = /snap|state|image|data|log|entr|store|kv|map|pack/i
@@ -49,8 +51,9 @@ export class Adviser {
     const line = auditLine(withProposals(this.#settings, this.#accepted))
     const verb = Object.keys(this.#settings).length > 0 ? "replace the definition's `audit` with" : 'add'
     return drafts.map((draft) => {
-      if (typeof draft === 'object') return { advice: `${draft.condition}, ${verb} ${line}`, proposal: draft, line }
-      return draft === undefined ? {} : { advice: draft }
+      if (typeof draft !== 'object') return draft === undefined ? {} : { advice: draft }
+      const lead = `${draft.condition}, ${verb}`
+      return { advice: `${lead} ${line}`, proposal: draft, line, lead }
     })
   }
 

@@ -1,6 +1,7 @@
 /** Lists the rules that the audit did not check in full, with the reason and the line of a definition that changes it. */
 
 import type { MessageRule } from '../../../interfaces/audit-settings.ts'
+import type { Gap } from '../../../interfaces/wire.ts'
 import type { RaftReader } from '../../../messages/raft/reader.ts'
 import {
   type Assumptions,
@@ -13,7 +14,7 @@ import {
 } from '../assumptions/assumptions.ts'
 import type { Advice, Adviser } from './adviser.ts'
 
-export interface BlindSpot extends Advice {
+export interface BlindSpot extends Advice, Pick<Gap, 'lacksProto'> {
   /** A clause. */
   readonly why: string
   /** Absent if it holds for the whole run. */
@@ -80,15 +81,21 @@ export function blindness(
   rules: readonly MessageRule[],
   reader: RaftReader,
   adviser: Adviser,
-  gap: string | undefined,
+  gap: Gap | undefined,
 ): BlindSpot {
   const [other] = reader.summary()
   const off = { rules, weakened: [] }
   if (gap !== undefined) {
-    const advice = gap.includes('messages.proto')
+    const { detail, lacksProto } = gap
+    const advice = lacksProto
       ? 'Name the .proto file of their service in `messages.proto` (docs/audit.md#grpc)'
       : 'See docs/audit.md#formats'
-    return { ...off, why: `it understood none of the messages between the nodes, as ${gap}`, advice }
+    return {
+      ...off,
+      why: `it understood none of the messages between the nodes, as ${detail}`,
+      advice,
+      ...(lacksProto && { lacksProto }),
+    }
   }
   if (other === undefined) return { ...off, why: 'no message between the nodes was recorded' }
   const { fields, label } = reader.read(other.example)

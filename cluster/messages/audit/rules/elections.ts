@@ -56,14 +56,17 @@ interface Tally {
 }
 
 /** A leader needs the votes of a majority. Raft 5.2. */
-export function withoutMajority({ node, term, votes, voters, mayBeMore }: Tally): Break | undefined {
+export function withoutMajority(
+  { node, term, votes, voters, mayBeMore }: Tally,
+  act = 'became leader',
+): Break | undefined {
   const needed = majorityOf(typeof voters === 'number' ? voters : voters.length)
   if (votes >= needed) return undefined
   const all = typeof voters === 'number' ? `${voters} votes` : `the votes of ${voters.join(', ')}`
   const tally = mayBeMore
     ? `${votes === 1 ? 'only its own vote' : `${votes} votes`}; it needed at least ${needed}`
     : `${votes} of ${all}; it needed ${needed}`
-  const sentence = `${node} became leader of term ${term} with ${tally}`
+  const sentence = `${node} ${act} of term ${term} with ${tally}`
   return { rule: 'leader-without-majority', term, sentence }
 }
 

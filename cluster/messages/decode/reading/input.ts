@@ -23,6 +23,9 @@ export class Undecodable extends Error {
 /** The stream is in no known format from its first byte on. */
 export class OtherProtocol extends Undecodable {}
 
+/** The messages are gRPC, and `messages.proto` does not describe them. */
+export class LackingProto extends Undecodable {}
+
 export function checkSize(bytes: number): void {
   if (bytes > messageBytesAtMost)
     throw new Undecodable(`a message has more than ${messageBytesAtMost / 2 ** 20} MB`, 'too-large')

@@ -4,15 +4,17 @@
  */
 import Module from 'node:module'
 import { inspect } from 'node:util'
+import type { Refusal } from '../../../interfaces/runtime.ts'
 import { frames, isInPackage } from './own-code.ts'
 import { exited, type Process } from './process.ts'
 import { describe, refuse } from './refusals.ts'
+import { addonRemedy } from './remedies.ts'
 import { type Original, replace, replaceIo } from './replace.ts'
 
 const message = 'native addons are not simulated'
 
 interface Attempt {
-  readonly refusal: string
+  readonly refusal: Refusal
   readonly uptimeUs: number
   /** Set when a module has finished loading in spite of the error. */
   isHandled?: boolean
@@ -26,9 +28,10 @@ const firstPids = new WeakMap<Process['machine'], number>()
 export function failAddons(): void {
   replaceIo(process, 'dlopen', (self, _module: unknown, path: string) => {
     const what = `loads the native addon ${path}`
-    if (!isLoadingPackage()) refuse(self, what)
+    const remedy = addonRemedy(path)
+    if (!isLoadingPackage()) refuse(self, what, remedy)
     if (!firstPids.has(self.machine)) firstPids.set(self.machine, self.options.pid)
-    attempts.set(self, { refusal: describe(self, what), uptimeUs: self.uptimeUs })
+    attempts.set(self, { refusal: { why: describe(self, what), remedy }, uptimeUs: self.uptimeUs })
     throw Object.assign(new Error(`${path}: ${message}`), { code: 'ERR_DLOPEN_FAILED' })
   })
   const load: Original = replace(Module, '_load', (self, name: string, parent?: Module, ...more: unknown[]) => {
@@ -42,14 +45,14 @@ export function failAddons(): void {
     } catch (error) {
       const attempt = newAttempt()
       if (attempt === undefined || attempt.isHandled || isInPackage(parent?.filename ?? '')) throw error
-      self.refuse(attempt.refusal)
+      self.refuse(attempt.refusal.why, attempt.refusal.remedy)
       throw exited
     }
   })
 }
 
 /** Returns the refusal if a process exits for lack of an addon: right after a first attempt, or with its error. */
-export function missedAddon(self: Process, error: unknown): string | undefined {
+export function missedAddon(self: Process, error: unknown): Refusal | undefined {
   const attempt = attempts.get(self)
   if (attempt === undefined) return undefined
   const isAtOnce = firstPids.get(self.machine) === self.options.pid && attempt.uptimeUs === self.uptimeUs

@@ -1,5 +1,5 @@
 /** Resolves the names of the nodes, and of the machine itself. All other names are refused, so no query leaves the process. */
-import { plainName, unknownHosts } from '../../../definitions/host-names.ts'
+import { hostnameAdvice, plainName, unknownHosts } from '../../../definitions/host-names.ts'
 import { realFiles } from './fs.ts'
 import { binding, errno, type Request } from './internals.ts'
 import type { Process } from './process.ts'
@@ -48,7 +48,7 @@ function addressOf(self: Process, name: string): string {
   if (localName.test(name)) return '127.0.0.1'
   // The clients of real processes run outside the namespaces, and do not know the names of the nodes either.
   if (hostnames === undefined) refuse(self, `looks up the host ${name} instead of using the \`address\` of a node`)
-  return refuse(self, `looks up ${unknownHosts([name], hostnames)}`)
+  return refuse(self, `looks up ${unknownHosts([name], hostnames)}`, hostnameAdvice([name], hostnames))
 }
 
 /** Without this entry, a real node asks a name server, which does not know the name. */

@@ -1,5 +1,5 @@
 /** Drives the scheduler of a simulation from the real event loop, and starts its processes. */
-import { SimulationRefused } from '../../../interfaces/runtime.ts'
+import { type Refusal, SimulationRefused } from '../../../interfaces/runtime.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { missedAddon } from './addons.ts'
 import { FunctionCoverage } from './coverage.ts'
@@ -35,7 +35,7 @@ export class Loop implements Host {
   /** Each failure is repeated as the first run of a process, so that run makes the slower checks. */
   readonly #isFirst = loops++ === 0
   readonly #waiting: Process[] = []
-  #refusal: string | undefined
+  #refusal: Refusal | undefined
 
   /** Its program begins after `bootUs`. */
   spawn(options: Omit<ProcessOptions, 'host'>, bootUs = 0): Process {
@@ -63,7 +63,7 @@ export class Loop implements Host {
     }
     const changed = this.#shared.firstChange()
     if (changed) this.refuse(`a node replaces ${changed} after its start, and all simulated nodes share that`)
-    if (this.#refusal !== undefined) throw new SimulationRefused(this.#refusal)
+    if (this.#refusal !== undefined) throw new SimulationRefused(this.#refusal.why, this.#refusal)
     return this.clock.events
   }
 
@@ -76,11 +76,11 @@ export class Loop implements Host {
     if (!this.#waiting.includes(process)) this.#waiting.push(process)
   }
 
-  refuse(why: string): void {
-    this.#refusal ??= why
+  refuse(why: string, remedy?: string): void {
+    this.#refusal ??= { why, remedy }
   }
 
-  refusalForExit(process: Process, error: unknown): string | undefined {
+  refusalForExit(process: Process, error: unknown): Refusal | undefined {
     return missedAddon(process, error)
   }
 

@@ -7,7 +7,7 @@ import { constants } from 'node:os'
 import { inspect } from 'node:util'
 import type { Cancel } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
-import type { SimulationRefused } from '../../../interfaces/runtime.ts'
+import type { Refusal, SimulationRefused } from '../../../interfaces/runtime.ts'
 import type { Machine } from '../machine/machine.ts'
 import { endIfIdle, handleUncaught } from './endings.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
@@ -39,9 +39,9 @@ export interface Host {
   /** Lets the real event loop turn as this process, before the next event of the simulation. */
   turnFor(process: Process): void
   /** Ends the simulation, because a program has left it. */
-  refuse(why: string): void
+  refuse(why: string, remedy?: string): void
   /** Returns a reason if the simulation itself has made this process fail. */
-  refusalForExit(process: Process, error: unknown): string | undefined
+  refusalForExit(process: Process, error: unknown): Refusal | undefined
   /** Called after a step in which a program has loaded code. */
   afterLoading(process: Process): void
   /** Absent if the work is not limited. */
@@ -285,8 +285,8 @@ export class Process {
   }
 
   /** Ends the whole simulation, without a finding. */
-  refuse(why: string): void {
-    this.options.host.refuse(why)
+  refuse(why: string, remedy?: string): void {
+    this.options.host.refuse(why, remedy)
     this.kill()
   }
 
@@ -298,7 +298,7 @@ export class Process {
   exit(exitCode: number, error?: unknown): void {
     if (this.isDead) return
     const refusal = exitCode === 0 ? undefined : this.options.host.refusalForExit(this, error)
-    if (refusal !== undefined) return this.refuse(refusal)
+    if (refusal !== undefined) return this.refuse(refusal.why, refusal.remedy)
     this.kill()
     this.options.onExit(exitCode & 255, error)
   }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { remedyForRefusal } from '../remedies.ts'
+import type { SimulationRefused } from '../../../interfaces/runtime.ts'
 import { Machines } from './machines.ts'
 import { onTwo, projectWith } from './programs.fixture.ts'
 
@@ -35,11 +35,15 @@ test.each([
   ['better-sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
   ['sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
   ['database', "new (require('node:sqlite').DatabaseSync)(':memory:')", /node-sqlite3-wasm/],
+  ['peers', "require('dns').lookup('n3', () => 0)", /`nodes: 3`/],
   ['level', "require('./addon.node')", /^none$/],
 ])('the refusal of the package %s has its remedy', async (name, code, remedy) => {
   const lib = { [`node_modules/${name}/index.js`]: code, [`node_modules/${name}/addon.node`]: '' }
-  const why = await onTwo({ 'main.cjs': `require('${name}')`, ...lib }).then(() => expect.fail(), String)
-  expect(remedyForRefusal(why) ?? 'none').toMatch(remedy)
+  const remedyGiven = await onTwo({ 'main.cjs': `require('${name}')`, ...lib }).then(
+    () => expect.fail(),
+    (error: SimulationRefused) => error.refusal.remedy,
+  )
+  expect(remedyGiven ?? 'none').toMatch(remedy)
 })
 
 test('a refusal in a package also names the line of the program', async () => {

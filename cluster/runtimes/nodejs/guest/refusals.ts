@@ -7,16 +7,17 @@ import { SimulationRefused } from '../../../interfaces/runtime.ts'
 import { binding, builtin, builtinModule } from './internals.ts'
 import { place } from './own-code.ts'
 import { exited, Process } from './process.ts'
+import { sqliteRemedy, threadRemedy } from './remedies.ts'
 import { type Original, replace, replaceIo } from './replace.ts'
 
 /** `what` completes a sentence about the process, such as `starts a thread`. */
-export function refuse(self: Process, what: string): never {
+export function refuse(self: Process, what: string, remedy?: string): never {
   if (self.guards.size > 0) {
-    const refusal = new SimulationRefused(`its code ${what}${place()}, which is not simulated`)
+    const refusal = new SimulationRefused(`its code ${what}${place()}, which is not simulated`, { remedy })
     for (const guard of self.guards) guard(refusal)
     throw refusal
   }
-  self.refuse(describe(self, what))
+  self.refuse(describe(self, what), remedy)
   throw exited
 }
 
@@ -47,7 +48,7 @@ export function refuseTheRealWorld(): void {
   // The pipes of a child are created first, and would be refused without naming it.
   refuseAll('starts a child process', builtin<typeof Children>('node:child_process').ChildProcess.prototype, ['spawn'])
   refuseAll('starts a child process', process, ['execve'])
-  refuseConstructor('starts a thread', builtin('node:worker_threads'), 'Worker')
+  refuseConstructor('starts a thread', builtin('node:worker_threads'), 'Worker', threadRemedy)
   refuseAll('starts a thread', methods('worker', 'Worker'), ['startThread'])
   refuseAll('starts a thread for module hooks', builtin('node:module'), ['register'])
   refuseAll('uses a MessageChannel', methods('messaging', 'MessagePort'), ['postMessage'])
@@ -102,12 +103,17 @@ function refuseNativeModules(): void {
   // Libraries load this module without using it.
   const sqlite = binding('sqlite')
   for (const name of Object.keys(sqlite))
-    if (name.startsWith('Database')) refuseConstructor('uses node:sqlite', sqlite, name)
+    if (name.startsWith('Database')) refuseConstructor('uses node:sqlite', sqlite, name, () => sqliteRemedy)
 }
 
-export function refuseConstructor(what: string, owner: object, name: string): void {
+export function refuseConstructor(
+  what: string,
+  owner: object,
+  name: string,
+  remedyNow?: () => string | undefined,
+): void {
   const construct: ProxyHandler<Original>['construct'] = (type, given, target) =>
-    Process.current ? refuse(Process.current, what) : Reflect.construct(type, given, target)
+    Process.current ? refuse(Process.current, what, remedyNow?.()) : Reflect.construct(type, given, target)
   Reflect.set(owner, name, new Proxy(Reflect.get(owner, name), { construct }))
 }
 

@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Process, type Program } from './process.ts'
 import { refuse } from './refusals.ts'
+import { launcherRemedy } from './remedies.ts'
 import { outside } from './replace.ts'
 
 type Format = 'module' | 'commonjs'
@@ -66,7 +67,7 @@ function currentCompiler(): Compiler | undefined {
   const compiler =
     compilers.get(key) ??
     outside(() => compilerOf(launcher, script)) ??
-    refuse(self, `needs ${launcher} in the node_modules of ${script}`)
+    refuse(self, `needs ${launcher} in the node_modules of ${script}`, launcherRemedy(launcher))
   compilers.set(key, compiler)
   return compiler
 }

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process'
 import module from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { unsupportedNodeText } from '../../../base/platform.ts'
+import { type Obstacle, unsupportedNode } from '../../../base/platform.ts'
 import { guestFlags } from '../guest/flags.ts'
 
 interface Play {
@@ -17,16 +17,16 @@ interface Play {
 const timeoutMs = 60_000
 
 /** The results by `NODE_OPTIONS`, which can change Node.js too. */
-const results = new Map<string | undefined, string | undefined>()
+const results = new Map<string | undefined, Obstacle | undefined>()
 
-/** Returns a clause if the self-test fails. A test that was stopped proves nothing against Node.js. */
-export async function whyNodeIsUnsupported(signal?: AbortSignal): Promise<string | undefined> {
+/** Returns an obstacle if the self-test fails. A test that was stopped proves nothing against Node.js. */
+export async function whyNodeIsUnsupported(signal?: AbortSignal): Promise<Obstacle | undefined> {
   const key = process.env.NODE_OPTIONS
   if (results.has(key) || signal?.aborted) return results.get(key)
   const [first, second] = await Promise.all([play(signal), play(signal)])
   if (first === undefined || second === undefined) return undefined
   const problem = problemOf(first, second)
-  results.set(key, problem && unsupportedNodeText(`its own test program ${problem}`))
+  results.set(key, problem === undefined ? undefined : unsupportedNode(`its own test program ${problem}`))
   return results.get(key)
 }
 

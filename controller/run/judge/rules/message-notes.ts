@@ -8,6 +8,13 @@ import { moment } from '../../../../results/report/wording/figures.ts'
 import type { AuditCoverage } from '../../../../results/store/outcome.ts'
 
 export function coverageOf({ mapping, messages, reached, understood, switchedOff }: MessageAuditResult): AuditCoverage {
+  const limits = switchedOff
+    .filter(({ fromUs = 0 }) => fromUs <= 0)
+    .map((spot) => ({
+      note: textOf(spot, ''),
+      why: masked(spot.why),
+      ...(spot.advice && { advice: masked(spot.advice) }),
+    }))
   return {
     messages,
     understood,
@@ -16,6 +23,7 @@ export function coverageOf({ mapping, messages, reached, understood, switchedOff
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
     weakenedRules: [...new Set(switchedOff.flatMap(({ toUs, weakened }) => (toUs === undefined ? weakened : [])))],
     blindSpots: switchedOff.map((spot) => textOf(spot, roughPeriodOf(spot))),
+    ...(limits.length > 0 && { limits }),
   }
 }
 
@@ -26,7 +34,9 @@ export function auditNotes({ switchedOff, understood, unseenRoles }: MessageAudi
   const notes = switchedOff.map((spot) => textOf(spot, periodOf(spot)))
   // Several notes quote the same line, so it is printed once.
   const joined = again && [
-    ...notes.map((note) => note.replace(masked(again), 'the line below')),
+    ...switchedOff.map((spot) =>
+      textOf(spot.lead ? { ...spot, advice: `${spot.lead} the line below` } : spot, periodOf(spot)),
+    ),
     masked(
       `a definition has only one \`audit\`, so this line has all its settings. Remove those that do not apply: ${line}`,
     ),
