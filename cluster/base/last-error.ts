@@ -52,10 +52,10 @@ function goPanic(lines: readonly string[]): LastError | undefined {
 function rustPanic(lines: readonly string[]): LastError | undefined {
   const pattern = /^thread '.*' (?:\(\d+\) )?panicked at (?:'(.*)', )?(\S+:\d+):\d+:?$/
   const line = lines.findIndex((text) => pattern.test(text))
-  const [, message = lines[line + 1] ?? '', place] = pattern.exec(lines[line] ?? '') ?? []
+  const [, payload = lines[line + 1] ?? '', place] = pattern.exec(lines[line] ?? '') ?? []
   if (place === undefined) return undefined
-  const isDefect = /^(assertion|index out of bounds|attempt to|internal error|called `Option::unwrap)/.test(message)
-  return { kind: isDefect ? 'defect' : 'panic', error: `panic: ${message}`, frame: baseName(place), line }
+  const isDefect = /^(assertion|index out of bounds|attempt to|internal error|called `Option::unwrap)/.test(payload)
+  return { kind: isDefect ? 'defect' : 'panic', error: `panic: ${payload}`, frame: baseName(place), line }
 }
 
 /** The forms of glibc, musl, PostgreSQL and Redis. */

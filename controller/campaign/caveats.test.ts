@@ -37,7 +37,7 @@ const saying = (title: string) =>
 test.each([
   ['the simulation was dropped', 0, new NotSimulated(system, 'runs differ')],
   ['a simulated run failed but did not repeat', 3, new NotSimulated(system, 'runs differ', { unrepeatedFailure })],
-  ['the disk was full', 3, new StoreError('plan.json', new Error('ENOSPC: no space left on device'))],
+  ['the disk was full', 3, new StoreError('plan.json', Object.assign(new Error('any words'), { code: 'ENOSPC' }))],
 ])('a campaign says first that %s, and exits with %i', async (title, exitCode, error) => {
   const { campaign, dir, root, read, headings } = await night()
   campaign.fail(error)

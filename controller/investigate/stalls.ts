@@ -13,6 +13,7 @@ import type { Plan } from '../../nemesis/plan/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import type { FindingName } from '../../results/findings/finding.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
+import { generalStall } from '../../results/findings/stalls.ts'
 import { relationTo, type Wanted } from '../../results/findings/wanted.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
@@ -77,7 +78,7 @@ export function withoutHasteFailures(finished: FinishedRun, { stall }: Hurry): F
 
 function waitOf({ signature }: Pick<FindingName, 'signature'>): 'majority' | 'recovery' | undefined {
   const { cause, outcome } = failureNamed({ signature })
-  if (cause.startsWith('no-progress')) return 'majority'
+  if ((generalStall(cause)?.cause ?? cause) === 'no-progress') return 'majority'
   return outcome === 'stuck' ? 'recovery' : undefined
 }
 

@@ -25,7 +25,14 @@ function play(...steps: Step[]): string[] {
   const begun = new Map<string, BegunFault>()
   return steps.map(([who, what]) => {
     const fault = begun.get(who)
-    if (who === 'n1 dies') system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: what })
+    if (who === 'n1 dies')
+      system.emit({
+        type: 'node-dead',
+        node: 'n1',
+        wanted: true,
+        how: what,
+        ...(what.startsWith('crash point ') && { crashPoint: what.split(' ')[2]! }),
+      })
     else if (what !== 'ends') begun.set(who, shared.begin(what, { nodes: ['n1'], links: [link], text: '' }))
     else if (fault) shared.end(fault)
     return system.actions.splice(0).join(', ')

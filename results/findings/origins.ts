@@ -82,8 +82,8 @@ export function isAmbiguousLoss({ elections, outages }: Loss): boolean {
 }
 
 /** Whether a cause is a stale read, from any node. */
-export function isStaleRead({ cause }: Failure): boolean {
-  return cause.startsWith('stale-read')
+export function isStaleRead({ cause: name }: Failure): boolean {
+  return name.startsWith('stale-read')
 }
 
 function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | undefined {

@@ -61,7 +61,7 @@ describe('the summaries of a run', () => {
       dir,
       outcome: { ...crashed.outcome!, outcome: 'node-crash', cause, notes: [cause] },
     } as const
-    const texts = [writeReport(dir, run), ...['report.txt', 'summary.md', 'summary.json', 'junit.xml'].map(read)]
+    const texts = [writeReport(dir, run).text, ...['report.txt', 'summary.md', 'summary.json', 'junit.xml'].map(read)]
     for (const text of texts) {
       expect(text).toContain('forged')
       expect(text).not.toMatch(/^\s*::|##\[/m)

@@ -68,6 +68,7 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
   const count = partitions.reduce((sum, { size }) => sum + size, 0)
   const facts = `${plural(count, 'operation')}${partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''}`
   const heading = options.kind ?? headings[verdict]
+  const lead = cause?.startsWith(`${heading}: `) ? cause.slice(heading.length + 2) : cause
   const chosen = chosenOf(partitions)
   // The policy forbids scripts, even if a history contained one.
   return html`<!doctype html>
@@ -79,7 +80,7 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
 <body><main><section class="panel verdict tone-${tones[verdict]}">
 <p><span class="badge">${verdictSigns[verdict]}</span> <span class="class">${title} · ${facts}</span></p>
 <h1>${heading.charAt(0).toUpperCase()}${heading.slice(1)}</h1>
-${cause === undefined ? undefined : html`<p class="lead">${shortened(cause.startsWith(`${heading}: `) ? cause.slice(heading.length + 2) : cause, 4000)}</p>`}
+${lead === undefined ? undefined : html`<p class="lead">${shortened(lead, 4000)}</p>`}
 ${notes.map((note) => html`<p class="note">${note}</p>`)}
 ${chosen === undefined ? html`<p>There are no operations.</p>` : drawn(model, chosen, result, options)}
 </section>${partitions.length > 1 ? tableOfPartitions(partitions) : undefined}</main></body></html>

@@ -56,10 +56,10 @@ export function readTable(given: Text, options: ReadOptions): Records {
   const valuesIn = cellValues({ rows, columns, separator: header.separator, isPadded, fail })
   const all = rows.map((row, place): RawRecord => ({ at: row.at, place, fields: valuesIn(row) }))
   const records = all.filter((record) => !isNemesis(record))
-  const title = start.slice(0, header.at).replace(/^sep=.\n/, '')
+  const preamble = start.slice(0, header.at).replace(/^sep=.\n/, '')
   const notes = [
-    ...(/[\p{L}\d]/u.test(title)
-      ? [`the lines above the header were left out (${title.trimEnd().split('\n').length})`]
+    ...(/[\p{L}\d]/u.test(preamble)
+      ? [`the lines above the header were left out (${preamble.trimEnd().split('\n').length})`]
       : []),
     ...(records.length < all.length ? [`${plural(all.length - records.length, 'event')} of the nemesis left out`] : []),
   ]

@@ -129,6 +129,9 @@ async function awaitVoters(
 /** The nodes have started, but their operations fail. */
 export class TrialError extends Error {}
 
+/** An operation of the trial had no response in time. */
+export class TrialTimeout extends TrialError {}
+
 /**
  * Returns the first attempt that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
  * never written, and an error with the last responses if no node completes them in time.
@@ -175,7 +178,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   const slowAdvice = calls.some(isTimeout)
     ? `\n  If an operation takes longer than ${longMs / 1000} s, raise --op-timeout or defaults.opTimeoutMs`
     : ''
-  throw new TrialError(
+  throw new (calls.some(isTimeout) ? TrialTimeout : TrialError)(
     `no node completed each operation once. The last errors were:${errorsOf(failures)}${remedy}${slowAdvice}`,
   )
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../../cluster/base/clock.ts'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { TrialError } from '../../../cluster/definitions/clients/trial.ts'
+import { TrialError, TrialTimeout } from '../../../cluster/definitions/clients/trial.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { RealRuntime } from '../../../cluster/interfaces/runtime.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
@@ -96,7 +96,7 @@ async function start({ checklist, kind, plan, system, workload }: Check): Promis
   if (error) {
     const hasStarted = error instanceof TrialError || error instanceof DefinitionError
     checklist.fail(hasStarted ? error.message : `the system did not start: ${error.message}`)
-    if (error instanceof TrialError && error.message.includes('--op-timeout')) adviseSimulation(checklist, plan)
+    if (error instanceof TrialTimeout) adviseSimulation(checklist, plan)
     const advice = await grpcAdvice(plan.system.name, system.access?.nodes[0])
     if (advice) checklist.advise(advice)
     return undefined

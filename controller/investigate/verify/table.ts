@@ -56,8 +56,8 @@ function cell({ hits, tries }: Rate, isSeen: boolean): string {
 
 function labelOf(signature: string): string {
   if (signature === ignoredError) return 'ignored error'
-  const { cause, outcome } = failureNamed({ signature })
-  const words = cause.replace('missing-write', 'lost-write').replaceAll('-', ' ')
+  const { cause: name, outcome } = failureNamed({ signature })
+  const words = name.replace('missing-write', 'lost-write').replaceAll('-', ' ')
   const prefix = { 'node-crash': 'crash', stuck: 'stuck' }[outcome as string]
   return shortened(prefix && words ? `${prefix}: ${words}` : words || outcome.replace('-', ' '), longestLabel)
 }

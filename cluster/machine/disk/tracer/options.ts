@@ -109,6 +109,9 @@ export function straceOptions(job: TracerJob): string[] {
     ...steps.flatMap(({ kind, names }) => inject(names, stepDelays[kind])),
     ...inject(broken, effect),
     ...inject(held, hold),
-    ...inject(brokenAndHeld, effect?.startsWith('error') || point === 'after-sync' ? `${effect}:${hold}` : hold),
+    ...inject(
+      brokenAndHeld,
+      (injection && 'fails' in injection) || point === 'after-sync' ? `${effect}:${hold}` : hold,
+    ),
   ]
 }

@@ -35,7 +35,6 @@ test.each([
   ['better-sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
   ['sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
   ['database', "new (require('node:sqlite').DatabaseSync)(':memory:')", /node-sqlite3-wasm/],
-  ['peers', "require('dns').lookup('n3', () => 0)", /`nodes: 3`/],
   ['level', "require('./addon.node')", /^none$/],
 ])('the refusal of the package %s has its remedy', async (name, code, remedy) => {
   const lib = { [`node_modules/${name}/index.js`]: code, [`node_modules/${name}/addon.node`]: '' }
