@@ -111,6 +111,8 @@ export interface Response {
   readonly sent?: string
   /** The last of these responses, if its parts are known. */
   readonly last?: Received
+  /** What the operation of the definition returned, if its client has noted no response. */
+  readonly returned?: unknown
   /** Its result had the wrong type, although the operation had worked before. The reply has the error. */
   readonly isMalformed?: boolean
   /** The definition has declared that the operation surely failed. The reply to a read is `fail` after any error. */

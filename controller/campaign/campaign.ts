@@ -204,7 +204,10 @@ export class Campaign {
           longRuns.end(finished.run.id)
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
-          if (mayTest && (await this.#responses.discredits(finished, mode, print))) {
+          if (
+            this.#responses.isMisread(finished) ||
+            (mayTest && (await this.#responses.discredits(finished, mode, print)))
+          ) {
             this.results.mistake = this.#responses.mistake?.text
             isOver = true
             return

@@ -38,8 +38,18 @@ export class ResponseTests {
     this.#signal = signal
   }
 
+  /** Whether the judge has found misread responses in the run itself, and no failure of the store. Starts no node. */
+  isMisread({ outcome, plan }: Judged): boolean {
+    if (!outcome.misreadResponses || outcome.problems.length > 0) return false
+    const text = masked(`The anomaly of seed ${plan.seed} is no finding, as ${outcome.cause}`)
+    this.mistake ??= { text, exitCode: outcomes.harness.exitCode }
+    return true
+  }
+
   /** Whether the anomalies of a run prove nothing about the store. Prints a doubt that is too weak for that. */
   async discredits({ plan, outcome, run }: Judged, mode: Mode, print = console.log): Promise<boolean> {
+    // The judge has already left out the anomalies that depend on these responses.
+    if (outcome.misreadResponses) return false
     const problems = outcome.problems
     if (!problems.some(({ type }) => type === 'anomaly') || !isTestable(plan.system.name)) return false
     const earlier = this.#misreads.get(plan.workload.name)

@@ -219,6 +219,8 @@ export interface Outcome extends AuditResult {
   readonly traits?: readonly Trait[]
   /** Present if that is the reason of a `harness` outcome. */
   readonly setupError?: SetupError
+  /** The number of responses that the definition seems to misread as successes. No reported anomaly depends on them. */
+  readonly misreadResponses?: number
   /** Only a `valid` outcome can have them. */
   readonly warnings?: readonly Warning[]
   /** Those notes that limit what a pass with this setup means, such as a field of the definition that is ignored. */

@@ -2,6 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { contactOf } from '../../cluster/definitions/clients/client-errors.ts'
 import type { Contact, NodeId, Response } from '../../cluster/interfaces/operation.ts'
+import { type Outline, Outlines } from './outlines.ts'
 
 /** The oldest responses get half of this, for the first anomaly. The newest get the other half, for the final reads. */
 const defaultBytes = 32_000_000
@@ -31,6 +32,9 @@ export class Responses {
   readonly malformed: { first?: Malformed; readonly timesUs: number[] } = { timesUs: [] }
   /** The oldest responses, and two generations of the newest ones. Texts are stored as JSON. */
   readonly #parts = [new Map<string, string>()]
+  readonly #outlines = new Outlines()
+  /** By the index of a successful completion. */
+  readonly #outlineAt: (Outline | undefined)[] = []
   readonly #limitBytes: number
   #freeBytes: number
 
@@ -46,6 +50,8 @@ export class Responses {
       this.malformed.timesUs.push(completion.timeUs)
     }
     if (node !== undefined) this.nodes.set(completion.index, node)
+    if (completion.type === 'ok' && response.texts)
+      this.#outlineAt[completion.index] = this.#outlines.of(response.last ?? { body: response.returned })
     if (texts.length === 0) return
     // A copy, because a slice of a string would keep the whole response alive.
     const json = JSON.stringify(texts)
@@ -56,6 +62,10 @@ export class Responses {
     }
     this.#freeBytes -= json.length + entryBytes
     this.#parts.at(-1)?.set(keyOf({ process, callUs: timeUs }), json)
+  }
+
+  outlineOf(completion: HistoryEvent): Outline | undefined {
+    return this.#outlineAt[completion.index]
   }
 
   textsOf(call: Call): readonly string[] {

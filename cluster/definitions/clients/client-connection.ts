@@ -108,6 +108,7 @@ class Channel {
         ...(ids && { ids }),
         ...(sent && { sent }),
         ...(last && { last }),
+        ...(responses.returned !== undefined && { returned: responses.returned }),
         ...(isSurelyFailed && { isSurelyFailed }),
         ...(isMalformed && { isMalformed, ...(node && { node }) }),
       })

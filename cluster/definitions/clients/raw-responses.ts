@@ -49,6 +49,8 @@ export class RawResponses {
   contact: Contact | undefined
   /** The last request of an operation in the trial. */
   sent: string | undefined
+  /** The return value that stands in for a response. */
+  returned: unknown
   readonly #asked: DefinedNode
   readonly #texts: string[] = []
   #responder: NodeId | undefined
@@ -69,7 +71,10 @@ export class RawResponses {
   async during(operation: () => unknown): Promise<unknown> {
     const returned = await this.observe(operation)
     const isStream = Symbol.asyncIterator in Object(returned)
-    if (this.#texts.length === 0 && returned !== undefined && !isStream) this.add(`returned ${describeValue(returned)}`)
+    if (this.#texts.length === 0 && returned !== undefined && !isStream) {
+      this.add(`returned ${describeValue(returned)}`)
+      this.returned = returned
+    }
     return returned
   }
 

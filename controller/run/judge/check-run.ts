@@ -43,13 +43,13 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
   const faults = run && faultsOf(run.plan).map(({ fault }) => fault)
   const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options }, { faults })
   const checked = checkFor(guarantee, history, { ...options, run })
-  const { cause, outcome = 'valid', verdict } = run?.outcome ?? {}
+  const { cause, misreadResponses, outcome = 'valid', verdict } = run?.outcome ?? {}
   const notes = [
     ...checked.notes,
     ...(run === undefined && keyValueModelOf(workload) === undefined
       ? [`no ${files.plan} is beside it, so the default options of ${name} apply`]
       : []),
-    ...(checked.verdict === 'valid' && outcome !== 'valid' && verdict !== 'illegal'
+    ...((checked.verdict === 'valid' || misreadResponses) && outcome !== 'valid' && verdict !== 'illegal'
       ? [`the outcome of the run was ${outcome}: ${cause}`]
       : []),
   ]

@@ -3,6 +3,7 @@ import { anomalyProblem, type Reason, ruleProblem } from '../../../results/store
 import { crashProblems, runawayProblems } from './crashes.ts'
 import type { Facts } from './facts.ts'
 import { malformedProblem } from './malformed.ts'
+import { misreadReason } from './misread/reason.ts'
 import {
   absenceReasons,
   harnessReasons,
@@ -34,6 +35,7 @@ const checks: readonly Check[] = [
   rulesAndRecovery,
   availability,
   liveness,
+  misreadResponses,
   undecidedHistory,
   tooLittleEvidence,
   untestedAvailability,
@@ -93,7 +95,12 @@ function liveness(facts: Facts): readonly Reason[] {
   return facts.liveness.problems
 }
 
-function undecidedHistory({ decided, guarantee, result }: Facts): Reason[] {
+function misreadResponses({ conditions, misread, result }: Facts): Reason[] {
+  return misread ? [misreadReason(misread, result.responses, conditions.kind?.written)] : []
+}
+
+function undecidedHistory({ decided, guarantee, misread, result }: Facts): Reason[] {
+  if (misread) return []
   const { isVacuous, problem, reason } = decided
   return problem === undefined && !isVacuous && hasBegun(result) ? unknownReasons(decided, guarantee, reason) : []
 }

@@ -2,6 +2,8 @@
 import type { CheckOptions } from 'porcupine-ts'
 import type { Matched } from 'porcupine-ts/formats'
 import type { AuditResult } from '../../../cluster/interfaces/system.ts'
+import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
+import { systems } from '../../../cluster/systems/index.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { Inside, RunRecords } from '../../../results/origin/records/records.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
@@ -14,13 +16,15 @@ import { withClearestExamples } from './examples.ts'
 import type { Verdict } from './key-value.ts'
 import type { Promising } from './liveness/exemptions.ts'
 import { livenessOf } from './liveness/liveness.ts'
+import { type Misread, misreadIn } from './misread/misread.ts'
+import { samplesOf } from './misread/samples.ts'
 import { withRepetitions } from './repetitions.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
 import { mainEndUs, type SessionResult } from './session-result.ts'
 
 export interface Conditions {
   /** What the system promises. Without it, the time while faults lasted is not judged. */
-  readonly kind?: Promising
+  readonly kind?: Promising & Pick<SystemKind, 'written'>
   /** The longest delay of the tester's event loop. Absent in a simulation. */
   readonly lagMs?: number
   /** The audit of the nodes' traces. Absent if the system has none. */
@@ -50,7 +54,9 @@ export interface Facts {
   readonly audited: AuditResult
   /** The records from outside the nodes. */
   readonly outside: RunRecords
+  /** Without the anomalies that depend on misread responses. */
   readonly decided: Verdict
+  readonly misread: Misread | undefined
   readonly measured: ReturnType<typeof measure>
   readonly available: ReturnType<typeof availabilityOf>
   readonly liveness: ReturnType<typeof livenessOf>
@@ -58,13 +64,21 @@ export interface Facts {
 
 export function factsOf(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions): Facts {
   const { kind, lagMs, limits, rules = { broken: [], notes: [] } } = conditions
-  const { history, isInterrupted, repetitions } = result
+  const { history, isInterrupted, repetitions, responses } = result
   const audited = withRules(conditions.audited ?? {}, rules)
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = matchedOperations(history)
   const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
   const outside = observedOf(plan, workload, { result, recorded, audited })
   const checked = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const isUsersDefinition = kind?.written !== undefined && !Object.hasOwn(systems, plan.system.name)
+  const misread =
+    checked.verdict === 'illegal' && responses && isUsersDefinition
+      ? misreadIn(samplesOf(recorded, responses, workload), history, (events) =>
+          decide(guarantee, { events, recorded: matchedOperations(events), isInterrupted }, limits),
+        )
+      : undefined
+  const verdict = misread ? { ...misread.verdict, counts: checked.counts } : checked
   return {
     plan,
     workload,
@@ -75,7 +89,8 @@ export function factsOf(plan: Plan, workload: Workload, result: SessionResult, c
     changes,
     audited,
     outside,
-    decided: withRepetitions(withClearestExamples(checked, outside), repetitions),
+    decided: withRepetitions(withClearestExamples(verdict, outside), repetitions),
+    misread,
     measured: measure(workload, recorded),
     available: availabilityOf(plan, result, recorded),
     liveness:

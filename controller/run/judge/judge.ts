@@ -15,6 +15,7 @@ import { type Conditions, type Facts, factsOf } from './facts.ts'
 import type { Verdict } from './key-value.ts'
 import { failoverOf } from './liveness/failover.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
+import { doubtedIn } from './misread/misread.ts'
 import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortenedNotes } from './notes.ts'
 import { needlessFaults } from './reasons.ts'
 import { coverageOf } from './rules/message-notes.ts'
@@ -71,6 +72,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     traits: [],
     ...(headline && explain(headline)),
     ...(worst?.setupError && { setupError: worst.setupError }),
+    ...(facts.misread && { misreadResponses: doubtedIn(facts.misread.splits).length }),
     ...(isInterrupted && { isInterrupted }),
     ...(result.openWaitMs !== undefined && { openWaitMs: result.openWaitMs }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
@@ -108,7 +110,7 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
   const outcome = worst?.outcome ?? 'valid'
   const hasFailed = worst !== undefined && isProblem(worst)
   return [
-    ...misreadNotes(plan, problems),
+    ...(facts.misread ? [] : misreadNotes(plan, problems)),
     ...notes,
     ...progressNotes(result),
     ...shortenedNotes(result, plan),
