@@ -8,16 +8,16 @@ import { cutMs } from '../../run/responses/experiments.ts'
 import type { Checklist } from './checklist.ts'
 
 /** Says what a run cannot check on this system. The check fails if requests fail even without faults. */
-export function tellBaseline(checklist: Checklist, baseline: Baseline): void {
+export function tellBaseline(checklist: Checklist, baseline: Baseline, logged = ''): void {
   const { refusals, unserved } = baseline
   const slow = 'If requests take longer than a second, raise --op-timeout'
   if (unserved !== undefined)
-    return checklist.fail(`without any fault, ${unserved}${baseline.hasProbeTimedOut ? `. ${slow}` : ''}`)
+    return checklist.fail(`without any fault, ${unserved}${baseline.hasProbeTimedOut ? `. ${slow}` : ''}${logged}`)
   for (const note of baselineNotes(baseline)) checklist.advise(note)
   const silent = refusals.filter(hasTimedOut).map(({ node }) => node)
   if (silent.length === 0) return
   checklist.fail(
-    `${silent.join(', ')} did not respond to reads. A run would be stuck. ${slow}. Exclude an arbiter with \`servesClients\``,
+    `${silent.join(', ')} did not respond to reads. A run would be stuck. ${slow}. Exclude an arbiter with \`servesClients\`${logged}`,
   )
 }
 

@@ -2,7 +2,7 @@
 
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
-import { outcomes } from '../../../results/store/outcome.ts'
+import { outcomes, type Reason } from '../../../results/store/outcome.ts'
 import type { Finding } from '../../run/responses/verdicts.ts'
 
 export class Checklist {
@@ -41,6 +41,12 @@ export class Checklist {
   failStore(text: string): void {
     this.fail(text)
     this.#exitCode = outcomes.illegal.exitCode
+  }
+
+  /** Fails with the exit code of a run that has this reason. */
+  failAsRun({ cause, outcome }: Reason): void {
+    if (outcomes[outcome].exitCode === outcomes.illegal.exitCode) this.failStore(cause)
+    else this.fail(cause)
   }
 
   addFindings(findings: readonly Finding[]): void {

@@ -30,10 +30,10 @@ operations:
 `,
   )
   const { exitCode, stdout } = await launch(['check-system', './quiet.yaml'], { cwd: root })
-  expect(exitCode).toBe(3)
+  expect(exitCode).toBe(1)
   expect(stdout).toContain('connections can be cut: n1 and n2')
   expect(stdout).toContain('these faults were not tried, as the cluster has not recovered: restart')
-  expect(stdout).toMatch(/✘ n1 was killed, and exited during its restart \(exit 3\).*I cannot read my files/s)
+  expect(stdout).toMatch(/✘ n1 crashed \(exit 3\) after it was killed and started again.*I cannot read my files/s)
 })
 
 test('a system of one node passes, although it has no connections to cut', { tags: ['long'] }, async () => {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
+import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { realClock } from '../../../cluster/machine/processes/clock.ts'
 import { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
@@ -22,6 +23,7 @@ import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { addYes, durationOption, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
 import { Checklist } from './checklist.ts'
+import { NodeJudge, repeatedErrors } from './nodes.ts'
 import { checkSimulated } from './simulation.ts'
 import { runSteps } from './steps.ts'
 
@@ -73,7 +75,7 @@ async function checkProcesses(
   const directory = join(logDirectory, 'nodes')
   const clock = realClock()
   const audit = new MessageAudit(kind.audit || {})
-  const system = await runtime.create({
+  const system: System = await runtime.create({
     wire: wireTo(audit, kind),
     // The traffic of a user's store may suggest `protocol: raft`.
     recordsMessages: !Object.hasOwn(systems, name),
@@ -85,14 +87,26 @@ async function checkProcesses(
     seed,
     workload: withGuardedResults(workload),
     opTimeoutMs: plan.opTimeoutMs,
-    onRefusal: (text) => checklist.note(text),
+    onRefusal: (text) => checklist.note(`${text}${repeatedErrors(system)}`),
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))
   system.subscribe((event) => audit.observe(event))
   let hasPassed = false
   try {
-    await runSteps({ checklist, given, plan, kind, workload, runtime, system, clock, events, audit })
+    await runSteps({
+      checklist,
+      given,
+      plan,
+      kind,
+      workload,
+      runtime,
+      system,
+      clock,
+      events,
+      audit,
+      judge: new NodeJudge(events, kind),
+    })
     hasPassed = checklist.exitCode === 0
   } finally {
     await new Promise<void>((resolve) => system.stop(resolve))

@@ -126,11 +126,12 @@ async function measureWith(
     removal.begin(node)
     const outage = await testbed.awaitService(others, limitMsOf(testbed), awaited)
     timesMs.push(performance.now() - startMs)
-    const last = (outage && fallback) ?? removal
+    const last = outage && fallback && !testbed.isBroken ? fallback : removal
     if (last !== removal) last.begin(node)
     const killMs = isPromised(testbed) ? limits.adviceMs : limits.adviceMs / 2
     const isCuredByKill = last !== removal && (await testbed.awaitService(others, killMs)) === undefined
     last.end(node)
+    if (testbed.reportNodes(last.fault)) return undefined
     // The check has failed already, and a recovery could take as long again.
     if (!(outage && awaited && !isCuredByKill)) await testbed.recovers(last.fault)
     if (outage) return { ...outage, node, removal, restarted, isCuredByKill }

@@ -4,7 +4,6 @@ import type { Clock } from '../../../cluster/base/clock.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
-import { tailOf } from '../../../cluster/machine/processes/children.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
 import { isExcluded } from '../../planning/planner/ranges/candidates.ts'
@@ -66,7 +65,7 @@ function tellUsedLinks(checklist: Checklist, events: readonly SystemEvent[]): vo
 
 /** Kills the first node, and starts it again. */
 export async function restart(testbed: Testbed): Promise<void> {
-  const { checklist, events, limits, system } = testbed
+  const { checklist, events, system } = testbed
   const { crash } = system.controls
   const [node = ''] = system.nodes
   if (crash === undefined) return checklist.advise(noKillCommands)
@@ -74,33 +73,24 @@ export async function restart(testbed: Testbed): Promise<void> {
   const startMs = performance.now()
   crash.kill(node)
   crash.restart(node)
-  const isEnd = (event: SystemEvent): boolean =>
-    event.type === 'harness' ||
-    ((event.type === 'node-ready' || (event.type === 'node-dead' && !event.wanted)) && event.node === node)
-  await until(() => events.slice(seen).some(isEnd), limits.restartMs)
-  const took = `${((performance.now() - startMs) / 1000).toFixed(1)} s`
-  const end = events.slice(seen).find(isEnd)
-  if (end?.type === 'node-ready') {
-    checklist.pass(`${node} was killed, and was ready again after ${took}`)
-    return void (await testbed.recovers('kill'))
-  }
-  if (end?.type === 'harness') return testbed.reportBroken('kill', end.what)
-  const what = end?.type === 'node-dead' ? `exited during its restart (${end.how})` : 'did not become ready again'
-  const log = system.logs()[node] ?? ''
-  testbed.reportBroken('kill', `${node} was killed, and ${what} after ${took}. Its log ends with:\n${tailOf(log)}`)
+  const isReady = (): boolean => events.slice(seen).some((event) => event.type === 'node-ready' && event.node === node)
+  if (!(await testbed.comesBack('kill', () => (isReady() ? [] : [node])))) return
+  checklist.pass(`${node} was killed, and was ready again after ${((performance.now() - startMs) / 1000).toFixed(1)} s`)
+  await testbed.recovers('kill')
 }
 
 /** Begins and ends each fault, until one leaves the cluster broken. */
 export async function tryFaults(testbed: Testbed, faults: readonly Fault[], clock: Clock): Promise<void> {
   const { checklist, system } = testbed
   for (const [at, fault] of faults.entries()) {
-    if (testbed.isBroken) {
+    await testbed.awaitLeader()
+    if (testbed.reportNodes(faults[at - 1]?.name) || testbed.isBroken) {
       const names = faults.slice(at).map(({ name }) => name)
       return checklist.note(`these faults were not tried, as the cluster has not recovered: ${names.join(', ')}`)
     }
-    await testbed.awaitLeader()
     const { result, text } = await tryFault(fault, system, clock)
     if (result === 'effect') checklist.pass(text)
+    else if (testbed.judge.hasFailed) checklist.note(text)
     // The trial has no clients, and a fault may need their requests to take effect.
     else if (result === 'no effect') checklist.advise(text)
     else checklist.fail(text)

@@ -1,10 +1,12 @@
 /** The steps of `check-system` on real processes, in their order. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { isObject } from '../../../cluster/base/schema.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { TrialError, TrialTimeout } from '../../../cluster/definitions/clients/trial.ts'
+import { CrashAtStart } from '../../../cluster/interfaces/crashes.ts'
 import type { Fault } from '../../../cluster/interfaces/fault.ts'
 import type { RealRuntime } from '../../../cluster/interfaces/runtime.ts'
 import { type System, servingNodesOf } from '../../../cluster/interfaces/system.ts'
@@ -35,6 +37,7 @@ import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
 import { grpcAdvice } from './grpc.ts'
 import { awaitVoters, tryMembers } from './members.ts'
 import { judgeMessages } from './messages.ts'
+import { type NodeJudge, repeatedErrors } from './nodes.ts'
 import { adviseSimulation, trySimulation } from './simulation.ts'
 import { seconds, Testbed } from './testbed.ts'
 
@@ -51,15 +54,19 @@ export interface Check {
   readonly clock: Clock
   readonly events: readonly SystemEvent[]
   readonly audit: MessageAudit
+  readonly judge: NodeJudge
 }
 
 const minRestartMs = 30_000
+/** A node may crash soon after the last fault has ended. */
+const lastWatchMs = 1_000
 
 export async function runSteps(check: Check): Promise<void> {
   const { checklist, clock, events, given, kind, plan, system } = check
   const startMs = await start(check)
   if (startMs === undefined || !(await worksWithoutFaults(check))) return
   const testbed = await testbedOf(check, startMs)
+  if (failsBeforeFaults(check)) return
   let failover: Failover | undefined
   if (system.commands === undefined) {
     if (!(await worksIsolated(check, testbed))) return
@@ -70,11 +77,14 @@ export async function runSteps(check: Check): Promise<void> {
       return console.log('\nA run would prove nothing about these faults. Fix or remove their commands.')
   }
   const restartMs = restartMsIn(events)
-  await tryFaults(testbed, otherFaults(check), clock)
+  const faults = otherFaults(check)
+  await tryFaults(testbed, faults, clock)
   if (hasMembership(check) && !testbed.isBroken) {
     await testbed.awaitLeader()
     await tryMembers(checklist, system, testbed.limits.restartMs + 2 * (failover?.ms ?? 0))
   }
+  if (!testbed.isBroken) await sleep(lastWatchMs)
+  testbed.reportNodes(hasMembership(check) ? undefined : faults.at(-1)?.name)
   for (const { text, works } of system.nodes.length > 1 ? judgeMessages(check.audit, kind, events) : []) {
     if (works) checklist.pass(text)
     else checklist.advise(text)
@@ -83,19 +93,23 @@ export async function runSteps(check: Check): Promise<void> {
   if (Object.keys(fields).length > 0) checklist.note(`runs leave out these faults: ${fieldsText(fields)}`)
   const isOver = testbed.isBroken && checklist.exitCode !== 0
   if (kind.runtimes.sim?.isolation && !isOver) await trySimulation(checklist, plan)
+  testbed.reportNodes()
+  for (const note of check.judge.notes()) checklist.note(note)
   const pace = recommend(checklist, fittingPace(failover, restartMs, subjectOf(given).preset), kind)
   if (checklist.exitCode === 0) console.log(`\nRun a test: ${repeatCommand({ ...given, ...pace })}`)
   else console.log('\nFix what has failed, and check again.')
 }
 
 /** Starts the nodes, which includes the trial of the operations. Returns how long that took, if it has succeeded. */
-async function start({ checklist, kind, plan, system, workload }: Check): Promise<number | undefined> {
+async function start(check: Check): Promise<number | undefined> {
+  const { checklist, kind, plan, system, workload } = check
   const startMs = performance.now()
   const error = await new Promise<Error | undefined>((resolve) => system.start(resolve))
   if (error instanceof UsageError) throw error
+  if (error instanceof CrashAtStart && failsBeforeFaults(check)) return undefined
   if (error) {
     const hasStarted = error instanceof TrialError || error instanceof DefinitionError
-    checklist.fail(hasStarted ? error.message : `the system did not start: ${error.message}`)
+    checklist.fail(`${hasStarted ? '' : 'the system did not start: '}${error.message}${repeatedErrors(system)}`)
     if (error instanceof TrialTimeout) adviseSimulation(checklist, plan)
     const advice = await grpcAdvice(plan.system.name, system.access?.nodes[0])
     if (advice) checklist.advise(advice)
@@ -120,11 +134,14 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   const { checklist, clock, kind, plan, runtime, system, workload } = check
   const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
   const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
-  tellBaseline(checklist, baseline)
+  if (failsBeforeFaults(check)) return false
+  tellBaseline(checklist, baseline, repeatedErrors(system))
   if (baseline.hasProbeTimedOut || baseline.refusals.some(hasTimedOut)) adviseSimulation(checklist, plan)
   if (checklist.exitCode !== 0) return false
   if (!baseline.hasOneLeader) await quoteRoles(checklist, system)
-  checklist.addFindings(await checkHealthy(system, subjectOfResponses(check)))
+  const findings = await checkHealthy(system, subjectOfResponses(check))
+  if (failsBeforeFaults(check)) return false
+  checklist.addFindings(findings)
   if (checklist.exitCode !== 0) {
     tellMisread(check, [])
     return false
@@ -133,6 +150,12 @@ async function worksWithoutFaults(check: Check): Promise<boolean> {
   const requests = [read, change].filter((each) => each !== undefined)
   if (!runtime.startsNodes && requests.length > 0) await askEach(checklist, system, requests, probes.timeoutMs)
   return true
+}
+
+/** Reports the crashes of the healthy cluster. They come first, as they explain why a step has failed. */
+function failsBeforeFaults({ checklist, judge }: Check): boolean {
+  for (const failure of judge.take()) checklist.failAsRun({ ...failure, cause: `without any fault, ${failure.cause}` })
+  return judge.hasFailed
 }
 
 /** Tries the change before any fault, because only then can a later refusal of it be blamed on a fault. */
@@ -151,7 +174,7 @@ async function testbedOf(check: Check, startMs: number): Promise<Testbed> {
   const serve = () => testbed.awaitService(servingNodesOf(system), limits.adviceMs)
   // A store may accept the same change only once.
   const outage = (await serve()) ?? (await serve())
-  if (outage === undefined) return testbed
+  if (outage === undefined || testbed.isBroken) return testbed
   const what = `no node accepted a repeated ${options.change?.f} for ${seconds(limits.adviceMs)}`
   checklist.advise(`the failover and the recovery are not checked, because ${what}:${outage.errors}`)
   return new Testbed({ ...options, change: undefined })
@@ -161,6 +184,7 @@ async function testbedOf(check: Check, startMs: number): Promise<Testbed> {
 async function worksIsolated(check: Check, testbed: Testbed): Promise<boolean> {
   const refusal = judgeIsolated(await cutLinks(testbed, subjectOfResponses(check)))
   if (refusal !== undefined) {
+    testbed.reportNodes('partition')
     check.checklist.fail(refusal.text)
     tellMisread(check, ['partition'])
     return false

@@ -4,10 +4,12 @@ import type { Reply } from '../../../cluster/interfaces/operation.ts'
 import type { NodeId, System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { Checklist } from './checklist.ts'
+import { NodeJudge } from './nodes.ts'
 import { type Limits, Testbed, type TestbedOptions } from './testbed.ts'
 
 export interface Store {
   readonly nodes?: readonly NodeId[]
+  readonly logs?: Readonly<Record<NodeId, string>>
   /** The time after which the other of n2 and n3 replaces a leader that is away. */
   readonly electionMs?: number
   /** Whether followers accept changes too. */
@@ -58,8 +60,9 @@ export function testbedWith(store: Store, kind: TestbedOptions['kind'] = {}, lim
     const serves = hasQuorum && !away.has(leader) && performance.now() >= fromMs && (forwards || node === leader)
     return serves ? { type: 'ok', output: {} } : { type: 'fail', error: 'not_leader', contact: 'not-leader' }
   }
-  const system: Pick<System, 'connect' | 'controls' | 'nodes'> = {
+  const system: Pick<System, 'connect' | 'controls' | 'logs' | 'nodes'> = {
     nodes,
+    logs: () => store.logs ?? {},
     controls: {
       pause: { pause: (node) => remove(node, !waitsForPaused), resume: bringBack },
       crash: {
@@ -89,8 +92,9 @@ export function testbedWith(store: Store, kind: TestbedOptions['kind'] = {}, lim
     hasPrepare: forgets,
     checklist,
     events,
+    judge: new NodeJudge(events, {}),
     change: { f: 'write', key: 'k', value: 1 },
     limits: { requestMs: 10, restartMs: 40, adviceMs: 40, failureMs: 80, ...limits },
   })
-  return { checklist, lines, removed, testbed }
+  return { checklist, events, lines, removed, testbed }
 }

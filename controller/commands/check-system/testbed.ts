@@ -8,8 +8,11 @@ import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { tailOf } from '../../../cluster/machine/processes/children.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
+import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { isExcluded } from '../../planning/planner/ranges/candidates.ts'
+import { absenceReasons } from '../../run/judge/reasons.ts'
 import type { Checklist } from './checklist.ts'
+import { type NodeJudge, repeatedErrors } from './nodes.ts'
 
 export interface TestbedOptions {
   readonly system: System
@@ -19,6 +22,7 @@ export interface TestbedOptions {
   readonly checklist: Checklist
   /** All events of the system so far. The list grows. */
   readonly events: readonly SystemEvent[]
+  readonly judge: NodeJudge
   /** A request that only a working cluster serves. Absent if the workload has none that can be repeated. */
   readonly change: Request | undefined
   readonly limits: Limits
@@ -51,6 +55,7 @@ export class Testbed {
   readonly events: readonly SystemEvent[]
   readonly change: Request | undefined
   readonly limits: Limits
+  readonly judge: NodeJudge
   readonly #hasPrepare: boolean
   #isBroken = false
   #lacksLeader = false
@@ -60,6 +65,7 @@ export class Testbed {
     this.kind = options.kind
     this.checklist = options.checklist
     this.events = options.events
+    this.judge = options.judge
     this.change = options.change
     this.limits = options.limits
     this.#hasPrepare = options.hasPrepare
@@ -67,7 +73,7 @@ export class Testbed {
 
   /** Whether the cluster has not recovered from a fault. Further faults would only repeat that failure. */
   get isBroken(): boolean {
-    return this.#isBroken
+    return this.#isBroken || this.judge.hasFailed
   }
 
   /** Leaves out all further faults, after a failure that has taken the long wait. */
@@ -76,9 +82,9 @@ export class Testbed {
   }
 
   /** Reports that the cluster has not recovered from a fault. That is only advice if `defaults.faults` leaves it out. */
-  reportBroken(fault: string, text: string): void {
+  reportBroken(fault: string, text: string, outcome: OutcomeName = 'harness'): void {
     this.#isBroken = true
-    if (this.#isDefault(fault)) this.checklist.fail(text)
+    if (this.#isDefault(fault)) this.checklist.failAsRun({ outcome, cause: text })
     else if (isExcluded(this.kind.vary ?? {}, fault)) this.checklist.note(text)
     else
       this.checklist.advise(
@@ -86,18 +92,37 @@ export class Testbed {
       )
   }
 
-  /** Waits until all nodes are back from a fault that has ended, and one accepts a change. Otherwise reports why not. */
+  /** Reports the new crashes and errors of the tester, and returns whether there ever was one. `tried` is the last fault. */
+  reportNodes(tried?: string): boolean {
+    for (const failure of this.judge.take()) {
+      // A crash is only advice if runs use none of the faults that may have caused it.
+      const faults = [failure.fault, tried].filter((each) => each !== undefined)
+      const fault = faults.find((each) => this.#isDefault(each)) ?? faults[0]
+      if (fault === undefined) this.checklist.failAsRun(failure)
+      else this.reportBroken(fault, failure.cause, failure.outcome)
+    }
+    return this.judge.hasFailed
+  }
+
+  /** Waits until all nodes are back from a fault that has ended. Otherwise reports why not. */
+  async comesBack(fault: string, absentNodes = () => this.system.absentNodes?.() ?? []): Promise<boolean> {
+    const { events, limits, system } = this
+    await until(() => this.isBroken || absentNodes().length === 0, limits.restartMs)
+    if (this.reportNodes(fault) || this.#isBroken) return false
+    const nodes = absentNodes()
+    if (nodes.length === 0) return true
+    const log = system.logs()[nodes[0] ?? '']
+    const logEnd = log === undefined ? '' : `\n  The log of ${nodes[0]} ends with:\n${tailOf(log)}`
+    const recovery = { absent: { nodes, isByCommand: false }, behind: [], boundMs: Math.round(limits.restartMs) }
+    for (const { cause, outcome } of absenceReasons({ crashes: [], events, recovery }))
+      this.reportBroken(fault, `${cause}. That fault was ${fault}${repeatedErrors(system)}${logEnd}`, outcome)
+    return false
+  }
+
+  /** Like `comesBack`, and then waits until a node accepts a change. */
   async recovers(fault: string): Promise<boolean> {
     const { limits, system } = this
-    if (this.#isBroken) return false
-    await until(() => !system.absentNodes?.().length, limits.restartMs)
-    const absent = system.absentNodes?.() ?? []
-    if (absent.length > 0) {
-      const log = system.logs()[absent[0] ?? '']
-      const logEnd = log === undefined ? '' : `. The log of ${absent[0]} ends with:\n${tailOf(log)}`
-      this.reportBroken(fault, `${absent.join(', ')} did not come back after the fault ${fault}${logEnd}`)
-      return false
-    }
+    if (!(await this.comesBack(fault))) return false
     const restarted = this.restartedNodes().join(', ')
     const isRestart = ['kill', 'restart', 'upgrade'].includes(fault) && restarted !== ''
     const cause = isRestart ? `restarted ${restarted}` : `tried the fault ${fault}`
@@ -105,6 +130,7 @@ export class Testbed {
     const limitMs = isFailure ? limits.failureMs : limits.adviceMs
     const announcement = isFailure ? `the cluster to serve again, after check-system ${cause}` : undefined
     const outage = await this.awaitService(servingNodesOf(system), limitMs, announcement)
+    if (this.reportNodes(fault)) return false
     if (outage === undefined) return true
     const what = `the cluster has not served since check-system ${cause}. No node accepted a change for ${seconds(limitMs)}`
     this.reportBroken(fault, `${what}:${outage.errors}${this.prepareHint()}`)
@@ -114,12 +140,13 @@ export class Testbed {
   /** Gives the nodes time to agree on a leader, at which the next fault may aim. If they never do, it waits only once. */
   async awaitLeader(): Promise<void> {
     const limitMs = this.#lacksLeader ? 0 : this.limits.restartMs
-    this.#lacksLeader = !(await until(() => this.system.hasOneLeader?.() !== false, limitMs))
+    this.#lacksLeader = !(await until(() => this.isBroken || this.system.hasOneLeader?.() !== false, limitMs))
   }
 
   /**
-   * Repeats the change at each node, until one accepts it or the time is up. With `awaited`, a wait that becomes long is
-   * announced. The nodes then also get requests with a long timeout, so that a slow store is not taken for a dead one.
+   * Repeats the change at each node, until one accepts it, one crashes, or the time is up. With `awaited`, a wait that
+   * becomes long is announced. The nodes then also get requests with a long timeout, so that
+   * a slow store is not taken for a dead one.
    */
   async awaitService(nodes: readonly NodeId[], limitMs: number, awaited?: string): Promise<Outage | undefined> {
     const { change, checklist, limits, system } = this
@@ -138,14 +165,16 @@ export class Testbed {
         else errors.set(node, reply.error)
       }
     }
-    const lastErrors = (): string => nodes.map((node) => `\n  ${node}: ${errors.get(node) ?? 'no response'}`).join('')
-    const servedWithin = (ms: number): Promise<boolean> => until(() => state === 'served', ms)
+    const lastErrors = (): string =>
+      nodes.map((node) => `\n  ${node}: ${errors.get(node) ?? 'no response'}`).join('') + repeatedErrors(system)
+    const servedWithin = async (ms: number): Promise<boolean> =>
+      (await until(() => state === 'served' || this.judge.hasFailed, ms)) && state === 'served'
     try {
       // Closing the connections ends the calls that still wait.
       for (const node of nodes) void repeatAt(node, limits.requestMs)
       const firstMs = awaited === undefined ? limitMs : Math.min(quietMs, limitMs / 4)
       if (await servedWithin(firstMs)) return undefined
-      if (awaited !== undefined) {
+      if (awaited !== undefined && !this.judge.hasFailed) {
         const sofar = 'Only a slow store will still pass. So far, no node has accepted a change'
         checklist.note(`waiting up to ${seconds(limitMs)} for ${awaited}. ${sofar}:${lastErrors()}`)
         for (const node of nodes) void repeatAt(node, limitMs / 4)
@@ -161,7 +190,11 @@ export class Testbed {
   /** The nodes that `check-system` has killed or shut down so far. */
   restartedNodes(): NodeId[] {
     return [
-      ...new Set(this.events.flatMap((event) => (event.type === 'node-dead' && event.wanted ? event.node : []))),
+      ...new Set(
+        this.events.flatMap((event) =>
+          event.type === 'node-dead' && event.wanted && !event.isExpected ? event.node : [],
+        ),
+      ),
     ].sort()
   }
 

@@ -14,13 +14,12 @@ import {
   untriedReasons,
   vacuousReasons,
 } from './reasons.ts'
-import type { SessionResult } from './session-result.ts'
+import type { NodeResult, SessionResult } from './session-result.ts'
 import { stoppedReasons } from './stopped-operations.ts'
 
 type Check<Known = Facts> = (facts: Known) => readonly Reason[]
 
-/** These checks need neither a plan nor a history. */
-type NodeFacts = Pick<Facts, 'result'>
+type NodeFacts = { readonly result: NodeResult }
 
 const nodeChecks: readonly Check<NodeFacts>[] = [crashes, runaways, harnessFailures]
 
@@ -45,6 +44,11 @@ const checks: readonly Check[] = [
 
 export function reasonsOf(facts: Facts): Reason[] {
   return checks.flatMap((check) => check(facts))
+}
+
+/** The part of the judge that `check-system` shares with runs. */
+export function nodeReasonsOf(result: NodeResult): Reason[] {
+  return nodeChecks.flatMap((check) => check({ result }))
 }
 
 function faultMistakes({ result }: NodeFacts): Reason[] {
@@ -76,7 +80,7 @@ function workloadMistakes({ decided, measured }: Facts): Reason[] {
   return [decided.problem ?? [], measured.mistake ?? []].flat().map((message) => setupReason('workload', message))
 }
 
-function absentNodes({ result }: NodeFacts): Reason[] {
+function absentNodes({ result }: Facts): Reason[] {
   return absenceReasons(result)
 }
 

@@ -17,7 +17,7 @@ import type { Problem, Reason } from '../../../results/store/problems.ts'
 import { ofNode, spansAt, timelineOf } from '../../../results/timeline/timeline.ts'
 import type { Guarantee } from '../../../workloads/definition/guarantee.ts'
 import type { Verdict } from './key-value.ts'
-import { mainEndUs, type SessionResult } from './session-result.ts'
+import { mainEndUs, type NodeResult, type SessionResult } from './session-result.ts'
 
 /** A run with fewer `ok` ops than this number, or this share of the ops that a node could have served, is `vacuous`. */
 export const fewOks = 50
@@ -47,7 +47,7 @@ export function setupReason(kind: SetupError['kind'], message: string, cause = m
 }
 
 /** The failures of the tester or its setup that the session has seen, each once. */
-export function harnessReasons({ events, harness, startError, workloadErrors = [] }: SessionResult): Reason[] {
+export function harnessReasons({ events, harness, startError, workloadErrors = [] }: NodeResult): Reason[] {
   const inDefinition = events.flatMap((event) => (event.type === 'harness' && event.isInDefinition ? event.what : []))
   return [...new Set(harness)].map((cause, place) => {
     if (startError && place === 0)
@@ -69,7 +69,11 @@ export function withStoreErrors(result: SessionResult, errors: readonly string[]
 }
 
 /** Nodes that never came back. If commands had to bring them back, the commands may be wrong, and the system correct. */
-export function absenceReasons({ crashes, events, recovery }: SessionResult): Reason[] {
+export function absenceReasons({
+  crashes,
+  events,
+  recovery,
+}: Pick<SessionResult, 'crashes' | 'events' | 'recovery'>): Reason[] {
   if (recovery?.absent === undefined) return []
   const { absent, behind, boundMs, servedMs } = recovery
   const notBack = `${boundMs / 1000} s after the last fault, ${absent.nodes.join(', ')} had not come back`

@@ -54,6 +54,12 @@ export interface SessionResult {
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 
+/** What has happened to the nodes. `check-system` knows this too, without a plan or a history. */
+export type NodeResult = Pick<
+  SessionResult,
+  'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors'
+>
+
 /** The audit of messages has proven a violation. */
 interface RuleAlarm {
   readonly time: number
