@@ -41,7 +41,7 @@ export class ResponseTests {
   /** Whether the judge has found misread responses in the run itself, and no failure of the store. Starts no node. */
   isMisread({ outcome, plan }: Judged): boolean {
     if (!outcome.misreadResponses || outcome.problems.length > 0) return false
-    const text = masked(`The anomaly of seed ${plan.seed} is no finding, as ${outcome.cause}`)
+    const text = masked(`${withheld(plan)}\nIn that run, ${outcome.cause}`)
     this.mistake ??= { text, exitCode: outcomes.harness.exitCode }
     return true
   }
@@ -64,7 +64,7 @@ export class ResponseTests {
     const others = problems.filter(({ type }) => type !== 'anomaly')
     const text = masked(
       [
-        `The definition seems to misread a response, so the anomaly of seed ${plan.seed} is no finding.`,
+        withheld(plan),
         misread.text,
         ...others.map(({ cause }) => `The run also showed this failure of the store: ${cause}`),
       ].join('\n'),
@@ -86,6 +86,10 @@ export class ResponseTests {
       throw error
     }
   }
+}
+
+function withheld({ seed }: Plan): string {
+  return `The definition seems to misread a response, so the anomaly of seed ${seed} is no finding.`
 }
 
 /** Adds the doubt to the report and the summaries of a stored run. Its outcome stays, as a replay gives the same. */

@@ -121,7 +121,9 @@ function allNotes(facts: Facts, reasons: readonly Reason[], problems: readonly P
       // A failure can end a run before its faults take effect. It is proved all the same.
       .filter((each) => !hasFailed || !each.isOfIdleFault)
       // A run with a proven failure is not vacuous, so these notes do not say so.
-      .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
+      .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`))
+      // A note has one line.
+      .flatMap((note) => (facts.misread ? note.split('\n') : note)),
     ...(conditions.rules?.notes ?? []),
     ...(available.notes ?? []),
     ...maelstromNotes(plan, result, verdict === 'valid'),

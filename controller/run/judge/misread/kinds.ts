@@ -12,8 +12,6 @@ export interface Mark {
 
 /** Successes may begin with so many different words, such as `CREATED` and `UPDATED`. */
 const maxAlternatives = 3
-/** HTTP defines this status as "accepted, but not done yet". */
-const accepted = 202
 
 export function hasMarks({ outline }: Sample, marks: readonly Mark[]): boolean {
   return marks.every(({ fits, path }) => fits(outline.get(path)))
@@ -52,7 +50,6 @@ export function kindOf({ outline }: Sample): string {
 
 /** Whether a response lacks all that could say "done" in a success: its true flags, its first word, or all its fields. */
 export function contradicts(outline: Outline, success: Outline): boolean {
-  if (outline.get('$status') === accepted && success.get('$status') !== accepted) return true
   if (success.has('$body')) return wordsOf(outline.get('$body'))[0] !== wordsOf(success.get('$body'))[0]
   const paths = [...success.keys()].filter((path) => path !== '$status')
   const flags = paths.filter((path) => success.get(path) === true)

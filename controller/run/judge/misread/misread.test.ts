@@ -18,6 +18,8 @@ interface Store {
   readonly workload?: keyof typeof cycles
   /** The only operation that is dropped. */
   readonly only?: string
+  /** From this change on, all are dropped. */
+  readonly from?: number
   /** Every other dropped change takes effect all the same. */
   readonly isUnsure?: boolean
   /** One change is lost despite the response `done`. */
@@ -46,7 +48,7 @@ function run(store: Store, operations: Record<string, { ok: never }> = {}, forma
   }
   for (let at = 0; at < 75; at++) {
     const f = cycles[workload][at % cycles[workload].length]!
-    const isDropped = at % 7 === 6 && f === (store.only ?? f)
+    const isDropped = (store.from ? at >= store.from : at % 7 === 6) && f === (store.only ?? f)
     const value: Json | undefined = { write: at, cas: [state, at], append: `0.${at} `, add: 1 }[f]
     const body = (isDropped ? store.dropped : store.done)(at, state === null)
     const call = { f, node: isDropped && store.isByNode ? 'n1' : 'n2', ...(value !== undefined && { value }) }
@@ -80,6 +82,7 @@ test.each<[string, Partial<Store>, string]>([
   ['several errors', { dropped: (at) => ['BUSY', { error: 1 }, `E${at}`][at % 3] }, '{ $body: OK }'],
   ['a follower', { isByNode: true }, '{ $body: OK }'],
   ['an error that may take effect', { isUnsure: true }, '{ $body: OK }'],
+  ['all changes of an absent key', { from: 30 }, '{ $body: OK }'],
   ['deletes', { only: 'delete' }, '{ $body: OK }'],
   ['compare-and-sets', { only: 'cas' }, '{ $body: OK }'],
   ['appends', { workload: 'append' }, '{ $body: OK }'],
@@ -92,7 +95,7 @@ test.each<[string, Partial<Store>, string]>([
   const lines = [...cause.matchAll(/operations\.(\w+) this line:\n(.*)/g)].map(([, f, text]) => [f, parse(text!)])
   const advised = run(store, Object.fromEntries(lines))
   expect(advised.outcome).toBe('valid')
-  expect(advised.counts.info).toBeLessThanOrEqual(10)
+  expect(advised.counts.info).toBeLessThanOrEqual(75 - (store.from ?? 65))
 })
 
 const always = (respond: Respond): Store => ({ done: respond, dropped: respond })
@@ -109,6 +112,7 @@ test.each<[string, Store]>([
   ['a random id in a field', always((at) => ({ id: letters(at + 1) }))],
   ['whether the key existed', { ...always((_, isAbsent) => (isAbsent ? 'NEW' : 'OLD')), only: 'none', lostAt: 10 }],
   ['the value only if it was stored', { done: (value) => ({ ok: true, value }), dropped: () => ({ ok: true }) }],
+  ['a second word for a success', { ...always((at) => (at % 2 ? 'OK' : 'DONE')), only: 'none', lostAt: 58 }],
   ['the leader', naming((name) => `OK ${name}`, 'n2', 'n1')],
   ['the host of the leader', naming((leader) => ({ ok: true, leader }), 'beta', 'alpha')],
   ['an old term', naming((term) => ({ is: 'done', term }), 3, 2)],

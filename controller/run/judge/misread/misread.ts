@@ -27,6 +27,10 @@ type Decide = (events: readonly HistoryEvent[]) => Verdict
 
 /** Fewer successes do not show which of their parts vary. */
 const minSuccesses = 5
+/** A kind of response is a success if its changes are read at least this often, relative to the usual kind. */
+const reliableShare = 0.75
+/** HTTP defines this status as "accepted, but not done yet". */
+const accepted = 202
 /** Each try checks the history again. */
 const maxTriedKinds = 3
 
@@ -112,7 +116,17 @@ function withSameKinds(splits: readonly Split[]): readonly Split[] {
 function confirmedIn(all: readonly Sample[]): Sample[] {
   const seen = all.filter(({ isSeen }) => isSeen)
   const usual = commonestFirst(seen)[0]?.[0]
-  return usual ? seen.filter(({ outline }) => !contradicts(outline, usual.outline)) : []
+  if (usual === undefined) return []
+  const byKind = Map.groupBy(all, kindOf)
+  const seenIn = (kind: readonly Sample[]): Sample[] => kind.filter(({ isSeen }) => isSeen)
+  const shareOf = (kind: readonly Sample[] = []): number => seenIn(kind).length / kind.length
+  const minShare = reliableShare * shareOf(byKind.get(kindOf(usual)))
+  return [...byKind.values()].flatMap((kind) => {
+    const isReliable = seenIn(kind).length >= 2 * minSuccesses && shareOf(kind) >= minShare
+    return seenIn(kind).filter(
+      ({ outline }) => outline.get('$status') !== accepted && (isReliable || !contradicts(outline, usual.outline)),
+    )
+  })
 }
 
 /** No read shows which delete or increment took effect. So one kind is assumed to, and the checker tests that no other did. */
@@ -125,6 +139,9 @@ function splitByKind(split: Split, rank: number): Split {
 
 /** Many stores have a second success for an absent key, such as the status 201 or `deleted: false`. */
 function isAboutAbsentKeys(kind: readonly Sample[], changes: readonly Sample[]): boolean {
+  // Keys also stay absent while all their writes are refused.
+  const writes = kind.filter(({ operation }) => operation.invocation.value !== undefined)
+  if (writes.length >= minSuccesses && !writes.some(({ isSeen }) => isSeen)) return false
   const atAbsent = (samples: readonly Sample[]): number => samples.filter(({ wasAbsent }) => wasAbsent).length
   return 2 * atAbsent(kind) >= kind.length && 2 * atAbsent(kind) > atAbsent(changes)
 }

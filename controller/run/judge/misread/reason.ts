@@ -30,7 +30,7 @@ export function misreadReason(
   const rest =
     verdict.verdict === 'illegal' ? 'The reported anomalies do not depend on them' : 'No anomaly was found without them'
   const lines = [
-    `the definition seems to misread a response. It counted ${plural(doubted.length, 'operation')} as successful with another kind of response than that of the changes that took effect. ${rest}`,
+    `the definition counted ${plural(doubted.length, 'operation')} as successful with another kind of response than that of the changes that took effect. ${rest}`,
     ...kinds.flatMap((kind) => quote('the doubtful response to', kind)),
     ...quote(
       'the usual response to',
