@@ -3,7 +3,7 @@ import { anomalyProblem, type Reason, ruleProblem } from '../../../results/store
 import { crashProblems, runawayProblems } from './crashes.ts'
 import type { Facts } from './facts.ts'
 import { malformedProblem } from './malformed.ts'
-import { misreadReason } from './misread/reason.ts'
+import { misreadReason } from './misread-reason.ts'
 import {
   absenceReasons,
   harnessReasons,

@@ -4,9 +4,11 @@
  * success. If it is still illegal, the remaining anomalies are the store's.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Verdict } from '../key-value.ts'
+import type { Outcome } from '../../../../results/store/outcome.ts'
 import { contradicts, hasMarks, kindOf, type Mark, marksOf } from './kinds.ts'
 import type { Sample } from './samples.ts'
+
+type Verdict = Pick<Outcome, 'verdict' | 'checker' | 'counts'>
 
 /** Divides the responses to one operation. */
 export interface Split {
@@ -19,7 +21,7 @@ export interface Split {
 
 export interface Misread {
   readonly splits: readonly Split[]
-  /** The verdict without the doubted responses. It is `illegal` or `unknown`. */
+  /** The result of `decide` without the doubted responses, if that is still `illegal`. Otherwise `unknown`. */
   readonly verdict: Verdict
 }
 

@@ -1,13 +1,13 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { conditionsOf } from '../../../../cluster/definitions/clients/conditions.ts'
-import type { Received } from '../../../../cluster/interfaces/operation.ts'
-import type { Written } from '../../../../cluster/interfaces/system-kind.ts'
-import { Responses } from '../../../../workloads/clients/responses.ts'
-import { workloadNamed } from '../../../../workloads/index.ts'
-import { planOf } from '../../../planning/planner/planner.ts'
-import { judge } from '../judge.ts'
+import { conditionsOf } from '../../../cluster/definitions/clients/conditions.ts'
+import type { Received } from '../../../cluster/interfaces/operation.ts'
+import type { Written } from '../../../cluster/interfaces/system-kind.ts'
+import { Responses } from '../../../workloads/clients/responses.ts'
+import { workloadNamed } from '../../../workloads/index.ts'
+import { planOf } from '../../planning/planner/planner.ts'
+import { judge } from './judge.ts'
 
 type Respond = (at: number, isAbsent: boolean) => unknown
 

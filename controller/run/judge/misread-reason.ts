@@ -1,15 +1,15 @@
 /** Quotes the responses that a definition seems to misread, and words the lines that it lacks. */
-import { advice, operationOf } from '../../../../cluster/definitions/clients/advice.ts'
-import type { Written } from '../../../../cluster/interfaces/system-kind.ts'
-import { plural } from '../../../../results/report/wording/figures.ts'
-import { shownOperation } from '../../../../results/store/operations.ts'
-import type { Reason } from '../../../../results/store/problems.ts'
-import type { Responses } from '../../../../workloads/clients/responses.ts'
-import { setupReason } from '../reasons.ts'
-import { shownResponse } from '../responses.ts'
-import { hasMarks, kindOf, type Mark } from './kinds.ts'
-import { doubtedIn, type Misread, type Split } from './misread.ts'
-import type { Sample } from './samples.ts'
+import { advice, operationOf } from '../../../cluster/definitions/clients/advice.ts'
+import type { Written } from '../../../cluster/interfaces/system-kind.ts'
+import { plural } from '../../../results/report/wording/figures.ts'
+import { shownOperation } from '../../../results/store/operations.ts'
+import type { Reason } from '../../../results/store/problems.ts'
+import type { Responses } from '../../../workloads/clients/responses.ts'
+import { hasMarks, kindOf, type Mark } from './misread/kinds.ts'
+import { doubtedIn, type Misread, type Split } from './misread/misread.ts'
+import type { Sample } from './misread/samples.ts'
+import { setupReason } from './reasons.ts'
+import { shownResponse } from './responses.ts'
 
 const maxQuotedKinds = 3
 
