@@ -136,9 +136,13 @@ export type ReportedEvent =
       readonly group?: string
       /** The event comes from a log line. Those of polls may arrive earlier or later. */
       readonly isLogged?: true
+      /** The log of this leader will also show when it steps down. */
+      readonly logsStepDown?: true
       /** The term cannot be compared with others: the tester has numbered the leader, or the node's shard is unknown. */
       readonly isAmbiguous?: true
     }
+  /** The node has stopped responding to the polls for its role, or responds again. */
+  | { readonly type: 'polls'; readonly areAnswered: boolean }
   | { readonly type: 'snapshot-taken'; readonly index: number }
   | { readonly type: 'snapshot-sent'; readonly to: NodeId; readonly index: number }
   | { readonly type: 'snapshot-installed'; readonly index: number }

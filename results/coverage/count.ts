@@ -92,7 +92,7 @@ function deposedSpans(group: readonly Reign[], lateUs: number): Span[] {
   return group.flatMap((own) => {
     const successor = group.find((other) => other.node !== own.node && isNewer(other, own))
     if (successor === undefined) return []
-    const span = { node: own.node, fromUs: Math.max(own.fromUs, successor.fromUs), toUs: own.toUs - lateUs }
+    const span = { node: own.node, fromUs: Math.max(own.fromUs, successor.fromUs), toUs: own.observedUs - lateUs }
     return span.fromUs < span.toUs ? span : []
   })
 }

@@ -6,7 +6,7 @@ import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan/plan.ts'
 import { whyNotInjected } from '../../nemesis/registry.ts'
 import type { Outcome } from '../store/outcome.ts'
-import { pollLagUs } from '../timeline/reigns.ts'
+import { pollLagUs } from '../timeline/leaderships.ts'
 import {
   type CoveragePointName,
   countCoveragePoints,

@@ -37,7 +37,9 @@ export function recoveryWord({ name, origin }: Problem): string {
   if (facts.some(({ type }) => type === 'claims')) return 'several-leaders'
   const { leaderlessUs, nodes = [] } = facts.find((fact) => fact.type === 'last-reports') ?? {}
   if (leaderlessUs !== undefined) return 'no-leader'
-  const hasLeader = nodes.some(({ role, status = role, stopped }) => status?.role === 'leader' && !stopped)
+  const hasLeader = nodes.some(
+    ({ isRoleOutdated, role, status = role, stopped }) => status?.role === 'leader' && !stopped && !isRoleOutdated,
+  )
   return hasLeader ? 'leader-does-not-serve' : word
 }
 

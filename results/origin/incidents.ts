@@ -115,11 +115,13 @@ export const oneByOneUs = 50_000
 
 function roleChanges(node: NodeId, { dead, reigns }: Records): Incident[] {
   const own = ofNode(reigns, node)
-  // A reign also ends with a death, or with another report as leader.
+  // A reign also ends with a death, or with another report as leader. An unobserved step-down has no known time.
   const otherEndsUs = new Set([Infinity, ...[...ofNode(dead, node), ...own].map(({ fromUs }) => fromUs)])
   return [
     ...electionsOf(own).map((election): Incident => ({ type: 'elected', ...election })),
-    ...own.flatMap(({ toUs }): Incident[] => (otherEndsUs.has(toUs) ? [] : [{ type: 'deposed', timeUs: toUs }])),
+    ...own.flatMap(({ observedUs, toUs }): Incident[] =>
+      otherEndsUs.has(toUs) || observedUs < toUs ? [] : [{ type: 'deposed', timeUs: toUs }],
+    ),
   ]
 }
 

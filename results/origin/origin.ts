@@ -258,10 +258,15 @@ function kindOf(fact: Fact): OriginKind | undefined {
 /** The responses whose nodes may be to blame, with what tells them from the others. */
 function blamable({ responses: all, kind, shown }: Trace): Response[] {
   const named = all.map((each) => ({ ...each, isOnlyOfFunction: all.filter(({ f }) => f === each.f).length === 1 }))
+  // An earlier read gave the newer value, so the role of its node says nothing about the stale one.
+  const lastCallUs = Math.max(...all.flatMap(({ callUs, isRead }) => (isRead ? callUs : [])))
+  const isWitness = ({ isRead, timeUs }: Response): boolean => isRead && timeUs < lastCallUs
+  const wrong = isKind(kind, 'stale read', 'non-monotonic read') ? named.filter((each) => !isWitness(each)) : named
   // A write whose value returned was not lost, so its node is not to blame for a read that lacked it.
-  const reads = named.filter(({ isRead }) => isRead)
-  const chosen = shown !== undefined && reads.length > 0 ? reads : chosenOf(named, kind)
-  return chosen.map((each) => ({ ...each, isOnlyOfNode: chosen.filter(({ node }) => node === each.node).length === 1 }))
+  const reads = wrong.filter(({ isRead }) => isRead)
+  const chosen = shown !== undefined && reads.length > 0 ? reads : chosenOf(wrong, kind)
+  const told = [...chosen, ...named.filter((each) => !wrong.includes(each))]
+  return chosen.map((each) => ({ ...each, isOnlyOfNode: told.filter(({ node }) => node === each.node).length === 1 }))
 }
 
 function chosenOf(responses: readonly Response[], kind: string): readonly Response[] {

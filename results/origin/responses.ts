@@ -4,7 +4,8 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../nemesis/registry.ts'
 import type { Cut, Election, Fact, LastReport, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
 import { cutOff, isolationAt, lastChanges } from '../timeline/isolations.ts'
-import { claimantsAt, electionsOf, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
+import { isUnpolled } from '../timeline/leaderships.ts'
+import { claimantsAt, electionsOf, hasLedAt, isNewer, leadersAt, type Reign, shareTerm } from '../timeline/reigns.ts'
 import { byBeginning, ofNode } from '../timeline/timeline.ts'
 import { deathsIn, incidentsOf, oneByOneUs } from './incidents.ts'
 import { nearUs, type Records } from './records/records.ts'
@@ -16,6 +17,11 @@ export const changeNearUs = 5_000_000
 function lateElection({ node, timeUs }: Response, { reigns, lagUs }: Records): Election | undefined {
   const untilUs = timeUs + lagUs
   return electionsOf(reigns).find((each) => each.node === node && timeUs < each.timeUs && each.timeUs <= untilUs)
+}
+
+/** Whether a node without a reign is known not to have led at its response. */
+function isElectionRuledOut(response: Response, records: Records): boolean {
+  return records.reigns.length > 0 && !lateElection(response, records) && !isUnpolled(records.events, response)
 }
 
 /** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
@@ -35,13 +41,17 @@ export function outdated(response: Response, records: Records): Fact | undefined
   const successor = hasLed && !isRival ? other?.election : undefined
   if (open === undefined && (successor === undefined || own === undefined)) return undefined
   const cut = open ?? healedCut(records, node, timeUs)
-  const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagUs
+  const isObserved = own === undefined ? isElectionRuledOut(response, records) : timeUs <= own.observedUs
+  // A former leader may have stepped down unnoticed, and forwarded this write.
+  if (cut === undefined && !response.isRead && !isObserved) return undefined
+  const isLeader = own !== undefined && !isShared && hasLedAt(own, timeUs, lagUs)
   const cutWithHolds = records.blocked.length > 0 ? isolationAt(records, node, timeUs) : undefined
   return {
     type: 'outdated',
     response,
     isLeader,
     ...(own !== undefined && !isLeader && { wasLeader: true }),
+    ...(!isObserved && { isRoleUnknown: true }),
     ...(cut && { cut }),
     ...(cutWithHolds && { cutWithHolds }),
     ...(successor && { successor }),
@@ -99,7 +109,8 @@ function healedCut(records: Records, node: string, timeUs: number): Cut | undefi
 /** A write that a follower acknowledges says nothing, as followers of many systems forward writes to the leader. */
 export function follower(response: Response, records: Records): Fact | undefined {
   const { own, other } = leadersAt(records.reigns, response)
-  if (!response.isRead || own !== undefined || other === undefined || lateElection(response, records)) return undefined
+  if (!response.isRead || own !== undefined || other === undefined || !isElectionRuledOut(response, records))
+    return undefined
   return { type: 'follower', response, leader: other.election }
 }
 

@@ -58,6 +58,7 @@ function lastReports(records: Records): LastReport[] {
     const stopped = stoppedAt(records, node, lastUs)
     const status = statuses.find((each) => each.node === node)
     const role = status === undefined ? lastRole(node, events) : undefined
+    const leads = records.reigns.some((each) => each.node === node && lastUs <= each.observedUs)
     const last = operations.findLast((each) => each.completion && shownOperation(each).node === node)?.completion
     const error = last?.type === 'ok' ? undefined : (last?.error ?? 'no response')
     return {
@@ -65,6 +66,7 @@ function lastReports(records: Records): LastReport[] {
       ...(stopped && { stopped }),
       ...(status && { status: reportedPart(status, events) }),
       ...(role && { role }),
+      ...(role?.role === 'leader' && !leads && { isRoleOutdated: true }),
       ...(last && { operation: { timeUs: last.timeUs, ...(error !== undefined && { error }) } }),
     }
   })

@@ -85,6 +85,8 @@ function describeTrace(event: ReportedEvent): string {
   switch (event.type) {
     case 'role':
       return describeRole(event.role, event.term)
+    case 'polls':
+      return event.areAnswered ? 'reports its role again' : 'does not report its role'
     case 'snapshot-taken':
       return event.index > 0 ? `snapshot taken up to ${event.index}` : 'snapshot taken'
     case 'snapshot-sent':

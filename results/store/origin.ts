@@ -158,8 +158,10 @@ export interface Outdated {
   /** The same with the links that holds had blocked, if the run had any. Findings are grouped by `cut` alone. */
   readonly cutWithHolds?: Cut
   readonly isLeader: boolean
-  /** Its last known role was leader, but it may have stepped down just before. Absent if `isLeader` is true. */
+  /** Its last known role was leader, but it may have stepped down since. Absent if `isLeader` is true. */
   readonly wasLeader?: true
+  /** A change of its role would not have been reported by then. */
+  readonly isRoleUnknown?: true
   /** Absent for a node that had not led since its partition began. */
   readonly successor?: Election
   /** The history suggests a lost write, but only reads at outdated nodes lacked its value. */
@@ -284,6 +286,8 @@ export interface LastReport {
   readonly status?: Pick<NodeStatus, 'role' | 'term' | 'applied'> & { readonly commit?: number }
   /** Its last change of role, if it gave no status. */
   readonly role?: { readonly role: string; readonly term?: number; readonly timeUs: number }
+  /** That role was leader, but the node was not observed to keep it. */
+  readonly isRoleOutdated?: true
   /** The result of the last operation that was sent to it. `error` is absent if that succeeded. */
   readonly operation?: { readonly error?: string; readonly timeUs: number }
 }

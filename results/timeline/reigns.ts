@@ -1,13 +1,7 @@
 /** The elections of a run, and who led at a given time. */
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { Election } from '../store/origin.ts'
-
-interface Leadership {
-  readonly node: string
-  readonly term: number
-  readonly fromUs: number
-  readonly toUs: number
-}
+import { type Leadership, leadershipsOf, pollLagUs } from './leaderships.ts'
 
 /** A period of leadership. After a restart in the same term, a new period has the election of the earlier one. */
 export interface Reign extends Leadership {
@@ -24,7 +18,7 @@ export function reignsOf(events: readonly SystemEvent[]): Reign[] {
   const shards = new Map(roles.filter(({ group }) => group !== undefined).map(({ node, group }) => [node, group]))
   const ambiguous = new Set(roles.flatMap(({ node, term, isAmbiguous }) => (isAmbiguous ? `${node} ${term}` : [])))
   const reigns: Reign[] = []
-  for (const leadership of leaderships(events)) {
+  for (const leadership of leadershipsOf(events)) {
     const { node, term, fromUs } = leadership
     const shard = shards.get(node)
     const previous = reigns.findLast((each) => each.shard === shard)
@@ -69,7 +63,21 @@ export function isNewer({ election: one }: Reign, { election: other }: Reign): b
   return isByTerm ? (one.term ?? 0) > (other.term ?? 0) : one.timeUs > other.timeUs
 }
 
-/** The reign of the node at this time, and that of the newest leader if this was another node. */
+/** Whether the node is known to have led at this time. A step-down is recorded up to `lagUs` late. */
+export function hasLedAt({ confirmedUs, fromUs, observedUs }: Reign, timeUs: number, lagUs = 0): boolean {
+  return fromUs < timeUs && (timeUs + lagUs < observedUs || timeUs <= confirmedUs)
+}
+
+/** The reigns for a picture. A reign whose end was not observed lasts only until another node takes over. */
+export function drawnReigns(reigns: readonly Reign[]): Reign[] {
+  return reigns.map((own) => {
+    if (own.observedUs === own.toUs) return own
+    const next = reigns.find((each) => each.shard === own.shard && each.fromUs > own.fromUs && isNewer(each, own))
+    return { ...own, toUs: Math.min(own.toUs, Math.max(own.observedUs, next?.fromUs ?? Infinity)) }
+  })
+}
+
+/** The reign that the node may have had at this time, and that of the newest leader if this was another node. */
 export function leadersAt(
   reigns: readonly Reign[],
   { node, timeUs }: { readonly node: string; readonly timeUs: number },
@@ -93,13 +101,10 @@ export function claimantsAt(
   { node, timeUs }: { node: string; timeUs: number },
 ): string[] {
   const polls = events.filter((each) => !(each.type === 'trace' && 'isLogged' in each.event))
-  const reigns = reignsOf(polls).filter(({ fromUs, toUs }) => fromUs < timeUs && timeUs + lagOf(events) < toUs)
+  const reigns = reignsOf(polls).filter((each) => hasLedAt(each, timeUs, lagOf(events)))
   const own = reigns.find((each) => each.node === node)
   return own === undefined ? [] : reigns.flatMap((each) => (each.shard === own.shard ? each.node : [])).sort()
 }
-
-/** Third-party systems are asked every 200 ms who leads, so their changes of role are recorded up to this much later. */
-export const pollLagUs = 250_000
 
 export function lagOf(events: readonly SystemEvent[]): number {
   return hasTerms(events) ? 0 : pollLagUs
@@ -108,31 +113,4 @@ export function lagOf(events: readonly SystemEvent[]): number {
 /** Nodes that report candidates report their own terms. For other systems, a term may only count the leaders. */
 export function hasTerms(events: readonly SystemEvent[]): boolean {
   return events.some((each) => each.type === 'trace' && each.event.type === 'role' && each.event.role === 'candidate')
-}
-
-/**
- * The periods in which nodes believed they led. Two may overlap, as a deposed leader learns of its successor late. The
- * term is 0 while the system does not know it.
- */
-function leaderships(events: readonly SystemEvent[]): Leadership[] {
-  const found: Leadership[] = []
-  const leading = new Map<string, { term: number; fromUs: number }>()
-  const close = (node: string, toUs: number) => {
-    const open = leading.get(node)
-    if (open !== undefined) found.push({ node, term: open.term, fromUs: open.fromUs, toUs })
-    leading.delete(node)
-  }
-  for (const event of events) {
-    if (event.type === 'node-dead') close(event.node, event.timeUs)
-    if (event.type !== 'trace' || event.event.type !== 'role') continue
-    const { role, term } = event.event
-    const open = leading.get(event.node)
-    // A log line and a poll may both report one election.
-    const isSame = role === 'leader' && open !== undefined && (term === 0 || open.term === 0 || term === open.term)
-    if (!isSame) close(event.node, event.timeUs)
-    if (role === 'leader')
-      leading.set(event.node, isSame ? { ...open, term: term || open.term } : { term, fromUs: event.timeUs })
-  }
-  for (const node of [...leading.keys()]) close(node, Infinity)
-  return found.sort((a, b) => a.fromUs - b.fromUs || a.term - b.term)
 }

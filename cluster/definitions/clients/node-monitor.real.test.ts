@@ -40,6 +40,18 @@ test('an event after a line of 50 MB is found at once', { timeout: 10_000 }, () 
   rmSync(directory, { recursive: true })
 })
 
+test('polls that fail are reported once, and so is the next response', { tags: ['slow'] }, async () => {
+  let polls = 0
+  const leads = () => (++polls < 3 ? Promise.reject(new Error('busy')) : false)
+  const definition = { ports: {}, start: () => [], connect: () => undefined, operations: {}, leads }
+  const nodes = definedNodes({ definition, directory: '/', ports: { n1: {} }, shared: {}, options: {} })
+  const monitor = new NodeMonitor(definition, nodes, realClock())
+  const events: ReportedEvent[] = []
+  await new Promise<void>((done) => monitor.follow(nodes[0]!, (event) => events.push(event) === 2 && done()))
+  monitor.close()
+  expect(events).toEqual([false, true].map((areAnswered) => ({ type: 'polls', areAnswered })))
+})
+
 test('a removed node does not count as a second leader, and a wiped one need not respond', async () => {
   const definition = { ports: {}, start: () => [], connect: () => undefined, operations: {}, leads: () => true }
   const roster: Roster = { generations: new Map() }

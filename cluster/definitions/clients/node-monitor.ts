@@ -18,6 +18,8 @@ interface Followed {
   readonly trace: (event: ReportedEvent) => void
   client: Promise<unknown> | undefined
   isOpen: boolean
+  /** The number of polls that were due since its last response. */
+  polls: number
   /** `undefined` until the node has answered. */
   leads: boolean | undefined
   /** `undefined` if the definition has no groups, or the node has named none. */
@@ -49,7 +51,7 @@ export class NodeMonitor {
 
   follow(node: DefinedNode, trace: Followed['trace']): void {
     this.forget(node)
-    this.#nodes.set(node, { trace, client: undefined, isOpen: false, leads: undefined, group: undefined })
+    this.#nodes.set(node, { trace, client: undefined, isOpen: false, polls: 0, leads: undefined, group: undefined })
   }
 
   forget(node: DefinedNode): void {
@@ -137,8 +139,11 @@ export class NodeMonitor {
 
   #poll(): void {
     this.#cancel = this.#clock.after(pollUs, () => this.#poll())
-    // A node that does not answer, because it is paused or dead, is not asked again until it does.
-    for (const [node, followed] of this.#nodes) if (!followed.isOpen) void this.#askForLeader(node, followed)
+    for (const [node, followed] of this.#nodes) {
+      if (followed.polls++ === 1) followed.trace({ type: 'polls', areAnswered: false })
+      // A node that does not answer, because it is paused or dead, is not asked again until it does.
+      if (!followed.isOpen) void this.#askForLeader(node, followed)
+    }
   }
 
   async #askForLeader(node: DefinedNode, followed: Followed): Promise<void> {
@@ -148,7 +153,10 @@ export class NodeMonitor {
         return [await this.#definition.leads?.(client, node), await this.#groupOf(client, node)] as const
       })
       followed.group = group
-      if (this.#nodes.get(node) === followed) this.#learn(node, followed, answer)
+      if (this.#nodes.get(node) !== followed) return
+      this.#learn(node, followed, answer)
+      if (followed.polls > 1) followed.trace({ type: 'polls', areAnswered: true })
+      followed.polls = 0
     } catch {
       // The node is asked again at the next poll.
     } finally {
@@ -225,7 +233,9 @@ export function followLog({ path, clock, logEvents, hasGroups = false, trace }: 
 export function eventsInLine(line: string, logEvents: FollowedLog['logEvents'], hasGroups: boolean): ReportedEvent[] {
   return (Object.entries(logEvents) as [LogEventName, RegExp][]).flatMap(([name, pattern]) => {
     const found = pattern.exec(line)
-    return found ? eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0), hasGroups) : []
+    if (!found) return []
+    const event = eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0), hasGroups)
+    return name === 'leader-elected' && logEvents['leader-deposed'] ? { ...event, logsStepDown: true as const } : event
   })
 }
 

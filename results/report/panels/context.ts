@@ -3,7 +3,8 @@
 import type { Row } from 'porcupine-ts/visualize'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { LoadedRun } from '../../store/run.ts'
-import { hasTerms, lagOf, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
+import { pollLagUs } from '../../timeline/leaderships.ts'
+import { drawnReigns, hasLedAt, hasTerms, lagOf, type Reign, reignsOf, shareTerm } from '../../timeline/reigns.ts'
 import { endedAt, overlap, type Period } from '../../timeline/timeline.ts'
 import { moment, plural } from '../wording/figures.ts'
 import { type Band, bandsOf } from './bands.ts'
@@ -52,7 +53,7 @@ export function withContext(
   const bands = bandsOf({ events, evidence }, endUs)
   const effective = bands.filter(({ effect }) => effect !== undefined)
   const near = nearest(period === undefined ? bands : effective)
-  const leaders = nearest(endedAt(reignsOf(events), endUs))
+  const leaders = nearest(endedAt(drawnReigns(reignsOf(events)), endUs))
   const successors = leaders.filter((leader) => leaders.some((other) => replaces(leader, other)))
   // The fault that led to an election may have ended long before the failure.
   const causes = successors.flatMap(
@@ -126,15 +127,20 @@ function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, isPo
   const late = served.find((step) =>
     leaders.some((other) => replaces(other, leader) && other.fromUs < Math.min(step.toUs, toUs)),
   )
-  const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
+  const isEndUnknown = leader.observedUs < toUs
+  const span = isEndUnknown ? 'for an unknown time' : until(toUs, endUs)
+  const title = `${node} acted as leader from ${moment(fromUs)} ${span}`
   const look =
     late === undefined ? { text: `leader ${node}` } : { text: `leader ${node}, later replaced`, ground: 'var(--stale)' }
-  const end = toUs < endUs && isPolled ? `until ${moment(toUs)} at most` : until(toUs, endUs)
+  const end = toUs < endUs && isPolled && !isEndUnknown ? `${span} at most` : span
   const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${end}`
   const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
   if (fromUs < from) {
-    const text = late === undefined ? 'was the leader' : 'still acted as leader'
-    return { fromUs: (late ?? served[0])?.fromUs ?? from, toUs, row: { ...row, text } }
+    const step = late ?? served[0]
+    const isObserved = step === undefined || hasLedAt(leader, step.toUs, late && isPolled ? pollLagUs : 0)
+    const role = late === undefined ? 'was the leader' : 'still acted as leader'
+    const text = isObserved ? role : 'had last been seen as leader'
+    return { fromUs: step?.fromUs ?? from, toUs, row: { ...row, text } }
   }
   const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other) && other.toUs > fromUs)
   const began = leader.election.timeUs < fromUs ? 'led again in the same term' : 'became leader'
@@ -155,7 +161,8 @@ function until(toUs: number, endUs: number): string {
   return toUs < endUs ? `until ${moment(toUs)}` : 'until the end'
 }
 
-const loggedRolesText = 'Roles come from the logs, so a node is drawn as leader until it logs a step-down or dies.'
+const loggedRolesText =
+  'Roles come from the logs, so a node is drawn as leader until it logs a step-down or dies. If the logs have no step-downs, the next election ends its bar.'
 
 function hasOnlyLoggedRoles(events: readonly SystemEvent[]): boolean {
   return events.every((each) => each.type !== 'trace' || each.event.type !== 'role' || each.event.isLogged)

@@ -1,7 +1,7 @@
 /** The periods in which nodes were dead, paused or leaders, and their events in words. */
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { describeEvent, describeRole, nodeOf } from '../../store/describe-event.ts'
-import { hasTerms } from '../../timeline/reigns.ts'
+import { drawnReigns, hasTerms } from '../../timeline/reigns.ts'
 import { byBeginning, endedAt, type Timeline } from '../../timeline/timeline.ts'
 
 /** A period in which a node was dead, paused or the leader. It may have begun before the period that is drawn. */
@@ -16,7 +16,7 @@ export interface State {
 
 /** All states, in the order in which they began. A state that never ended lasts until `endUs`. */
 export function statesOf({ down, paused, reigns }: Timeline, endUs: number): State[] {
-  const leaders = reigns.map(
+  const leaders = drawnReigns(reigns).map(
     ({ node, term, fromUs, toUs }): State => ({
       node,
       state: 'leader',

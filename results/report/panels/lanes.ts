@@ -3,6 +3,8 @@ import type { Row } from 'porcupine-ts/visualize'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { LoadedRun } from '../../store/run.ts'
 import { isolationsOf } from '../../timeline/isolations.ts'
+import { isUnpolled } from '../../timeline/leaderships.ts'
+import { drawnReigns } from '../../timeline/reigns.ts'
 import { joined, ofNode, type Period, type Span, type Timeline, timelineOf } from '../../timeline/timeline.ts'
 import { count, moment } from '../wording/figures.ts'
 
@@ -30,7 +32,9 @@ export function lanesOf({ events, evidence }: Pick<LoadedRun, 'events' | 'eviden
       text: state === 'isolated' ? '' : text,
       title: `${node}: ${text} from ${moment(fromUs)}${toUs < Infinity ? ` to ${moment(toUs)}` : ''}`,
     }))
-    return { kind: 'node-lane', name: node, text: summaryOf(parts, timeline), bars }
+    const mayLead = ofNode(timeline.reigns, node).some(isShown) || isUnpolled(events, { node, timeUs: shown.toUs })
+    const idle = timeline.reigns.length === 0 || mayLead ? 'running' : 'running, not leading'
+    return { kind: 'node-lane', name: node, text: summaryOf(parts) || idle, bars }
   })
 }
 
@@ -45,7 +49,7 @@ function partsOf(node: string, timeline: Timeline, events: readonly SystemEvent[
   })
   return [
     ...named('candidate', candidaciesOf(node, events)),
-    ...named('leader', joined(ofNode(timeline.reigns, node))),
+    ...named('leader', joined(ofNode(drawnReigns(timeline.reigns), node))),
     ...named('paused', ofNode(timeline.paused, node)),
     ...deaths,
     ...named('isolated', isolationsOf(timeline, node)),
@@ -72,7 +76,7 @@ function candidaciesOf(node: string, events: readonly SystemEvent[]): Period[] {
 }
 
 /** `leader, killed at 1.520 s, isolated`. A narrow bar has no room for its word. */
-function summaryOf(parts: readonly Part[], { reigns }: Timeline): string {
+function summaryOf(parts: readonly Part[]): string {
   const inOrder = parts.toSorted((a, b) => a.fromUs - b.fromUs)
   const words = [...Map.groupBy(inOrder, ({ text }) => text)].map(([text, same]) => {
     if (same[0]?.state !== 'dead') return text === 'isolated' ? 'cut off from the majority (dashed)' : text
@@ -80,5 +84,5 @@ function summaryOf(parts: readonly Part[], { reigns }: Timeline): string {
       ? `${text} ${count(same.length)} times`
       : `${text} at ${same.map(({ fromUs }) => moment(fromUs)).join(' and ')}`
   })
-  return words.join(', ') || (reigns.length > 0 ? 'running, not leading' : 'running')
+  return words.join(', ')
 }

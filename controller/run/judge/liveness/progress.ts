@@ -50,8 +50,8 @@ function noProgress(absence: Absence, periods: RunPeriods): Problem {
 /** A leader inside the majority should serve under any partition, so that fact comes first. */
 function kindOf({ isPartial, lacksOnlyReads, nodes, toUs }: Absence, { reigns }: RunPeriods): StallKind {
   if (lacksOnlyReads) return 'of-reads'
-  if (reigns.some((reign) => nodes.includes(reign.node) && reign.fromUs < toUs && toUs <= reign.toUs))
-    return 'under-leader'
+  const possible = reigns.filter((reign) => nodes.includes(reign.node) && reign.fromUs < toUs && toUs <= reign.toUs)
+  if (possible.length > 0) return possible.some((reign) => toUs <= reign.observedUs) ? 'under-leader' : 'of-writes'
   if (isPartial) return 'in-partial-partition'
   return reigns.length > 0 ? 'without-leader' : 'of-writes'
 }
@@ -60,7 +60,7 @@ function stallText(stall: Stall & Partial<Absence>, { reigns }: RunPeriods): str
   const { faults, fromUs, isCalm, isPartial, lacksOnlyReads, nodes, refusals = [], toUs } = stall
   const during = faults.map(({ fault, text }) => `${fault} (${text})`).join(' and ')
   const last = reigns.filter((reign) => reign.fromUs < toUs && toUs <= reign.toUs)
-  const leaders = last.flatMap((reign) => (reign.fromUs <= fromUs ? reign.node : []))
+  const leaders = last.flatMap((reign) => (reign.fromUs <= fromUs && toUs <= reign.observedUs ? reign.node : []))
   const elected = last.filter((reign) => reign.fromUs > fromUs)
   return [
     `No ${lacksOnlyReads ? 'read' : 'write'} succeeded from ${moment(fromUs)} to ${moment(toUs)}, although the majority ${nodes.join(', ')} was connected.`,
