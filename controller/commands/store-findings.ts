@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { findingNamed, isAmong } from '../../results/findings/causes.ts'
+import { findingNamed, isListed } from '../../results/findings/causes.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
 import { findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
@@ -136,7 +136,7 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
   if (others.length === 0) return []
   const signatures = others.map(({ failure }) => failure.signature)
   const runs = now.flatMap(({ finished: { plan, run }, seed }) => {
-    const failures = run.failures.filter(({ signature }) => isAmong(signature, signatures))
+    const failures = run.failures.filter(({ signature }) => isListed(signature, signatures))
     return failures.length === 0 ? [] : { ...run, id: seed, group: asWord(plan.workload.name), failures }
   })
   const [name, definition] = [verifyName(), systemNamed(used.plan.system.name).fieldHashes]

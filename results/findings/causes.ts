@@ -5,7 +5,7 @@
 
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Finding } from './finding.ts'
-import { worstOutcomeOf } from './relation.ts'
+import { relate, withAssumedRoles, worstOutcomeOf } from './relation.ts'
 import { failureNamed, signatureOf } from './signatures.ts'
 import { generalStall } from './stalls.ts'
 
@@ -23,7 +23,7 @@ export function isWorse(one: Pick<Finding, 'outcome'>, other: Pick<Finding, 'out
   return worstFirst.indexOf(one.outcome) < worstFirst.indexOf(other.outcome)
 }
 
-/** The key under which a cause is counted and stored. Two keys are equal exactly if `relate` calls their failures the same. */
+/** The key under which a name is counted and stored. To compare failures, use `isAmong`. */
 export function causeOf(signature: string): string {
   const failure = failureNamed({ signature })
   return signatureOf({ ...failure, outcome: worstOutcomeOf(failure) })
@@ -36,8 +36,19 @@ export function causesOf(signature: string): string[] {
   return [causeOf(signature), ...(general ? [signatureOf({ ...failure, ...general })] : [])]
 }
 
-/** Whether one of these names stands for the failure with this signature. */
+/** Whether the failure with this signature is the same as one of these. */
 export function isAmong(signature: string, names: readonly string[]): boolean {
+  const failure = failureNamed({ signature })
+  return names.some((name) => relate(failure, failureNamed({ signature: name })) === 'same')
+}
+
+/** The keys under which a known issue covers a failure. An issue about one observed role does not accept another one. */
+export function issueKeysOf(signature: string): string[] {
+  return [...causesOf(signature), ...withAssumedRoles(failureNamed({ signature })).map(signatureOf).map(causeOf)]
+}
+
+/** Whether a list has this very name, or its general one. */
+export function isListed(signature: string, names: readonly string[]): boolean {
   const causes = causesOf(signature)
   return names.some((name) => causes.includes(causeOf(name)))
 }

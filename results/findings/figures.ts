@@ -1,10 +1,10 @@
 /** Counts what the runs of a finding have in common. */
 import { count } from '../report/wording/figures.ts'
 import { traits } from '../store/traits.ts'
-import { causeOf, isAmong } from './causes.ts'
+import { causeOf, isListed } from './causes.ts'
 import { kindsOf } from './failures.ts'
 import { type CampaignRun, type Finding, idOf, type OtherKind, type Sighting } from './finding.ts'
-import { isOwn, joinedIn, type Member } from './grouping.ts'
+import { hasNameOf, joinedIn, type Member } from './grouping.ts'
 
 import { workloadInGroup } from './older-releases.ts'
 
@@ -17,7 +17,7 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
   const symptoms = members.flatMap(({ failures }) => [...new Set(failures.flatMap((failure) => failure.symptoms))])
   const joined: Record<string, number> = {}
   for (const { failures } of members)
-    for (const failure of failures.filter((each) => !isOwn(each, finding))) {
+    for (const failure of failures.filter((each) => !hasNameOf(each, finding))) {
       const cause = causeOf(failure.signature)
       joined[cause] = (joined[cause] ?? 0) + Number(joinedIn(failures, finding).includes(failure))
     }
@@ -42,8 +42,8 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
 /** The most frequent kind comes first. */
 function othersIn(members: readonly Member[], finding: Finding): Record<string, OtherKind> {
   const all = members.flatMap(({ failures }) => {
-    const own = failures.filter((each) => isOwn(each, finding)).map(({ signature }) => signature)
-    const kinds = kindsOf(failures).filter(({ signature }) => !isAmong(signature, [finding.signature, ...own]))
+    const own = failures.filter((each) => hasNameOf(each, finding)).map(({ signature }) => signature)
+    const kinds = kindsOf(failures).filter(({ signature }) => !isListed(signature, [finding.signature, ...own]))
     return kinds.map(({ signature }) => ({ signature, isAlone: own.length === 0, failures }))
   })
   const entries = [...Map.groupBy(all, ({ signature }) => causeOf(signature)).values()].map((same) => {

@@ -1,10 +1,10 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
-import { causeOf, findingNamed, isAmong, isWorse, worstFirst } from './causes.ts'
+import { causeOf, findingNamed, isAmong, isListed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
-import { type Group, groupsOf, isOwn, joinedCauses } from './grouping.ts'
+import { type Group, groupsOf, hasNameOf, joinedCauses } from './grouping.ts'
 import { type ListedIssues, listingOf } from './known-issues.ts'
 import { lastPassOf, type PassedCampaign } from './revisions.ts'
 import { anomalyWord, failureNamed, signatureOf, systemWord } from './signatures.ts'
@@ -124,11 +124,11 @@ function continued(
 
 /** Returns `undefined` if all runs of the group have only joined causes. */
 function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined): Named | undefined {
-  const own = members.filter(({ failures }) => isOwn(failures[0], stored ?? { signature: cause }))
+  const own = members.filter(({ failures }) => hasNameOf(failures[0], stored ?? { signature: cause }))
   if (own.length === 0) return undefined
   const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
   const { signature, formerSignature = signature, outcome } = failures[0]
-  const kept = isAmong(signature, [cause]) ? cause : formerSignature
+  const kept = isListed(signature, [cause]) ? cause : formerSignature
   return {
     signature: causeOf(signature) === cause ? signature : kept,
     outcome,
@@ -160,7 +160,7 @@ export function findingCalled(findings: readonly Finding[], name: string): Findi
   const latest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
   return (
     findingNamed(findings, name) ??
-    findings.find((finding) => isAmong(name, [finding.signature, ...joinedCauses(finding)])) ??
+    findings.find((finding) => isListed(name, [finding.signature, ...joinedCauses(finding)])) ??
     [open, latest].find(({ length }) => length === 1)?.[0]
   )
 }

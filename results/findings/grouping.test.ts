@@ -258,6 +258,13 @@ describe('a known issue', () => {
     expect(explainedWith('missing-write', 'stale-read-from-deposed-leader')).toEqual([true, true, true])
   })
 
+  test('about a deposed leader explains a stale read at a node of unknown role, but not at a follower', () => {
+    const runs = [[stale], [anomaly('stale read', 1, 'unknown')], [early]]
+    const findings = campaign('b', runs, campaign('a', [[stale]]).map(filed))
+    expect(hitsOf(findings)).toEqual({ 'illegal/stale-read-from-deposed-leader': 3 })
+    expect(runs.map((run) => isExplained(runOf(run), findings))).toEqual([true, true, false])
+  })
+
   test('does not explain another anomaly that always occurs beside it', () => {
     const findings = campaign('b', [[lost], [lost, twice]], campaign('a', [[lost]]).map(filed))
     expect(hitsOf(findings)).toEqual({ 'illegal/missing-write': 2 })
@@ -298,9 +305,9 @@ test.each<[string, Problem[], Problem[], boolean, boolean]>([
   ['another anomaly with the same cause', [lost], [anomaly('split-brain CAS', 1, 'restart')], true, true],
   ['the rule without a symptom', [lost, twoLeaders], [twoLeaders], true, false],
   ['the symptom without the rule', [lost, twoLeaders], [lost], true, false],
-  ['the anomaly without a known cause', [stale], [anomaly('stale read', 1, 'unknown')], true, false],
+  ['the anomaly without a known cause', [stale], [anomaly('stale read', 1, 'unknown')], true, true],
   ['a cause for an anomaly that had none', [anomaly('stale read', 1, 'unknown')], [stale], true, true],
-  ['the anomaly with another cause', [stale], [early], false, false],
+  ['a stale read at a node with another role', [stale], [early], true, true],
   ['another crash', [panic], [crash('SIGSEGV')], false, false],
 ])('whether a try with %s is a hit, and can be the reproducer', (_title, run, tried, isHit, isReproducer) => {
   const [sought, failure] = [soughtOf(failureOf(...run)), failureOf(...tried)]

@@ -4,11 +4,11 @@
  * their limits.
  */
 
-import { causeOf, findingNamed, isAmong } from './causes.ts'
+import { causeOf, findingNamed, isAmong, isListed, issueKeysOf } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Finding, FindingName } from './finding.ts'
-import { isStaleRead, mayAllBe } from './origins.ts'
-import { deepestFirst, type Failure, isVague, relate } from './relation.ts'
+import { mayAllBe } from './origins.ts'
+import { deepestFirst, type Failure, isVague, relate, withAssumedRoles } from './relation.ts'
 import { failureNamed } from './signatures.ts'
 
 /** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
@@ -66,7 +66,7 @@ export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]
   }))
 }
 
-/** The deepest layer comes first, and within it the most frequent cause. */
+/** The deepest layer comes first, and within it the most frequent cause, and then one that names a role. */
 function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; cause: string }[]): Occurred[] {
   const found = [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, same]) => {
     const failures = same.map(({ failure }) => failure)
@@ -86,8 +86,13 @@ function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; ca
     const isRare = found.some(({ failure, runs }) => failure.layer === mayBe && runs.size >= own.runs.size * rareRatio)
     return mayBe !== undefined && isRare ? { ...own, failure: { ...own.failure, layer: mayBe } } : own
   })
+  const lacksRole = ({ failure }: Occurred): number => Number(withAssumedRoles(failure).length > 0)
   return causes.sort(
-    (a, b) => deepestFirst(a.failure, b.failure) || b.runs.size - a.runs.size || (a.cause < b.cause ? -1 : 1),
+    (a, b) =>
+      deepestFirst(a.failure, b.failure) ||
+      b.runs.size - a.runs.size ||
+      lacksRole(a) - lacksRole(b) ||
+      (a.cause < b.cause ? -1 : 1),
   )
 }
 
@@ -96,18 +101,29 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
   const joinedTo = new Map<string, string>()
   const findings: Occurred[] = []
   for (const own of causes) {
-    const isStored = findingNamed(known, own.cause) !== undefined
-    const target = isStored ? undefined : explanationOf(own, findings)
-    const earlier =
-      isStored || own.isBeforeFaults || own.runs.size >= enoughRuns
-        ? undefined
-        : known.find((finding) => isAmong(own.cause, joinedCauses(finding)))
-    const cause = earlier ? causeOf(earlier.signature) : target?.cause
+    const cause = findingNamed(known, own.cause) ? undefined : targetOf(own, findings, known)
     if (cause === undefined) findings.push(own)
     else joinedTo.set(own.cause, cause)
     for (const run of own.runs) findings.find((finding) => finding.cause === cause)?.runs.add(run)
   }
   return joinedTo
+}
+
+/** The cause of the finding that takes a name: one with the same failure, that of an earlier join, or one that explains it. */
+function targetOf(own: Occurred, findings: readonly Occurred[], known: readonly Finding[]): string | undefined {
+  const open = [
+    ...known.filter(isOpen).map(({ signature }) => causeOf(signature)),
+    ...findings.map(({ cause }) => cause),
+  ]
+  const same = open.find((cause) => isAmong(own.cause, [cause]))
+  const keepsJoin = !own.isBeforeFaults && own.runs.size < enoughRuns
+  const earlier = keepsJoin && known.find((finding) => isAmong(own.cause, joinedCauses(finding)))
+  return same ?? (earlier ? causeOf(earlier.signature) : explanationOf(own, findings)?.cause)
+}
+
+/** A finding that is gone comes back only under its own name, which would otherwise state the wrong role. */
+function isOpen({ sightings }: Finding): boolean {
+  return sightings.at(-1)?.status !== 'gone'
 }
 
 /** The finding that explains a cause: the one with which it shares most runs, or else the most frequent one. */
@@ -128,8 +144,6 @@ function explains(finding: Occurred, own: Occurred): boolean {
       if (own.isBeforeFaults || lagsByItself(own, finding)) return false
       return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
     case 'peer':
-      // One mistake, such as a local read, gives stale reads at followers and at old and new leaders.
-      if (isStaleRead(own.failure) && isStaleRead(finding.failure)) return true
       return isVague(own.failure) && isOutnumbered(leastRatio.peer)
     default:
       // A history that lacks a write can also show any other anomaly.
@@ -157,26 +171,34 @@ export function findingOf(failure: RunFailure, findings: readonly Finding[]): Fi
   const cause = causeOf(failure.signature)
   return (
     findings.find((finding) => takesOver(failure, finding)) ??
-    findings.find((finding) => isOwn(failure, finding)) ??
+    findings.find((finding) => hasNameOf(failure, finding)) ??
     findings.find(({ sightings }) => sightings.at(-1)?.joined?.[cause] !== undefined) ??
+    findings.find((finding) => isOpen(finding) && isOwn(failure, finding)) ??
     findings.find((finding) => isAmong(cause, joinedCauses(finding)))
   )
 }
 
 /** Whether the finding has a more general name for this failure. It then comes before a finding of the exact cause. */
 function takesOver(failure: RunFailure, finding: Finding): boolean {
-  return isOwn(failure, finding) && (finding.isBySymptom || causeOf(finding.signature) !== causeOf(failure.signature))
+  return (
+    hasNameOf(failure, finding) && (finding.isBySymptom || causeOf(finding.signature) !== causeOf(failure.signature))
+  )
+}
+
+/** Whether a failure is the same as that of a finding. */
+export function isOwn(failure: RunFailure, finding: FindingName): boolean {
+  return isAmong(failure.signature, [finding.signature]) || hasNameOf(failure, finding)
 }
 
 /** Whether a failure has the cause or symptom after which a finding is named. A general stall stands for all its kinds. */
-export function isOwn({ formerSignature, signature }: RunFailure, finding: FindingName): boolean {
+export function hasNameOf({ formerSignature, signature }: RunFailure, finding: FindingName): boolean {
   const names = finding.isBySymptom && formerSignature !== undefined ? [signature, formerSignature] : [signature]
-  return names.some((name) => isAmong(name, [finding.signature]))
+  return names.some((name) => isListed(name, [finding.signature]))
 }
 
 /** The reproducer of a finding has the cause and the outcome in its name. */
 export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
-  return isOwn(failure, finding) && failure.outcome === finding.outcome
+  return hasNameOf(failure, finding) && failure.outcome === finding.outcome
 }
 
 /**
@@ -184,7 +206,9 @@ export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
  * failed recovery beside the finding's own cause is only a symptom. A finding by symptom tolerates any anomaly beside it.
  */
 export function joinedIn(failures: readonly RunFailure[], finding: Finding): RunFailure[] {
-  const joined = failures.filter((failure) => !isOwn(failure, finding))
+  const joined = failures.filter(
+    (failure) => !hasNameOf(failure, finding) && !issueKeysOf(failure.signature).includes(causeOf(finding.signature)),
+  )
   return joined.length === failures.length
     ? joined
     : joined.filter(({ layer }) => !finding.isBySymptom && layer === 'anomaly')

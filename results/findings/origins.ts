@@ -4,9 +4,9 @@
  */
 
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
-import { isOnlyStale, type Loss, type Origin, type OriginKind } from '../store/origin.ts'
+import { isOnlyStale, type Loss, type Origin, type OriginKind, type Outdated } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
-import type { Failure, Layer } from './relation.ts'
+import type { Layer } from './relation.ts'
 import { anomalyWord, word } from './signatures.ts'
 import { recoveryWord } from './stalls.ts'
 
@@ -81,26 +81,27 @@ export function isAmbiguousLoss({ elections, outages }: Loss): boolean {
   return cut !== undefined && elections.some(({ timeUs }) => timeUs < cut.timeUs)
 }
 
-/** Whether a cause is a stale read, from any node. */
-export function isStaleRead({ cause: name }: Failure): boolean {
-  return name.startsWith('stale-read')
-}
-
 function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | undefined {
   const { facts, kind } = origin
   const [first] = facts
   const shownBy = facts.find((fact) => fact.type === 'returned')?.shown.node
   // If replicas have diverged, a value returns with the next leader. A new leader that was behind shows it itself.
   const isTransient = first?.type === 'near' ? shownBy === first.response.node : shownBy !== undefined
-  const from = (reader: string): Cause => ({
-    name: `stale-read-from-${reader}`,
+  const from = (role: string | undefined): Cause => ({
+    name: role === undefined ? 'stale-read' : `stale-read-from-${role}`,
     layer: 'read',
     ...(isTransient && { isTransient }),
   })
-  if (first?.type === 'outdated' && first.response.isRead)
-    return from(first.isLeader || first.wasLeader || first.successor !== undefined ? 'deposed-leader' : 'follower')
+  if (first?.type === 'outdated' && first.response.isRead) return from(roleIn(first))
   if (kind === 'new-leader') return from(kind)
   if (facts.some(({ type }) => type === 'follower')) return from('follower')
   // The origin is that of one example. A power cut does not explain stale reads that began before it.
   return kind === 'power-cut' && isAfterFault !== false ? missingWrite(origin) : undefined
+}
+
+/** Between two polls, a leader may have heard of its successor and followed it. It cannot have while it was cut off. */
+function roleIn({ cut, isLeader, isRoleUnknown, wasLeader }: Outdated): 'deposed-leader' | 'follower' | undefined {
+  if (isRoleUnknown) return undefined
+  if (!isLeader && !wasLeader) return 'follower'
+  return isLeader || (cut !== undefined && cut.healedUs === undefined) ? 'deposed-leader' : undefined
 }

@@ -4,8 +4,11 @@
  * - `failures.ts`, within a run: the times at which the failures began.
  * - `grouping.ts`, within a campaign: the runs in which they occurred.
  * - `relationTo` in `wanted.ts`, for `shrink` and `verify`: the other stored findings.
+ *
+ * No evidence separates two failures that are the `same`.
  */
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
+import { generalStall } from './stalls.ts'
 
 /** What went wrong, apart from seed, version and workload. `signatures.ts` prints and parses its name. */
 export interface Failure {
@@ -33,13 +36,48 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
 /** `deeper`: the first failure can lead to the second. `peer`: they are two causes of one layer. */
 export type Relation = 'same' | 'deeper' | 'shallower' | 'peer' | 'unrelated'
 
+/** `b` may be the name of a finding, which can be more general than that of a failure. */
 export function relate(a: Failure, b: Failure): Relation {
   if (a.system !== b.system) return 'unrelated'
-  if (a.cause === b.cause && worstOutcomeOf(a) === worstOutcomeOf(b)) return 'same'
+  if (isSame(a, b)) return 'same'
   if (a.layer === undefined || b.layer === undefined) return 'unrelated'
   if (a.layer === b.layer) return 'peer'
   if (effects[a.layer].includes(b.layer)) return 'deeper'
   return effects[b.layer].includes(a.layer) ? 'shallower' : 'unrelated'
+}
+
+/** One mistake, such as a local read, gives stale reads at followers and at old and new leaders. Chance picks the example. */
+function isSame(a: Failure, b: Failure): boolean {
+  const names = [a, { ...a, ...generalStall(a.cause) }, ...withAssumedRoles(a)]
+  const hasName = names.some((each) => each.cause === b.cause && worstOutcomeOf(each) === worstOutcomeOf(b))
+  return hasName || (isStaleRead(a) && isStaleRead(b))
+}
+
+const staleReads = [
+  'stale-read',
+  'stale-read-from-follower',
+  'stale-read-from-deposed-leader',
+  'stale-read-from-new-leader',
+]
+
+export function isStaleRead(failure: Failure): boolean {
+  return staleReads.includes(failure.cause) && worstOutcomeOf(failure) === 'illegal'
+}
+
+const assumedRoles = new Map([
+  ['stale-read', ['stale-read-from-deposed-leader', 'stale-read-from-follower']],
+  ['no-progress-of-writes', ['no-progress-under-leader']],
+  ['no-service', ['leader-does-not-serve']],
+])
+
+/** The names that a failure with an unobserved role may have in the findings and known issues of releases up to 0.6.0. */
+export function withAssumedRoles(failure: Failure): Failure[] {
+  return (assumedRoles.get(failure.cause) ?? []).map((cause) => ({ ...failure, cause }))
+}
+
+/** Whether a run may report `a` in place of `b`. It names one kind of stall, and one example of its lost writes or wrong reads. */
+export function mayReplace(a: Failure, b: Failure): boolean {
+  return (isVague(a) && a.layer === b.layer) || relate(a, { ...b, ...generalStall(b.cause) }) === 'same'
 }
 
 /**

@@ -10,7 +10,7 @@ import { causeOf, findingNamed } from './causes.ts'
 import { failuresOf, focusedOn } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
 import { findingCalled } from './findings.ts'
-import { isOwn } from './grouping.ts'
+import { hasNameOf, isOwn } from './grouping.ts'
 import { failureNamed, labelOf, originalSignatureOf, word } from './signatures.ts'
 import { readFindings } from './store.ts'
 
@@ -48,7 +48,9 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
 /** The run with the failure of this finding as its headline. A run can have several failures. */
 export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   const { outcome, plan } = run
-  const focused = outcome && focusedOn(labelOf(plan), outcome, (failure) => isOwn(failure, finding))
+  const hasName = outcome && failuresOf(labelOf(plan), outcome).some((each) => hasNameOf(each, finding))
+  const isWanted = hasName ? hasNameOf : isOwn
+  const focused = outcome && focusedOn(labelOf(plan), outcome, (failure) => isWanted(failure, finding))
   if (focused === undefined || focused === outcome) return run
   // A report expects the problem of its headline first.
   const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)

@@ -13,7 +13,7 @@ import { focusedOn } from './failures.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { issueOf, unexplainedBy } from './known-issues.ts'
-import { isStaleRead } from './origins.ts'
+import { isStaleRead } from './relation.ts'
 import { type RevisionRange, rangeOf } from './revisions.ts'
 import { failureNamed, labelOf } from './signatures.ts'
 

@@ -82,7 +82,7 @@ export function shows(failure: RunFailure, wanted: Wanted): boolean {
 export function reproduces(failure: RunFailure, sought: Sought, ofRun: readonly RunFailure[] = [failure]): boolean {
   const { finding } = sought
   const relation = relationTo(finding, failure)
-  const isSame = relation === 'same' || relate(failureNamed(failure), failureNamed(sought.failure)) === 'same'
+  const isSame = relation === 'same' || isAmong(failure.signature, [sought.failure.signature])
   const keepsEvidence = isSame || relation === 'deeper' || (relation === 'peer' && sought.isAmbiguous === true)
   const isAsBad = (each: RunFailure): boolean =>
     (each === failure || shows(each, finding)) && !isWorse(sought.failure, each)

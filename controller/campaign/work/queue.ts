@@ -3,7 +3,7 @@
  * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { findingNamed, isAmong } from '../../../results/findings/causes.ts'
+import { findingNamed, isListed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
@@ -161,7 +161,7 @@ export class WorkQueue {
         : await this.failedRuns.storedAsItIs(finding, root).catch(tolerate)
       if (example) events.push({ type: 'reproduced', signature, example })
       for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
-        if (isAmong(kind, Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
+        if (isListed(kind, Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
         const run = await this.failedRuns.storedWith(kind, root).catch(tolerate)
         if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
       }

@@ -5,7 +5,7 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { isAmong } from '../../../results/findings/causes.ts'
 import { failuresOf, focusedOn, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
-import { isOwn } from '../../../results/findings/grouping.ts'
+import { hasNameOf, isOwn } from '../../../results/findings/grouping.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
@@ -54,6 +54,7 @@ export interface FailedPlan {
 export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
   const failures = failuresOf(labelOf(plan), outcome)
   const failure =
+    (named && failures.find((each) => hasNameOf(each, named))) ??
     (named && failures.find((each) => isOwn(each, named))) ??
     (named && failures.find(({ explains }) => explains.some((each) => isAmong(each, [named.signature])))) ??
     failures[0]

@@ -34,12 +34,11 @@
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { causeOf, isAmong } from '../../../results/findings/causes.ts'
+import { isAmong } from '../../../results/findings/causes.ts'
 import type { Kind } from '../../../results/findings/failures.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
-import { isStaleRead } from '../../../results/findings/origins.ts'
-import { isVague, type Layer, relate } from '../../../results/findings/relation.ts'
+import { isVague, relate } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import type { TriedKind, Try } from './tries.ts'
@@ -47,7 +46,6 @@ import type { TriedKind, Try } from './tries.ts'
 export interface Question {
   /** The signature of the failure that may be fixed. */
   readonly named: string
-  readonly layer?: Layer | undefined
   readonly mode: Mode
   /** The reproducer is a regression test. */
   readonly isFromFile?: boolean | undefined
@@ -190,11 +188,8 @@ export function assumedRate(runsPerFailure: number, tries: number): Rate {
   return { hits: 1, tries: Math.max(fewestRunsPerFailure, Math.ceil(runsPerFailure)) + tries }
 }
 
-/** The old code could easily pass all its tries if a failure has this rate. */
-const rareShare = 0.1
-
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
-function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
+function newerIn(tries: readonly Try[], before: readonly Try[], { named }: Question): string[] {
   // The old code had the other forms of its bug too, so it cannot excuse them.
   const forms = kindsIn(tries, ({ isOtherForm }) => isOtherForm === true).map(({ signature }) => signature)
   const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
@@ -212,21 +207,15 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
       const [a, b] = [failureNamed(other), failureNamed(kind)]
       return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
     })
-  // An old stale read stands for a rare one of another name, unless it may have been a form of the named failure.
-  const isRead = (kind: Kind): boolean => isStaleRead(failureNamed(kind))
-  const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
-  const hadReads = !mayBeRead && kindsIn(known, ({ isSymptom }) => !isSymptom).some(isRead)
-  const isRare = ({ signature }: Kind): boolean =>
-    tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
-  const isNew = (kind: Kind): boolean => !isExplained(kind) && !(hadReads && isRead(kind) && isRare(kind))
-  return others.filter((kind) => !remaining.includes(kind) && isNew(kind)).map(({ signature }) => signature)
+  return others.filter((kind) => !remaining.includes(kind) && !isExplained(kind)).map(({ signature }) => signature)
 }
 
 /** Each cause once, in the order of their first tries. */
 export function kindsIn(tries: readonly Try[], isWanted: (kind: TriedKind) => boolean = () => true): Kind[] {
   const all = tries.flatMap(({ failures }) => failures.filter(isWanted))
   const distinct = [...Map.groupBy(all, ({ signature }) => signature).values()].flatMap((same) => same.slice(0, 1))
-  return [...Map.groupBy(distinct, ({ signature }) => causeOf(signature)).values()].flatMap((same) => same.slice(0, 1))
+  const names = distinct.map(({ signature }) => signature)
+  return distinct.filter(({ signature }, at) => !isAmong(signature, names.slice(0, at)))
 }
 
 export function drawnFrom(tries: readonly Try[], reproducer: string): Try[] {
@@ -249,7 +238,7 @@ export function mayRefute({ failures }: Try): boolean {
 
 /** Whether only nearby plans had this failure, and it does not affect the answer. */
 export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
-  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => each.signature === signature))
+  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => isAmong(each.signature, [signature])))
   return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
 }
 

@@ -1,8 +1,8 @@
 /** Says of one run whether the named failure occurred, and otherwise whether the run could have shown it. */
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
-import { causesOf, isAmong } from '../../../results/findings/causes.ts'
+import { isAmong } from '../../../results/findings/causes.ts'
 import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
-import { isVague } from '../../../results/findings/relation.ts'
+import { isVague, mayReplace } from '../../../results/findings/relation.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
 import { headlineOf, warningText } from '../../../results/report/headline/headline.ts'
@@ -32,7 +32,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const seen = { failures, ...waitIn(finding, finished), ...(isCutShort(finished) && { isCutShort: true as const }) }
   if (failures.some(({ signature }) => signature === finding.signature) || (isFromFile && isOfSystem(outcome)))
     return { ...seen, result: 'failed' }
-  const isRelated = found.some((each) => relationTo(finding, each) !== 'unrelated')
+  const isRelated = found.some((each) => shows(each, finding))
   const hiding = found.find(
     (each) => displaces(each, reproducer, finished) || cutsOff(reproducer, finished, isAmong(each.signature, beside)),
   )
@@ -108,12 +108,9 @@ export function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
 
 /** Whether another failure has left the run unchecked, or may have taken the place of the named one. */
 function displaces(other: RunFailure, { finding }: Reproducer, { outcome }: FinishedRun): boolean {
-  const named = failureNamed(finding)
-  // A run names only one kind of stall, and gives all its lost writes one name. The same holds for its stale reads.
-  const isRival = (signature: string): boolean => isAmong(signature, causesOf(finding.signature))
-  const hasOneName =
-    (isVague(named) && other.layer === named.layer) || [other.signature, ...other.explains].some(isRival)
-  return hasOneName || !isOfSystem(other) || outcome.verdict === 'unknown'
+  const kinds = [other, ...other.explains.map(kindNamed)].map(failureNamed)
+  const isReplaced = kinds.some((kind) => mayReplace(kind, failureNamed(finding)))
+  return isReplaced || !isOfSystem(other) || outcome.verdict === 'unknown'
 }
 
 /**

@@ -89,11 +89,22 @@ const ofFollower = { signature: 'raft-kv/illegal/stale-read-from-follower', sigh
 test.each<[string, string, FakeOutcome[], Partial<Reproducer>]>([
   ['is rare, and the old code had one', 'fixed', once, { older }],
   ['is rare, and the old code had none', 'undecided', once, {}],
-  ['is frequent', 'undecided', [staleRead, {}], { older }],
-  ['may be the named failure', 'undecided', once, { older, finding: ofFollower }],
+  ['is frequent, and the old code had one', 'fixed', [staleRead, {}], { older }],
+  ['is the named failure at another node', 'still failing', once, { older, finding: ofFollower }],
 ])('beside a stale read with a new name that %s, the answer is %s', async (_title, answer, tries, changed) => {
   expect(await verified(tries, { rate: { hits: 4, tries: 10 }, ...changed })).toMatch(new RegExp(`^${answer}: `))
 })
+
+test.each([
+  ['the code of the failure', 'a', 'remains'],
+  ['edited code', 'b', 'new'],
+])(
+  'with %s (%s), a failure that was not seen before is marked `%s`, and prevents a proof',
+  async (_title, codeFingerprint, mark) => {
+    const text = await verified([{ ...rule('log-matching'), codeFingerprint }], { codeFingerprint: 'a' })
+    expect(text).toMatch(new RegExp(`^undecided: .* ${mark}: ${logMatching}\n`, 's'))
+  },
+)
 
 test('the table has each failure before and after the fix', async () => {
   expect(await verified([both], { rate: { hits: 0, tries: 0 } })).toMatch(/^still failing: /)

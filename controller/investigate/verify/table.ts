@@ -1,7 +1,10 @@
 /** The table of a verification: how often each kind of failure occurred before the edit, and how often it occurs now. */
+import { isAmong } from '../../../results/findings/causes.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
+import { isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/report/wording/figures.ts'
+import { isUnedited } from './code-text.ts'
 import { drawnFrom, hasKind, isFailed, isOnlyAside, isRarer, kindsIn, ratedTries, rateOf } from './comparison.ts'
 import { fewestInTable, type State, triesBefore } from './next.ts'
 import { ignoredError } from './reproducer.ts'
@@ -29,10 +32,10 @@ export function tableOf(state: State): string[] {
     const wholeIn = (tries: readonly Try[]): Rate => rateOf(tries, has, ({ isCutShort }) => !isCutShort)
     const rateIn = (tries: readonly Try[]): Rate =>
       wholeIn(tries).hits >= fewestInTable ? wholeIn(tries) : rateOf(tries, has)
-    const isAlone = kindsIn(now, (kind) => kind.signature === signature && !kind.isSymptom).length > 0
+    const isAlone = kindsIn(now, (kind) => isAmong(kind.signature, [signature]) && !kind.isSymptom).length > 0
     const trend = wholeIn(old).hits > 0 && isRarer(wholeIn(old), wholeIn(later)) ? ', and is more frequent' : ''
     const known = isOnlyAside(now, signature) ? 'in a nearby plan' : `remains${trend}`
-    const status = newer.includes(signature) ? 'new' : known
+    const status = isAmong(signature, newer) && !isUnedited(state) ? 'new' : known
     const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''
     // The old code has not run the nearby plans.
     const ofOld = isOnlyAside(now, signature) && !before.some(has) ? '-' : cell(rateIn(old), before.some(has))
@@ -56,6 +59,7 @@ function cell({ hits, tries }: Rate, isSeen: boolean): string {
 
 function labelOf(signature: string): string {
   if (signature === ignoredError) return 'ignored error'
+  if (isStaleRead(failureNamed({ signature }))) return 'stale read'
   const { cause: name, outcome } = failureNamed({ signature })
   const words = name.replace('missing-write', 'lost-write').replaceAll('-', ' ')
   const prefix = { 'node-crash': 'crash', stuck: 'stuck' }[outcome as string]

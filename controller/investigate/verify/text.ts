@@ -290,7 +290,8 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   const added = others.find(({ isNew, failure }) => isNew && (isOfSystem(failure) || !isUntested(verification)))
   if (added) {
     const state = verification.isGone ? 'no longer occurs' : 'has not occurred again'
-    const since = old ? 'the old code did not show' : 'is not known from before the edit'
+    const unseen = isUnedited(verification) ? 'this code had not shown yet' : 'is not known from before the edit'
+    const since = old && !isUnedited(verification) ? 'the old code did not show' : unseen
     return [
       `The named failure ${state}. The tries have a failure that ${since}, which may be the same bug in another form.`,
       otherText(added),
@@ -315,7 +316,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   if (isUntested(verification)) {
     const { outcome } = last.finished
     return [
-      'No try tested the bug.',
+      last.isRelated ? 'The tries had a failure that may be this bug in another form.' : 'No try tested the bug.',
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }

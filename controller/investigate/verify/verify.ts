@@ -1,5 +1,6 @@
 /** `verify`: one loop that asks `next` for an experiment, announces it, and runs it, until there is an answer. */
 import type { Options } from '../../../cluster/base/settings.ts'
+import { isAmong } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import { deepestFirst } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
@@ -117,7 +118,7 @@ async function resultOf(
       .slice(0, 1)
       .map((other) => ({
         ...other,
-        isNew: state.newer.includes(kind.signature),
+        isNew: isAmong(kind.signature, state.newer),
         isAside: isOnlyAside(now, kind.signature),
       })),
   )

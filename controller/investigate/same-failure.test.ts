@@ -1,0 +1,67 @@
+/** Campaigns, `shrink` and `verify` agree with `relate` on which failures are the same. */
+import { expect, test } from 'vitest'
+import type { RunFailure } from '../../results/findings/failures.ts'
+import type { Finding } from '../../results/findings/finding.ts'
+import { seenFindings } from '../../results/findings/findings.ts'
+import { findingOf } from '../../results/findings/grouping.ts'
+import { type Layer, relate } from '../../results/findings/relation.ts'
+import { failureNamed } from '../../results/findings/signatures.ts'
+import { reproduces, shows, soughtOf } from '../../results/findings/wanted.ts'
+import { validRun } from '../../results/store/examples.fixture.ts'
+import { type FinishedRun, finishedRun } from '../run/parallel/finished-run.ts'
+import { judged } from './verify/judged.ts'
+
+const readers = ['', '-from-follower', '-from-deposed-leader', '-from-new-leader']
+const names: readonly [Layer, string[]][] = [
+  ['read', [...readers.map((reader) => `illegal/stale-read${reader}`), 'illegal/phantom']],
+  ['write', ['illegal/missing-write', 'illegal/missing-write-after-power-cut']],
+  ['anomaly', ['illegal/double-apply', 'illegal/no-progress-under-leader', 'illegal/no-progress-of-writes']],
+  ['rule', ['invariant/election-safety', 'illegal/election-safety', 'invariant/log-matching']],
+  ['crash', ['node-crash/sigsegv', 'node-crash/assertion']],
+  ['recovery', ['stuck', 'stuck/no-leader', 'stuck/no-service', 'stuck/leader-does-not-serve']],
+]
+const failures = names.flatMap(([layer, own]) =>
+  own.map((name): RunFailure => {
+    const signature = `kv/${name}`
+    return { signature, outcome: failureNamed({ signature }).outcome, layer, symptoms: [], explains: [] }
+  }),
+)
+const { outcome, plan } = validRun()
+const valid = finishedRun({ id: '1', mode: 'sim', group: 'register', plan }, outcome!, { seconds: 1 })
+
+function runWith(failure: RunFailure): FinishedRun {
+  return { ...valid, run: { ...valid.run, outcome: failure.outcome, failures: [failure] } }
+}
+
+function campaign(name: string, failure: RunFailure, known: readonly Finding[]): Finding[] {
+  return seenFindings({ name, runs: [runWith(failure).run], finished: 1 }, known)
+}
+
+test.each(failures)('all commands take the same failures for $signature', (first) => {
+  const known = campaign('monday', first, [])
+  const sought = soughtOf(first, known)
+  const reproducer = { finding: sought.finding, title: '', mode: 'sim', plan, keepsSeed: false, faults: [] } as const
+  for (const later of failures.flatMap((each) => [each, { ...each, isBeforeFaults: true, isTransient: true }])) {
+    const isSame = relate(failureNamed(later), failureNamed(first)) === 'same'
+    const { isRelated = false, result } = judged(reproducer, runWith(later))
+    const answers = {
+      campaign: campaign('tuesday', later, known)[0]?.sightings.length === 2,
+      run: findingOf(later, known) !== undefined,
+      verify: result === 'failed',
+      shrink: shows(later, sought.finding),
+    }
+    // The rates of `shrink` and `verify` also count the other forms of a bug.
+    expect(answers, later.signature).toEqual({
+      campaign: isSame,
+      run: isSame,
+      verify: isSame,
+      shrink: isSame || isRelated,
+    })
+    if (isSame && later.outcome === first.outcome) expect(reproduces(later, sought), later.signature).toBe(true)
+  }
+})
+
+test('all stale reads are the same failure', () => {
+  const reads = failures.slice(0, readers.length).map(failureNamed)
+  expect(new Set(reads.flatMap((a) => reads.map((b) => relate(a, b))))).toEqual(new Set(['same']))
+})
