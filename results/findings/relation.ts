@@ -70,9 +70,14 @@ const assumedRoles = new Map([
   ['no-service', ['leader-does-not-serve']],
 ])
 
+/** For a cause that leaves a role open, its names with that role. Empty for all others. */
+export function namesWithRole(cause: string): readonly string[] {
+  return assumedRoles.get(cause) ?? []
+}
+
 /** The names that a failure with an unobserved role may have in the findings and known issues of releases up to 0.6.0. */
 export function withAssumedRoles(failure: Failure): Failure[] {
-  return (assumedRoles.get(failure.cause) ?? []).map((cause) => ({ ...failure, cause }))
+  return namesWithRole(failure.cause).map((cause) => ({ ...failure, cause }))
 }
 
 /** Whether a run may report `a` in place of `b`. It names one kind of stall, and one example of its lost writes or wrong reads. */

@@ -4,6 +4,7 @@
  * several faults could have caused it and a later one leaves fewer.
  */
 import { causeOfProblem } from '../../../results/findings/origins.ts'
+import { namesWithRole } from '../../../results/findings/relation.ts'
 import { originOf } from '../../../results/origin/origin.ts'
 import type { RunRecords } from '../../../results/origin/records/records.ts'
 import { suspectedFaults } from '../../../results/store/origin.ts'
@@ -24,25 +25,32 @@ export function withClearestExamples({ occurrencesOf, ...verdict }: Verdict, obs
 interface Reading {
   /** The name of its finding. */
   readonly cause: string
+  /** It blames a read at an outdated node whose role was not observed. */
+  readonly lacksRole: boolean
   readonly suspects: number
   readonly timeUs: number
 }
 
-/** Stored findings and known issues depend on the name of the cause, so the new example must have the same one. */
+/**
+ * Stored findings and known issues depend on the name of the cause, so the new example must have the same one. It may add
+ * the role of its node, if that was not observed in the given example.
+ */
 function withClearestExample(problem: Problem, others: readonly Occurrence[], observed: RunRecords): Problem {
   const { anomaly: given } = problem
   if (given === undefined || others.length === 0) return problem
   const read = (anomaly: Anomaly): Reading => readingOf({ ...problem, anomaly }, observed)
   const own = read(given)
+  const fits = ({ cause }: Reading): boolean =>
+    cause === own.cause || (own.lacksRole && namesWithRole(own.cause).includes(cause))
   const { mentioned: _mentioned, ...ofKind } = given
   const [best] = worthComparing(others, observed)
-    .filter(({ timeUs }) => own.suspects > 1 || timeUs < own.timeUs)
+    .filter(({ timeUs }) => own.lacksRole || own.suspects > 1 || timeUs < own.timeUs)
     .map((each) => ({ ...each, ...read({ ...ofKind, core: each.operations }) }))
-    .filter((each) => each.cause === own.cause && clearestFirst(each, own) < 0)
-    .sort(clearestFirst)
+    .filter((each) => fits(each) && (each.cause !== own.cause || clearestFirst(each, own) < 0))
+    .sort((a, b) => Number(a.cause === own.cause) - Number(b.cause === own.cause) || clearestFirst(a, b))
   const anomaly = best?.diagnose()
   const isAlike = anomaly?.class === given.class && anomaly !== undefined && (anomaly.confirmed || !given.confirmed)
-  return isAlike && read(anomaly).cause === own.cause ? { ...problem, anomaly, cause: namedSentence(anomaly) } : problem
+  return isAlike && fits(read(anomaly)) ? { ...problem, anomaly, cause: namedSentence(anomaly) } : problem
 }
 
 function clearestFirst(a: Reading, b: Reading): number {
@@ -54,8 +62,10 @@ function readingOf(problem: Problem, observed: RunRecords): Reading {
   const loss = origin.facts.find((fact) => fact.type === 'loss')
   const { core = [], mentioned } = problem.anomaly ?? {}
   const shown = core.filter((_each, at) => mentioned?.includes(at) ?? true)
+  const cause = causeOfProblem({ ...withFaults(problem, observed.faults), origin }).name
   return {
-    cause: causeOfProblem({ ...withFaults(problem, observed.faults), origin }).name,
+    cause,
+    lacksRole: origin.kind === 'outdated-node' && namesWithRole(cause).length > 0,
     suspects: Math.max(1, loss ? suspectedFaults(loss) : 0),
     timeUs: Math.max(...shown.map(({ callUs, returnUs = callUs }) => returnUs)),
   }

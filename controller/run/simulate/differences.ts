@@ -32,12 +32,17 @@ export function differences(recorded: Simulated, again: Simulated): Difference[]
   const [was, is = 'none'] = [recorded.outcome?.outcome, again.outcome?.outcome]
   return [
     firstOf(ops, recorded.history, again.history),
-    firstOf(systemEvents, recorded.events, events),
+    firstOf(systemEvents, withoutPolls(recorded.events), withoutPolls(events)),
     was && firstOf(faults, recorded.evidence, again.evidence),
     was && was !== is && !breaksNewRule(recorded, again)
       ? { kind: 'outcome' as const, what: 'outcome', recorded: was, now: is }
       : undefined,
   ].filter((difference) => difference !== undefined)
+}
+
+/** Releases up to 0.6.0 did not record missed polls. */
+function withoutPolls(events: readonly SystemEvent[]): SystemEvent[] {
+  return events.filter((each) => each.type !== 'trace' || each.event.type !== 'polls')
 }
 
 /** A sentence about the earliest difference. The evidence of a fault sums up events, so it comes after them. */
@@ -124,7 +129,7 @@ function breaksNewRule(recorded: Simulated, { events, outcome }: Simulated): boo
 /** Fields of evidence and events that hold sentences. Only their presence counts. */
 const sentences = new Set(['text', 'effect', 'skipped', 'error', 'how', 'where', 'why', 'what', 'mistake'])
 
-/** Facts about a death that come from the node's log, or that earlier releases did not record. */
+/** Facts that come from the log of a dead node, or that earlier releases did not record. */
 const ignored = new Set([
   'logEnd',
   'frame',
@@ -134,6 +139,7 @@ const ignored = new Set([
   'crashPoint',
   'exitCode',
   'signal',
+  'logsStepDown',
 ])
 
 function behaviourOf(item: object | undefined): string {
