@@ -18,6 +18,8 @@ export interface Baseline {
   readonly behind: readonly string[]
   /** The nodes that did not serve the read, each with its last error. Empty if no read was given. */
   readonly refusals: readonly Refusal[]
+  /** The nodes that responded, or may have, to one request. Absent without `greetsNodes`. */
+  readonly responding?: readonly NodeId[]
   /** Why no node served the probe. Absent if one did. */
   readonly unserved?: string
   /** No node served the probe, and its last request to some node timed out. */
@@ -30,6 +32,11 @@ export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'base
   /** A request that changes nothing, for workloads that read every node at the end. */
   readonly read: Request | undefined
   readonly timeoutMs: number
+  /**
+   * Sends one request to each node, because the first fault may come before a client has reached it. Not in simulations,
+   * whose released histories must repeat exactly.
+   */
+  readonly greetsNodes?: boolean
   readonly done: (baseline: Baseline) => void
 }
 
@@ -37,6 +44,8 @@ export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'base
 const settleMs = 5000
 /** A node counts as refusing after this time, so one that is still joining is not mistaken for a secondary. */
 const refusingMs = 1500
+/** Includes the start of a client program. */
+const greetingMs = 3000
 const retryUs = 100_000
 
 /** The key that the probes change and read. No workload uses it. */
@@ -74,11 +83,16 @@ export function measureBaseline({ done, read, ...options }: BaselineOptions): Ca
         hasProbeTimedOut: failures.some(hasTimedOut),
       })
     const hasOneLeader = system.hasOneLeader?.() ?? true
-    const end = (refusals: readonly Refusal[]): void => done({ hasOneLeader, behind, refusals })
+    const end = (refusals: readonly Refusal[]): void => {
+      const baseline = { hasOneLeader, behind, refusals }
+      const greeting = options.greetsNodes ? options.probes(1).at(-1) : undefined
+      if (greeting === undefined) done(baseline)
+      else cancel = greetEachNode(options, greeting, (responding) => done({ ...baseline, responding }))
+    }
     if (read === undefined) end([])
     else cancel = askEachNode(options, read, end)
   }
-  let cancel = changeSomeKeys(options, () => {
+  let cancel = sendToEachNode(options, system.status ? options.changes : [], () => {
     cancel = checkRecovery({ ...options, isStrict: true, boundMs: settleMs + 2 * options.timeoutMs, done: settled })
   })
   return () => cancel()
@@ -131,26 +145,36 @@ export function baselineNotes({ behind, hasOneLeader, refusals, unserved }: Base
   return notes
 }
 
-/** Sends each change to each node. */
-function changeSomeKeys(
-  { changes: all, clock, system, timeoutMs }: Omit<BaselineOptions, 'done' | 'read'>,
-  done: () => void,
+function greetEachNode(
+  options: Omit<BaselineOptions, 'done' | 'read'>,
+  request: Request,
+  done: (responding: readonly NodeId[]) => void,
 ): Cancel {
-  const changes = system.status ? all : []
+  return sendToEachNode({ ...options, timeoutMs: Math.max(greetingMs, options.timeoutMs) }, [request], done)
+}
+
+/** Sends each request to each node. `done` gets the nodes that have responded, or may have. */
+function sendToEachNode(
+  { clock, system, timeoutMs }: Omit<BaselineOptions, 'done' | 'read'>,
+  requests: readonly Request[],
+  done: (responding: readonly NodeId[]) => void,
+): Cancel {
   const calls = servingNodesOf(system).flatMap((node) =>
-    changes.map((change) => ({ change, to: system.connect(node) })),
+    requests.map((request) => ({ node, request, to: system.connect(node) })),
   )
-  if (calls.length === 0) return clock.after(0, done)
+  if (calls.length === 0) return clock.after(0, () => done([]))
+  const responding = new Set<NodeId>()
   let open = calls.length
   const cancel = (): void => {
     open = -1
     for (const { to } of calls) to.close()
   }
-  for (const { change, to } of calls) {
-    to.call(change, timeoutMs, () => {
+  for (const { node, request, to } of calls) {
+    to.call(request, timeoutMs, (reply) => {
+      if (reply.type === 'ok' || !lacksResponse(reply.contact)) responding.add(node)
       if (--open !== 0) return
       cancel()
-      done()
+      done([...responding])
     })
   }
   return cancel

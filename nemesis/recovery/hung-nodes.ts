@@ -20,6 +20,8 @@ export type HungResult = Pick<Recovery, 'hung' | 'unclear'>
 export interface HungOptions extends Pick<RecoveryOptions, 'system' | 'clock' | 'boundMs' | 'probes'> {
   readonly history: readonly HistoryEvent[]
   readonly responses: Responses
+  /** The nodes that responded before the history began. */
+  readonly greeted: readonly NodeId[]
   /** The nodes that have died and started again. */
   readonly restarted: readonly NodeId[]
   /** When the first fault began, or else the recovery. Times are those of the history. */
@@ -42,7 +44,7 @@ const hasSurelyResponded: Reading = (contact) => !lacksResponse(contact) && cont
 export function suspectsOf(options: HungOptions, hasResponded = mayHaveResponded): NodeId[] {
   const { healedUs, system } = options
   const works = signOfLife(options, hasResponded)
-  const responded = new Set<NodeId>()
+  const responded = new Set(options.greeted)
   const alive = new Set<NodeId>()
   for (const { contact, node, timeUs } of repliesIn(options)) {
     if (mayHaveResponded(contact)) responded.add(node)
@@ -162,9 +164,9 @@ function signOfLife(
  */
 function mayBeNormal(hung: readonly NodeId[], options: HungOptions): boolean {
   const { healthyUntilUs, system } = options
-  const asked = new Set<NodeId>()
-  const early = new Set<NodeId>()
-  const responded = new Set<NodeId>()
+  const asked = new Set(options.greeted)
+  const early = new Set(options.greeted)
+  const responded = new Set(options.greeted)
   for (const { askedUs, contact, node } of repliesIn(options)) {
     const hasResponded = mayHaveResponded(contact)
     if (hasResponded) responded.add(node)

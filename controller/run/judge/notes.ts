@@ -92,9 +92,14 @@ export function lagNotes(lagMs = 0): string[] {
 }
 
 /** Names nodes at which no operation succeeded, which may show a mistake in the definition of the system. */
-function silentNotes({ events, history, responses }: SessionResult): string[] {
+function silentNotes({ baseline, crashes, events, history, recovery, responses }: SessionResult): string[] {
   const errors = new Map<string, Map<string, Refusal>>()
-  const explained = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
+  const died = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
+  const changed = events.flatMap((event) => (event.type === 'member' ? event.node : []))
+  // After a recovery, a death does not explain why a member of a black box has never responded.
+  const areAllBack = recovery?.servedMs !== undefined && !recovery.absent && !recovery.hung && crashes.length === 0
+  const known = [...changed, ...(baseline?.responding ?? [])]
+  const explained = new Set([...died].filter((node) => !baseline || !areAllBack || known.includes(node)))
   const leaders = new Set(electionsIn(events).map(({ node }) => node))
   // If only leaders served requests, the refusals of the other nodes are normal.
   const isLeaderOnly = leaders.size > 0 && history.every(({ node = '', type }) => type !== 'ok' || leaders.has(node))
@@ -108,6 +113,7 @@ function silentNotes({ events, history, responses }: SessionResult): string[] {
     if (type === 'ok') explained.add(asked.get(process) ?? node)
     if (contact) errors.set(node, (errors.get(node) ?? new Map<string, Refusal>()).set(error, { node, error, contact }))
     if (type === 'ok' || isFollowersRefusal(error)) explained.add(node)
+    if (contact && !lacksResponse(contact) && died.has(node)) explained.add(node)
     if (isLeaderOnly && !leaders.has(node) && type === 'fail' && !lacksResponse(contact)) explained.add(node)
   }
   return [...errors]

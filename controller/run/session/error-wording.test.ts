@@ -13,15 +13,16 @@ interface Failure {
 }
 
 /** Followers fail each request with `healthy`. After its restart, n3 fails each with `restarted`. */
-function outcomeOf(healthy: Failure, restarted: Failure) {
+function outcomeOf(healthy: Failure, restarted: Failure, { atMs = 4000, isSimulated = false } = {}) {
   return runModel({
+    isSimulated,
     plan: {
       faults: [
         {
           id: 'f1',
           fault: 'kill',
           target: { pick: 'these', draw: 0, nodes: ['n3'] },
-          begin: { atMs: 4000 },
+          begin: { atMs },
           forMs: 500,
         },
       ],
@@ -54,6 +55,15 @@ test.each<[Contact, Contact, string]>([
     expect([outcome, recovery?.unclear]).toEqual([expected, undefined])
   })
   fc.assert(property, { numRuns: 15, examples: misleading.map((each): [string, string] => [each, each]) })
+})
+
+test('a node that dies before a client has reached it does not pass in silence', () => {
+  const failures = [
+    { error: 'no', contact: 'responded' },
+    { error: 'gone', contact: 'no-response' },
+  ] as const
+  expect(outcomeOf(...failures, { atMs: 0 }).outcome).toBe('stuck')
+  expect(outcomeOf(...failures, { atMs: 0, isSimulated: true }).notes.join()).toContain('n3 never responded')
 })
 
 test('an unknown error accuses no node, and lets none pass without a note', () => {

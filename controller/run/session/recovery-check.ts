@@ -87,6 +87,7 @@ export class RecoveryCheck {
       probes,
       timeoutMs,
       history,
+      greeted: this.#options.baseline?.responding ?? [],
       responses: clients.history.responses,
       healedUs,
       healthyUntilUs: Math.min(plan.durationMs * 1000, ...faultsUs),
