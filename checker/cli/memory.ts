@@ -37,6 +37,7 @@ export async function collectSooner(): Promise<void> {
 /** Whether JavaScript threw because it got no memory outside of its heap. */
 export function isOutOfMemory(error: unknown): boolean {
   return (
+    // biome-ignore lint/plugin: an error of V8, which has no code
     error instanceof Error && /^Array buffer allocation failed|^Failed to allocate memory|^ENOMEM/.test(error.message)
   )
 }

@@ -95,6 +95,7 @@ function withoutData(error: string): string {
 export function crashText({ error, frame, how }: Named): string {
   if (error === undefined) return how
   const text = frame === undefined ? error : `${error}, at ${frame}`
+  // biome-ignore lint/plugin: looks for the node's own error, to print it only once
   return how.includes(error) ? text : `${how}; ${text}`
 }
 

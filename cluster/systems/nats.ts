@@ -92,6 +92,7 @@ export const natsSystem = thirdPartySystem(
           await bucket.put(key, JSON.stringify(to), { previousSeq: entry?.revision ?? 0 })
           return true
         } catch (error) {
+          // biome-ignore lint/plugin: an error of NATS
           if (error instanceof Error && error.message.includes('wrong last sequence')) {
             throw withContact(new SurelyFailed(error.message), 'responded')
           }

@@ -67,6 +67,7 @@ export const redisSentinelSystem = thirdPartySystem(
           try {
             return await client.sendCommand(command)
           } catch (error) {
+            // biome-ignore lint/plugin: an error of Redis
             if (error instanceof Error && refusals.test(error.message))
               throw withContact(new SurelyFailed(error.message), 'responded')
             throw error

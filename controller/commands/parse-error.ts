@@ -7,6 +7,7 @@ export function usageOf(
   { code, message }: Pick<CommanderError, 'code' | 'message'>,
   command: string | undefined,
 ): Usage {
+  // biome-ignore lint/plugin: an error of commander
   const [first = '', second = ''] = message.replace(/^error: /, '').split('\n')
   const isCommand = code !== 'commander.unknownCommand' && command !== undefined && !command.startsWith('-')
   const help = isCommand ? `npx faultline ${command} --help` : 'npx faultline --help'

@@ -11,7 +11,8 @@ let dir: string
 
 beforeAll(() => {
   dir = mkdtempSync(join(tmpdir(), 'faultline-lint-'))
-  for (const file of ['biome.json', 'scripts/folder-order.grit']) cpSync(join(root, file), join(dir, file))
+  for (const file of ['biome.json', 'scripts/folder-order.grit', 'scripts/no-sentence-parsing.grit'])
+    cpSync(join(root, file), join(dir, file))
 })
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
@@ -86,6 +87,34 @@ test.each(['checker', 'cluster', 'controller'])(
     expect(broken).toEqual(new Set(pairs.flatMap((pair) => (pair.isForbidden ? `${fileOf(pair)} plugin` : []))))
   },
 )
+
+test('parsing a sentence is an error, except in tests and in the converters of old data', () => {
+  const parsing = [
+    "reason?.startsWith('dirty reads')",
+    'anomaly.sentence.startsWith(name)',
+    "error.message.toLowerCase().includes('timeout')",
+    "/^Excluded/.test(row.advice ?? '')",
+    'pattern.exec(note)',
+    'title.match(/ with (.+)/)',
+    "what.replace('the', 'a')",
+    "cause.split(' because ')",
+  ]
+  const harmless = [
+    "cause.split('\\n')",
+    "why.replaceAll('\\n', ' and ')",
+    'notes.includes(note)',
+    "path.endsWith('.log')",
+    'advice.mismatch(call)',
+  ]
+  const fileOf = (path: string, call: string) => [path, `export const found = ${call}\n`] as const
+  const refused = parsing.map((call, at) => fileOf(`${tops[at % tops.length]}/parsing-${at}.ts`, call))
+  const broken = lint([
+    ...refused,
+    ...harmless.map((call, at) => fileOf(`results/harmless-${at}.ts`, call)),
+    ...['results/store/older-words.ts', 'results/words.test.ts'].map((path) => fileOf(path, parsing[0]!)),
+  ])
+  expect(broken).toEqual(new Set(refused.map(([file]) => `${file} plugin`)))
+})
 
 test('a promise that is not awaited is an error', () => {
   const awaited = floating.replace('now(): void {\n  later()', 'now(): Promise<number> {\n  return later()')

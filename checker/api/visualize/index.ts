@@ -68,6 +68,7 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
   const count = partitions.reduce((sum, { size }) => sum + size, 0)
   const facts = `${plural(count, 'operation')}${partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''}`
   const heading = options.kind ?? headings[verdict]
+  // biome-ignore lint/plugin: the caller's text, which may repeat the heading
   const lead = cause?.startsWith(`${heading}: `) ? cause.slice(heading.length + 2) : cause
   const chosen = chosenOf(partitions)
   // The policy forbids scripts, even if a history contained one.

@@ -18,6 +18,7 @@ export function parseText(text: string, check?: (document: Document) => void): u
     if (error instanceof DefinitionError) throw error
     // The message quotes lines of the file.
     const why = maskedDefinition(error instanceof Error ? error.message : String(error))
+    // biome-ignore lint/plugin: the YAML parser's quote of the user's file
     const advice = why.includes('{') ? ' (strings with braces may need quotes)' : ''
     throw new DefinitionError(`it is neither YAML nor JSON${advice}: ${why}`)
   }

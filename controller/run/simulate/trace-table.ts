@@ -51,8 +51,10 @@ export async function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): Pr
     repeats: 'never',
     onTrace(us, node, what) {
       const timeUs = us - startUs
+      // biome-ignore lint/plugin: a request line of HTTP
+      const isRequest = /^[A-Z]+ \//.test(what)
       if (message !== undefined) add(messageRow(message, timeUs, startUs))
-      else add({ timeUs, node, peer: /^[A-Z]+ \//.test(what) ? '← client' : '', what })
+      else add({ timeUs, node, peer: isRequest ? '← client' : '', what })
       message = undefined
     },
     onMessage(delivery) {

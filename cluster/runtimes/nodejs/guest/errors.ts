@@ -29,9 +29,11 @@ export function watchErrors(): void {
 function isInternal(error: Error, frames: readonly NodeJS.CallSite[]): boolean {
   if (!(error instanceof TypeError || error instanceof ReferenceError) || 'code' in error) return false
   const [top] = frames
-  if (top === undefined || !mistake.test(error.message)) return false
+  // biome-ignore lint/plugin: an error of V8, which has no code
+  const [isMistake, isOfHandle] = [mistake.test(error.message), /handle\]?\./i.test(error.message)]
+  if (top === undefined || !isMistake) return false
   if (!isInNode(top)) return isOwn(top)
-  return /handle\]?\./i.test(error.message) || frames.every((frame) => isInNode(frame) || isOwn(frame))
+  return isOfHandle || frames.every((frame) => isInNode(frame) || isOwn(frame))
 }
 
 /** Programs print their stack traces, and some send them to their clients. */
