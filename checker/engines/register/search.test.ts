@@ -50,10 +50,11 @@ describe('the register search', () => {
 
   test('a search without a verdict reports which return it did not pass', () => {
     const history = played(0, 400, true)
-    const { verdict, order, reason } = searchRegister(history, { budget: 1, attempt: 0, isOver })
+    const { verdict, order, obstacle, progress } = searchRegister(history, { budget: 1, attempt: 0, isOver })
     expect(verdict).toBe('unknown')
     expect(order.length).toBeGreaterThan(0)
-    expect(reason).toMatch(/^the budget of configurations ran out: the best order found passes \d+ of \d+ returns$/)
+    expect(obstacle).toEqual({ kind: 'budget' })
+    expect(progress).toMatch(/^the best order found passes \d+ of \d+ returns$/)
   })
 
   test('finds no legal history of hundreds of operations illegal', () => {
@@ -144,11 +145,16 @@ describe('limits of the register search:', () => {
   )
 
   test('if the budget runs out, the verdict is unknown, with an order for a prefix of the history', () => {
-    const { verdict, order, stuck, reason, explored } = searchRegister(hard, { budget: 3, attempt: 0, isOver })
-    expect({ verdict, isFar: explored > 4, reason }).toEqual({
+    const { verdict, order, stuck, obstacle, progress, explored } = searchRegister(hard, {
+      budget: 3,
+      attempt: 0,
+      isOver,
+    })
+    expect({ verdict, isFar: explored > 4, obstacle, progress }).toEqual({
       verdict: 'unknown',
       isFar: false,
-      reason: expect.stringContaining('of 18'),
+      obstacle: { kind: 'budget' },
+      progress: expect.stringContaining('of 18'),
     })
     expect(objection(hard, order, returnOf(hard, stuck) - 1)).toBeUndefined()
   })
