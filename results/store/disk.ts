@@ -57,7 +57,8 @@ const pauseMs = 10
 
 /** Whether a process has the lock. */
 export function isLocked(dir: string): boolean {
-  const stats = wrapStoreError(dir, () => statSync(dir, { bigint: true }))
+  const stats = wrapStoreError(dir, () => statSync(dir, { bigint: true, throwIfNoEntry: false }))
+  if (stats === undefined) return false // Another process has removed the directory.
   const unlock = lockInode(stats, 0)
   unlock?.()
   return unlock === undefined
