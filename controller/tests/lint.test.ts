@@ -105,6 +105,7 @@ test('parsing a sentence is an error, except in tests and in the converters of o
     'notes.includes(note)',
     "path.endsWith('.log')",
     'advice.mismatch(call)',
+    'namesOf(cause).includes(name)',
   ]
   const fileOf = (path: string, call: string) => [path, `export const found = ${call}\n`] as const
   const refused = parsing.map((call, at) => fileOf(`${tops[at % tops.length]}/parsing-${at}.ts`, call))
