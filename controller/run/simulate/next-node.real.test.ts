@@ -37,8 +37,7 @@ const newMethod = onRequest('socket._handle.newMethod()')
 
 test('a program that reads the real clock is blamed, and its failure is kept', async () => {
   await expect(runSimulated(planOf({ ...short, system: storeWith(`${loss}; ${leak}`) }))).rejects.toMatchObject({
-    why: expect.stringMatching(/^seed v2-plain-1 gives another run each time/),
-    unrepeatedFailure,
+    refusal: { why: expect.stringMatching(/^seed v2-plain-1 gives another run each time/), unrepeatedFailure },
   })
 })
 
@@ -46,6 +45,8 @@ test('a Node.js that reads the real clock is blamed, and the failure is kept', a
   changeNode(onRequest(leak))
   expect(await trialOf(planOf({ ...short, system: storeWith(loss) }))).toEqual({
     why: expect.stringMatching(`^${unsupported.source}.* another run each time`),
+    remedy: expect.stringContaining('nvm install'),
+    isOfPlatform: true,
     unrepeatedFailure,
   })
 })
