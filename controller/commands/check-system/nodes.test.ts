@@ -55,5 +55,7 @@ test('an outage shows the exception that a node keeps logging', async () => {
   writeFileSync(logs.n1, "Exception in a request\nTraceback:\nKeyError: 'term'\n".repeat(429))
   writeFileSync(logs.n3, 'Error: only once\n')
   const outage = await testbedWith({ logs }).testbed.awaitService(['n1'], 10)
-  expect(outage?.errors).toBe("\n  n1: not_leader\n  n1 has logged 429 times: KeyError: 'term'")
+  expect(outage?.errors).toBe(
+    "\n  n1: not_leader\n  n1 has logged 429 times: KeyError: 'term'\n  n1 has logged 429 times: Exception in a request",
+  )
 })

@@ -3,7 +3,7 @@ import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs'
 import { crashesIn, crashName, crashText, type Death } from '../../../cluster/interfaces/crashes.ts'
 import type { System } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import { commonError } from '../../../results/origin/clues/log-lines.ts'
+import { commonError, errorIn, patternOf } from '../../../results/origin/clues/log-lines.ts'
 import { count, plural } from '../../../results/report/wording/figures.ts'
 import { isProblem, type Reason } from '../../../results/store/problems.ts'
 import { nodeReasonsOf } from '../../run/judge/checks.ts'
@@ -66,18 +66,22 @@ export class NodeJudge {
   }
 }
 
-/** For each node that keeps logging an error, a line that begins with a newline. */
+/** The two errors that each node has repeated most, on lines that begin with a newline. */
 export function repeatedErrors(system: Pick<System, 'logs'>): string {
-  const lines = Object.entries(system.logs()).map(([node, file]) => {
+  const lines = Object.entries(system.logs()).flatMap(([node, file]) => {
     // The last lines come first, because a traceback ends with its exception.
     const logged = endOf(file)
       .split('\n')
       .reverse()
       .map((text) => ({ node, text, timeUs: 0 }))
-    const error = commonError(logged, { nodes: [node], toUs: 0 })
-    return error ? `\n  ${node} has logged ${count(error.count)} times: ${error.text}` : ''
+    const first = commonError(logged, { nodes: [node], toUs: 0 })
+    if (first === undefined) return []
+    // A general line may precede each exception, and be just as frequent.
+    const pattern = patternOf(first.text)
+    const others = logged.filter(({ text }) => patternOf(errorIn(text) ?? '') !== pattern)
+    return [first, commonError(others, { nodes: [node], toUs: 0 }) ?? []].flat()
   })
-  return lines.join('')
+  return lines.map((line) => `\n  ${line.node} has logged ${count(line.count)} times: ${line.text}`).join('')
 }
 
 /** Names what had happened to this node. The step in which a crash is noticed may have hit only other nodes. */
