@@ -282,7 +282,7 @@ describe('a simulation is refused', () => {
   test('for a program that breaks the tester, which then cannot end the run', { tags: ['long'] }, async () => {
     const system = primaryWith((code) => `setTimeout(() => { Array.prototype.flatMap = undefined }, 2000)\n${code}`)
     await expect(simulate(system, { faults: [], durationMs: 3000 })).rejects.toMatchObject({
-      why: expect.stringContaining('the simulating process crashed: TypeError'),
+      refusal: { why: expect.stringContaining('the simulating process crashed: TypeError') },
     })
   })
 
