@@ -139,7 +139,7 @@ function hasOwnCause(run: CampaignRun, finding: Finding): boolean {
 /** The other failures become findings of this campaign. Only a new crash prevents the answer: it may be an assertion that catches this bug. */
 async function isFixed(current: Current, turn: Turn): Promise<boolean> {
   const endMs = nowOf(turn.trials) + turn.forMs
-  if (isUnchanged(current) || (await failsAtOnce(current, turn))) return false
+  if (await failsAtOnce(current, turn)) return false
   const { isGone, newer, others } = await verified(current, { ...turn, forMs: endMs - nowOf(turn.trials) })
   const isHarmless = (signature: string): boolean =>
     others.some(({ failure }) => failure.signature === signature && ![undefined, 'crash'].includes(failure.layer))
