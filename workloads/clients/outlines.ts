@@ -1,5 +1,5 @@
 /** Reduces responses to their status, their shape and their recurring parts. A run has few outlines, so it keeps all. */
-import { isSecretName } from '../../cluster/base/secrets.ts'
+import { isSecretName, masked } from '../../cluster/base/secrets.ts'
 import type { Received } from '../../cluster/interfaces/operation.ts'
 
 /** A string is reduced to its first words. */
@@ -10,7 +10,7 @@ export type Outline = ReadonlyMap<string, Part>
 
 /** Stands for a word with a digit, such as an index, an id or the name of a node. */
 export const anyNumber = '#'
-/** Stands for a list, for further words, and for a word at a place that has had too many different ones. */
+/** Stands for a list, a secret, further words, and a word at a place that has had too many different ones. */
 export const anyText = '*'
 export const wordGap = /[\s:=,]+/
 
@@ -49,12 +49,11 @@ export class Outlines {
     if (typeof value === 'boolean') return value
     if (typeof value === 'number') return Number.isFinite(value) && this.#keeps(path, value) ? value : [anyNumber]
     if (typeof value !== 'string' || isSecretName(path)) return [anyText]
-    const words = value
-      .slice(0, maxTextLength)
-      .trim()
-      .split(wordGap, maxWords + 1)
-    return words.map((word, at) => {
-      if (at === maxWords) return anyText
+    const start = value.slice(0, maxTextLength).trim()
+    // Advice prints words escaped and apart, where a secret would no longer be recognised.
+    const shown = masked(start).split(wordGap, maxWords)
+    return start.split(wordGap, maxWords + 1).map((word, at) => {
+      if (word !== shown[at]) return anyText
       if (/\d/.test(word)) return anyNumber
       return word !== anyNumber && word.length < maxTextLength / 4 && this.#keeps(`${path} ${at}`, word)
         ? word
