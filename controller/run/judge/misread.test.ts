@@ -1,6 +1,7 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { addSecret } from '../../../cluster/base/secrets.ts'
 import { conditionsOf } from '../../../cluster/definitions/clients/conditions.ts'
 import type { Received } from '../../../cluster/interfaces/operation.ts'
 import type { Written } from '../../../cluster/interfaces/system-kind.ts'
@@ -26,6 +27,8 @@ interface Store {
   readonly lostAt?: number
   /** n1 responds to the dropped changes, and n2 to the others. */
   readonly isByNode?: boolean
+  /** So many deletes come before the first write. */
+  readonly firstDeletes?: number
 }
 
 const cycles = { register: ['write', 'write', 'cas', 'write', 'delete'], append: ['append'], counter: ['add'] }
@@ -47,7 +50,7 @@ function run(store: Store, operations: Record<string, { ok: never }> = {}, forma
     if (!isOk) process++
   }
   for (let at = 0; at < 75; at++) {
-    const f = cycles[workload][at % cycles[workload].length]!
+    const f = at < (store.firstDeletes ?? 0) ? 'delete' : cycles[workload][at % cycles[workload].length]!
     const isDropped = (store.from ? at >= store.from : at % 7 === 6) && f === (store.only ?? f)
     const value: Json | undefined = { write: at, cas: [state, at], append: `0.${at} `, add: 1 }[f]
     const body = (isDropped ? store.dropped : store.done)(at, state === null)
@@ -111,6 +114,10 @@ test.each<[string, Store]>([
   ['a random id', always(letters)],
   ['a random id in a field', always((at) => ({ id: letters(at + 1) }))],
   ['whether the key existed', { ...always((_, isAbsent) => (isAbsent ? 'NEW' : 'OLD')), only: 'none', lostAt: 10 }],
+  [
+    'whether a delete without effect found its key',
+    { ...always((_, isAbsent) => ({ found: !isAbsent })), only: 'delete', from: 1, firstDeletes: 3 },
+  ],
   ['the value only if it was stored', { done: (value) => ({ ok: true, value }), dropped: () => ({ ok: true }) }],
   ['a second word for a success', { ...always((at) => (at % 2 ? 'OK' : 'DONE')), only: 'none', lostAt: 58 }],
   ['the leader', naming((name) => `OK ${name}`, 'n2', 'n1')],
@@ -133,4 +140,11 @@ test('beside refusals, only the real loss is reported, with the advice as a note
 
 test('a definition in TypeScript gets advice for its function', () => {
   expect(run(refusing, {}, 'TypeScript').cause).toContain('operations.write must throw an error unless')
+})
+
+test.each(['correct-horse', 'horse:staple'])('the advice has no part of the secret %s', (secret) => {
+  addSecret(secret, '{env.TOKEN}')
+  const { cause } = run({ ...refusing, done: () => `OK ${secret}` })
+  expect(cause).toContain('/^OK')
+  expect(cause).not.toContain('horse')
 })

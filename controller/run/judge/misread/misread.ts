@@ -67,7 +67,15 @@ export function misreadIn(
     if (tried.has(keyOf(splits))) continue
     tried.add(keyOf(splits))
     const verdict = decide(without(history, indeterminate, doubtedIn(splits)))
-    if (verdict.verdict === 'valid') return { splits, verdict: undecided(verdict) }
+    if (verdict.verdict !== 'valid') continue
+    // The trusted kind must have had an effect. If no delete works, the response for an absent key is no better one.
+    const changes = splits.flatMap(({ all, doubted }) =>
+      doubted.length > 0 ? all.filter((each) => each.claimsChange) : [],
+    )
+    const hasEffect =
+      changes.some(({ isSeen }) => isSeen) ||
+      decide(without(history, indeterminate, [...doubtedIn(splits), ...changes])).verdict !== 'valid'
+    if (hasEffect) return { splits, verdict: undecided(verdict) }
   }
   return rest && { splits: unseen, verdict: rest }
 }
