@@ -1,6 +1,6 @@
 /** Campaigns, `shrink` and `verify` agree with `relate` on which failures are the same. */
 import { expect, test } from 'vitest'
-import type { RunFailure } from '../../results/findings/failures.ts'
+import { focusedOn, type RunFailure, withProblemNamed } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { seenFindings } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
@@ -8,6 +8,7 @@ import { type Layer, relate } from '../../results/findings/relation.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { reproduces, shows, soughtOf } from '../../results/findings/wanted.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
+import type { Problem } from '../../results/store/problems.ts'
 import { type FinishedRun, finishedRun } from '../run/parallel/finished-run.ts'
 import { judged } from './verify/judged.ts'
 
@@ -64,4 +65,21 @@ test.each(failures)('all commands take the same failures for $signature', (first
 test('all stale reads are the same failure', () => {
   const reads = failures.slice(0, readers.length).map(failureNamed)
   expect(new Set(reads.flatMap((a) => reads.map((b) => relate(a, b))))).toEqual(new Set(['same']))
+})
+
+test('of several stale reads, the example has the role in the name', () => {
+  const read = (kind: 'follower' | 'new-leader'): Problem => ({
+    type: 'anomaly',
+    outcome: 'illegal',
+    name: 'stale read',
+    cause: kind,
+    count: 1,
+    timesUs: [1],
+    anomaly: { key: 'k', sentence: kind, class: 'stale read', core: [], confirmed: true },
+    origin: { kind, facts: [] },
+  })
+  const both = { ...outcome!, outcome: 'illegal', problems: [read('follower'), read('new-leader')] } as const
+  const name = 'kv/illegal/stale-read-from-new-leader'
+  expect(focusedOn('kv', both, () => true, name).cause).toBe('new-leader')
+  expect(withProblemNamed('kv', both, name).cause).toBe('new-leader')
 })

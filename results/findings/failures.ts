@@ -64,16 +64,25 @@ export function crashSignature(system: string, name: string): string {
   return signatureOf(caused(system, problem).failure)
 }
 
-/** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
-export function focusedOn(system: string, judged: Outcome, isWanted: (failure: RunFailure) => boolean): Outcome {
-  return groupsOf(system, judged).find(({ failure }) => isWanted(failure))?.focused ?? judged
+/**
+ * The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. The failure
+ * with the `preferred` signature comes first, so that an example shows the role in its finding's name.
+ */
+export function focusedOn(
+  system: string,
+  judged: Outcome,
+  isWanted: (failure: RunFailure) => boolean,
+  preferred?: string,
+): Outcome {
+  const wanted = groupsOf(system, judged).filter(({ failure }) => isWanted(failure))
+  return (wanted.find(({ failure }) => failure.signature === preferred) ?? wanted[0])?.focused ?? judged
 }
 
 /** The outcome with the problem of this signature as its headline, even if that is a symptom. Unchanged if there is none. */
 export function withProblemNamed(system: string, judged: Outcome, signature: string): Outcome {
-  const problem = judged.problems.find(
-    (each) => relate(caused(system, each).failure, failureNamed({ signature })) === 'same',
-  )
+  const named = failureNamed({ signature })
+  const same = judged.problems.filter((each) => relate(caused(system, each).failure, named) === 'same')
+  const problem = same.find((each) => causeOfProblem(each).name === named.cause) ?? same[0]
   return problem === undefined || problem === judged.problems[0] ? judged : withHeadline(judged, problem, problem)
 }
 

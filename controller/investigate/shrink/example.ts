@@ -163,7 +163,7 @@ export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { exp
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
     reproduces(failure, sought) || (failure.layer === 'rule' && isOwn(failure, sought.finding))
-  const outcome = failed.outcome && focusedOn(labelOf(plan), failed.outcome, isSought)
+  const outcome = failed.outcome && focusedOn(labelOf(plan), failed.outcome, isSought, sought.failure.signature)
   return {
     mode,
     plan,
