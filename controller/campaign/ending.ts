@@ -199,7 +199,9 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
       kind === 'error' ? [] : { text: layout.oneLine(text, maxColumns), colour: pc.yellow },
     ),
     ...(continuation === undefined ? [] : [{ text: continuation }]),
-    { text: `${plural(finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}` },
+    {
+      text: `${plural(finished, 'run')}: ${counts.join(', ') || (summary.mistake ? 'none counted' : 'none finished')}; summaries in ${dir}`,
+    },
     ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),
     ...vacuousLines(summary, layout),
     ...(unstored

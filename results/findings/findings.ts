@@ -53,7 +53,7 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
 export function seenFindings(campaign: CampaignRuns, known: readonly Finding[]): Finding[] {
   const { name, runs } = campaign
   const settled = known.flatMap((finding) => (isProvisional(finding, name) ? [] : withoutCampaign(finding, name)))
-  return groupsOf(runs, settled).flatMap(
+  return groupsOf(runs, settled, [...(campaign.issues?.keys() ?? [])]).flatMap(
     (group) => seenFinding(group, findingNamed(known, group.cause), campaign) ?? [],
   )
 }

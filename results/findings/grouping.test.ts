@@ -349,3 +349,13 @@ test('equally frequent stale reads at followers and at deposed leaders are one f
     '2 kinds of failure, of which 2 are stale reads that one mistake may cause',
   )
 })
+
+test('stale reads in both roles are named after the follower, unless the known issues list only the other name', () => {
+  const runs = [runOf([stale, early])]
+  const hitsWith = (...lines: string[]) => {
+    const issues = new Map(lines.map((line) => [line, '123']))
+    return hitsOf(findingsOf({ name: 'a', modes: ['sim'], system: 'x', runs, finished: 1, issues }, []))
+  }
+  expect(hitsWith()).toEqual({ 'illegal/stale-read-from-follower': 1 })
+  expect(hitsWith('x/illegal/stale-read-from-deposed-leader')).toEqual({ 'illegal/stale-read-from-deposed-leader': 1 })
+})

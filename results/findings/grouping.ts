@@ -8,7 +8,7 @@ import { causeOf, findingNamed, isAmong, isListed, issueKeysOf } from './causes.
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Finding, FindingName } from './finding.ts'
 import { mayAllBe } from './origins.ts'
-import { deepestFirst, type Failure, isVague, relate, withAssumedRoles } from './relation.ts'
+import { deepestFirst, type Failure, isStaleRead, isVague, relate, withAssumedRoles } from './relation.ts'
 import { failureNamed } from './signatures.ts'
 
 /** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
@@ -46,15 +46,22 @@ const rareRatio = 3
 /** With fewer runs of a cause, a campaign keeps the join that an earlier one has made. */
 const enoughRuns = 10
 
-/** `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. */
-export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]): Group[] {
+/**
+ * `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. `listed`
+ * are the causes in the user's file of known issues.
+ */
+export function groupsOf(
+  runs: readonly CampaignRun[],
+  known: readonly Finding[],
+  listed: readonly string[] = [],
+): Group[] {
   const all = runs.flatMap((run) =>
     run.failures.map((failure) => {
       const { signature } = known.find((finding) => takesOver(failure, finding)) ?? failure
       return { run, failure, cause: causeOf(signature) }
     }),
   )
-  const joinedTo = joinsOf(occurrencesOf(all), known)
+  const joinedTo = joinsOf(occurrencesOf(all, listed), known)
   return [...Map.groupBy(all, ({ cause }) => joinedTo.get(cause) ?? cause)].map(([cause, same]) => ({
     cause,
     members: [...Map.groupBy(same, ({ run }) => run)].flatMap(([run, ofRun]): Member[] => {
@@ -66,8 +73,11 @@ export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]
   }))
 }
 
-/** The deepest layer comes first, and within it the most frequent cause, and then one that names a role. */
-function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; cause: string }[]): Occurred[] {
+/** The deepest layer comes first, and within it the most frequent cause, and then the one whose role says most. */
+function occurrencesOf(
+  all: readonly { run: CampaignRun; failure: RunFailure; cause: string }[],
+  listed: readonly string[],
+): Occurred[] {
   const found = [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, same]) => {
     const failures = same.map(({ failure }) => failure)
     const explaining = all.filter(({ failure }) => failure.explains.some((each) => causeOf(each) === cause))
@@ -86,12 +96,16 @@ function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; ca
     const isRare = found.some(({ failure, runs }) => failure.layer === mayBe && runs.size >= own.runs.size * rareRatio)
     return mayBe !== undefined && isRare ? { ...own, failure: { ...own.failure, layer: mayBe } } : own
   })
-  const lacksRole = ({ failure }: Occurred): number => Number(withAssumedRoles(failure).length > 0)
+  // A store whose followers serve stale reads does so in any role. A name in the user's file must keep matching, though.
+  const roleRank = ({ cause, failure }: Occurred): number => {
+    if (withAssumedRoles(failure).length > 0) return 2
+    return Number(isStaleRead(failure) && failure.cause !== 'stale-read-from-follower' && !listed.includes(cause))
+  }
   return causes.sort(
     (a, b) =>
       deepestFirst(a.failure, b.failure) ||
       b.runs.size - a.runs.size ||
-      lacksRole(a) - lacksRole(b) ||
+      roleRank(a) - roleRank(b) ||
       (a.cause < b.cause ? -1 : 1),
   )
 }
