@@ -78,10 +78,19 @@ test.each([
 })
 
 test('the example of an anomaly shows its raw responses, without secrets', { tags: ['slow'] }, async () => {
-  const refusal = `'{"success":false,"sessionToken":"' + 'hid' + 'den-9f"}'`
-  const { outcome, stdout, stored } = await run(storeWith(`if (writes > 20) return response.end(${refusal})`))
+  const success = `'{"success":true,"sessionToken":"' + 'hid' + 'den-9f"}'`
+  const store = storeWith(`if (writes <= 20) data.set(request.url, body.value); return response.end(${success})`)
+  const { outcome, stdout, stored } = await run(store)
   expect(outcome?.outcome).toBe('illegal')
-  expect(stdout).toContain('← status 200 {"success":false,"sessionToken":"PASSWORD"}')
+  expect(stdout).toContain('← status 200 {"success":true,"sessionToken":"PASSWORD"}')
   expect(stored).toContain('<summary>Raw responses')
   expect(stored).not.toContain('hidden-9f')
+})
+
+test('a refusal that the definition takes for a success is shown without secrets', { tags: ['slow'] }, async () => {
+  const refusal = `'{"success":false,"sessionToken":"' + 'hid' + 'den-9f"}'`
+  const { outcome, stdout, stored } = await run(storeWith(`if (writes > 20) return response.end(${refusal})`))
+  expect(outcome?.outcome).toBe('harness')
+  expect(stdout).toContain('{"success":false,"sessionToken":"PASSWORD"}')
+  expect(stdout + stored).not.toContain('hidden-9f')
 })
