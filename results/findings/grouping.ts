@@ -123,16 +123,16 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
   return joinedTo
 }
 
-/** The cause of the finding that takes a name: one with the same failure, that of an earlier join, or one that explains it. */
+/**
+ * The cause of the finding that takes a name: that of an earlier join, one that explains it in this campaign, or a stored one
+ * with the same failure. Stale reads that keep occurring beside two leaders are their symptom, also if another bug has some.
+ */
 function targetOf(own: Occurred, findings: readonly Occurred[], known: readonly Finding[]): string | undefined {
-  const open = [
-    ...known.filter(isOpen).map(({ signature }) => causeOf(signature)),
-    ...findings.map(({ cause }) => cause),
-  ]
-  const same = open.find((cause) => isAmong(own.cause, [cause]))
   const keepsJoin = !own.isBeforeFaults && own.runs.size < enoughRuns
   const earlier = keepsJoin && known.find((finding) => isAmong(own.cause, joinedCauses(finding)))
-  return same ?? (earlier ? causeOf(earlier.signature) : explanationOf(own, findings)?.cause)
+  if (earlier) return causeOf(earlier.signature)
+  const same = known.find((finding) => isOpen(finding) && isAmong(own.cause, [finding.signature]))
+  return explanationOf(own, findings)?.cause ?? (same && causeOf(same.signature))
 }
 
 /** A finding that is gone comes back only under its own name, which would otherwise state the wrong role. */
@@ -157,6 +157,8 @@ function explains(finding: Occurred, own: Occurred): boolean {
     case 'deeper':
       if (own.isBeforeFaults || lagsByItself(own, finding)) return false
       return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
+    case 'same':
+      return true
     case 'peer':
       return isVague(own.failure) && isOutnumbered(leastRatio.peer)
     default:

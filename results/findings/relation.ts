@@ -5,7 +5,7 @@
  * - `grouping.ts`, within a campaign: the runs in which they occurred.
  * - `relationTo` in `wanted.ts`, for `shrink` and `verify`: the other stored findings.
  *
- * No evidence separates two failures that are the `same`.
+ * Two failures that are the `same` never open two findings, but either may be the symptom of a deeper one.
  */
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { generalStall } from './stalls.ts'
