@@ -4,7 +4,7 @@ import type { Annotation } from './annotation.ts'
 /** `unknown`: the check ended before it could decide, for example because its budget ran out. */
 export type Verdict = 'valid' | 'illegal' | 'unknown'
 
-/** What stood in the way of a verdict. */
+/** The reason why the check reached no verdict. */
 export type Obstacle =
   /** A limit of the check was reached. */
   | { readonly kind: 'budget' | 'time' | 'memory' }

@@ -54,7 +54,7 @@ export interface SessionResult {
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 
-/** What has happened to the nodes. `check-system` knows this too, without a plan or a history. */
+/** The part of a result that is about the nodes. It needs no plan or history, so `check-system` has it too. */
 export type NodeResult = Pick<
   SessionResult,
   'events' | 'evidence' | 'crashes' | 'harness' | 'startError' | 'workloadErrors'

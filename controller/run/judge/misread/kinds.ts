@@ -29,7 +29,7 @@ export function marksOf(successes: readonly Sample[], all: readonly Sample[]): M
   const values = inBody.filter(({ path }) => !namesNode(path, all))
   const flags = inBody.flatMap((field) => constantMark(field, 'boolean'))
   const statuses = fields.flatMap(statusMark)
-  // A response with the true flags of a success has acknowledged its request, whatever it says beside them.
+  // A response with the flags of a success, such as `ok: true`, is an acknowledgement even if it has other fields.
   const trueFlags = flags.filter(({ fits }) => fits(true))
   if (trueFlags.length > 0) return fewest([...statuses, ...trueFlags], all)
   // Beside the words of a success, it may name another term, or leave out an index.
