@@ -34,11 +34,11 @@
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { isAmong } from '../../../results/findings/causes.ts'
+import { causeOf, isAmong } from '../../../results/findings/causes.ts'
 import type { Kind } from '../../../results/findings/failures.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
-import { isVague, relate } from '../../../results/findings/relation.ts'
+import { isStaleRead, isVague, relate } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import type { TriedKind, Try } from './tries.ts'
@@ -207,7 +207,23 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { named }: Quest
       const [a, b] = [failureNamed(other), failureNamed(kind)]
       return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
     })
-  return others.filter((kind) => !remaining.includes(kind) && !isExplained(kind)).map(({ signature }) => signature)
+  return others
+    .filter((kind) => (remaining.includes(kind) ? hasNewRole(kind, { known, tries }) : !isExplained(kind)))
+    .map(({ signature }) => signature)
+}
+
+/** The old code could easily pass all its tries if a failure has this rate. */
+const rareShare = 0.1
+
+/** Whether stale reads are now frequent, and only under names that the old code did not have. The edit may cause them. */
+function hasNewRole(kind: Kind, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
+  const { signature } = kind
+  const isRare = tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
+  if (!isStaleRead(failureNamed(kind)) || isRare) return false
+  const namesIn = (some: readonly Try[]): string[] =>
+    some.flatMap(({ failures }) => failures.map((each) => each.signature)).filter((name) => isAmong(name, [signature]))
+  const old = new Set(namesIn(known).map(causeOf))
+  return old.size > 0 && !namesIn(tries).some((name) => old.has(causeOf(name)))
 }
 
 /** Each cause once, in the order of their first tries. */

@@ -89,7 +89,7 @@ const ofFollower = { signature: 'raft-kv/illegal/stale-read-from-follower', sigh
 test.each<[string, string, FakeOutcome[], Partial<Reproducer>]>([
   ['is rare, and the old code had one', 'fixed', once, { older }],
   ['is rare, and the old code had none', 'undecided', once, {}],
-  ['is frequent, and the old code had one', 'fixed', [staleRead, {}], { older }],
+  ['is frequent', 'undecided', [staleRead, {}], { older }],
   ['is the named failure at another node', 'still failing', once, { older, finding: ofFollower }],
 ])('beside a stale read with a new name that %s, the answer is %s', async (_title, answer, tries, changed) => {
   expect(await verified(tries, { rate: { hits: 4, tries: 10 }, ...changed })).toMatch(new RegExp(`^${answer}: `))
