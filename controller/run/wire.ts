@@ -11,9 +11,9 @@ import { Batches } from '../../cluster/messages/raft/batches.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { endOfRun } from '../../results/report/page.ts'
 import { failureTimes } from '../../results/store/messages.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
+import { endOfRun } from '../../results/store/run.ts'
 import type { SessionResult } from './judge/session-result.ts'
 
 /** `undefined` if the messages of this run are not audited. */

@@ -9,7 +9,7 @@ import { type FaultEvidence, faultsOf } from '../../nemesis/plan/plan.ts'
 import { workloads } from '../../workloads/index.ts'
 import { brokeAt } from '../store/messages.ts'
 import { lookOf } from '../store/outcome.ts'
-import { installText, type LoadedRun } from '../store/run.ts'
+import { endOfRun, installText, type LoadedRun } from '../store/run.ts'
 import { type FaultRecovery, recoveries } from '../store/statistics.ts'
 import { opsAtMost, type PageData, packData, pageData } from './data.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf } from './headline/headline.ts'
@@ -74,13 +74,6 @@ ${trusted(program)}
 </body>
 </html>
 `.markup
-}
-
-/** The time of the last op, event or fault of a run. */
-export function endOfRun({ events, evidence, history }: Pick<LoadedRun, 'events' | 'evidence' | 'history'>): number {
-  const later = (endUs: number, { timeUs }: { readonly timeUs: number }): number => Math.max(endUs, timeUs)
-  const faults = evidence.map(({ beganUs, endedUs }) => ({ timeUs: endedUs ?? beganUs ?? 0 }))
-  return history.reduce(later, [...events, ...faults].reduce(later, 1))
 }
 
 /** Links to the panels. The page's program adds the chosen moment. */

@@ -8,7 +8,7 @@ import { browserPath, launchBrowser, watchedPage } from '../page/browser.fixture
 import { illegalRun } from '../store/examples.fixture.ts'
 import { freshRoot, makeRun } from '../store/list/runs.fixture.ts'
 import { type CampaignFacts, campaignSummary } from '../summaries/of-campaign.ts'
-import { writeReport } from '../summaries/of-run.ts'
+import { writeReport } from '../summaries/write-report.ts'
 import { SiteWriter } from './write.ts'
 
 const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''

@@ -6,12 +6,11 @@ import type { CampaignRun, Finding, FindingName, Sighting } from '../findings/fi
 import { headedBy } from '../findings/resolve.ts'
 import type { FindingRow } from '../findings/rows.ts'
 import { type Headline, headlineOf } from '../report/headline/headline.ts'
-import { endOfRun } from '../report/page.ts'
 import { failurePicture } from '../report/panels/anomaly.ts'
 import { reproducerLines } from '../report/wording/experiments.ts'
 import type { Html } from '../report/wording/html.ts'
 import { readRun } from '../store/load.ts'
-import { files } from '../store/run.ts'
+import { endOfRun, files } from '../store/run.ts'
 import type { CampaignSummary } from '../summaries/of-campaign.ts'
 
 export interface ShownFinding {

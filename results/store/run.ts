@@ -177,3 +177,10 @@ function renamed(value: unknown, before: string, now: string): unknown {
   const { [before]: content, ...others } = value
   return { ...others, [now]: content }
 }
+
+/** The time of the last op, event or fault of a run. */
+export function endOfRun({ events, evidence, history }: Pick<LoadedRun, 'events' | 'evidence' | 'history'>): number {
+  const later = (endUs: number, { timeUs }: { readonly timeUs: number }): number => Math.max(endUs, timeUs)
+  const faults = evidence.map(({ beganUs, endedUs }) => ({ timeUs: endedUs ?? beganUs ?? 0 }))
+  return history.reduce(later, [...events, ...faults].reduce(later, 1))
+}

@@ -1,7 +1,7 @@
 /** Sums up what the valid runs of a campaign showed without failing: hints of the audit and the simulation, warnings, and logged errors. */
 import type { CampaignRun, RunHint } from '../findings/finding.ts'
 import { warningText } from '../report/headline/headline.ts'
-import { logErrorText } from '../report/panels/audit.ts'
+import { logErrorText } from '../report/wording/audit.ts'
 import { plural } from '../report/wording/figures.ts'
 import type { Outcome } from '../store/outcome.ts'
 

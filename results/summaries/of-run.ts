@@ -1,51 +1,25 @@
-/** Writes what people, programs and build servers read of a run. */
+/** The summaries of a run, in JSON, JUnit's XML and Markdown. */
 
-import { lstatSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join, parse } from 'node:path'
 import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../cluster/interfaces/system.ts'
 import type { Recovery } from '../../nemesis/plan/plan.ts'
-import type { FindingName } from '../findings/finding.ts'
-import { headedBy, otherFailuresOf } from '../findings/resolve.ts'
 import { exampleWithOutput, headlineOf } from '../report/headline/headline.ts'
 import { type ListedProblem, listedProblems, problemLines } from '../report/headline/problems.ts'
-import { withLinksKept } from '../report/links.ts'
-import { reportHtml } from '../report/page.ts'
 import { upgradeOf } from '../report/panels/versions.ts'
-import { reportText, type TextReport, textReportOf } from '../report/text.ts'
 import { escapeWorkflowCommands } from '../report/wording/html.ts'
 import { noteLines } from '../report/wording/notes.ts'
 import { type Counts, countsOf, type FaultCounts, faultCounts } from '../store/counts.ts'
 import type { Upgrade } from '../store/origin.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
-import { files, installText, type LoadedRun, type Revision } from '../store/run.ts'
+import { installText, type LoadedRun, type Revision } from '../store/run.ts'
 import { endOf, type Latency, latencies, longestOutage } from '../store/statistics.ts'
-import { readRun, writeAtomically } from '../store/store.ts'
+import { writeAtomically } from '../store/store.ts'
 import { junitXml } from './junit.ts'
 import { escapeMarkdown } from './markdown.ts'
 
 export const summaryFiles = { json: 'summary.json', junit: 'junit.xml', markdown: 'summary.md' } as const
-
-/**
- * Writes the report of a run as a page and as text, and its summaries. All are made from the run's files alone. Returns
- * the text. With a `finding`, the page and the text open with its failure. Throws a `StoreError` if a file cannot be written.
- */
-export function writeReport(dir: string, run = readRun(dir), finding?: FindingName): TextReport {
-  const shown = finding ? headedBy(finding, run) : run
-  const { text, paragraphs } = textReportOf(shown)
-  const summary = summaryOf(run)
-  const markdown = runMarkdown(summary, shown === run ? text : reportText(run))
-  writeSummaries(dir, { json: summary, junit: runJunit(summary), markdown })
-  writeAtomically(dir, files.text, text)
-  const page = join(dir, files.page)
-  const replaced = lstatSync(page, { throwIfNoEntry: false })?.isFile() ? readFileSync(page, 'utf8') : ''
-  writeAtomically(
-    dir,
-    files.page,
-    withLinksKept({ report: reportHtml(shown, undefined, otherFailuresOf(shown)), replaced }),
-  )
-  return { text, paragraphs }
-}
 
 /** Writes the summaries of a run or a campaign. The script of a build may print them, so they have no workflow commands. */
 export function writeSummaries(

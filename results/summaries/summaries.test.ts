@@ -12,7 +12,8 @@ import { writeCampaignSummaries } from './campaign-files.ts'
 import { campaignJunit } from './campaign-junit.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
 import { campaignSummary } from './of-campaign.ts'
-import { runJunit, runMarkdown, summaryOf, writeReport } from './of-run.ts'
+import { runJunit, runMarkdown, summaryOf } from './of-run.ts'
+import { writeReport } from './write-report.ts'
 
 let dir = ''
 beforeEach(() => {

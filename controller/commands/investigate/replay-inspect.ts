@@ -12,11 +12,11 @@ import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
-import { endOfRun } from '../../../results/report/page.ts'
 import { visible } from '../../../results/report/wording/html.ts'
 import { brokeAt } from '../../../results/store/messages.ts'
 import { isDeathOutcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
+import { endOfRun } from '../../../results/store/run.ts'
 import type { SimulatedRun, SimulateOptions } from '../../run/simulate/simulate.ts'
 
 export interface InspectOptions {

@@ -16,7 +16,7 @@ import {
 } from '../../../cluster/raft-kv/index.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
-import { hintLines } from '../../../results/report/panels/audit.ts'
+import { hintLines } from '../../../results/report/wording/audit.ts'
 import { moment } from '../../../results/report/wording/figures.ts'
 import { visible } from '../../../results/report/wording/html.ts'
 import { reasonOf } from '../../../results/store/disk.ts'

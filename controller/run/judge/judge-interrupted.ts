@@ -12,7 +12,7 @@ import { type RunRow, readRow, readRows } from '../../../results/store/list/run-
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { DamagedRunError, files, readRun, writeOutcome } from '../../../results/store/store.ts'
-import { writeReport } from '../../../results/summaries/of-run.ts'
+import { writeReport } from '../../../results/summaries/write-report.ts'
 import { defineWorkload } from '../../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../../workloads/index.ts'
 import { judge } from './judge.ts'

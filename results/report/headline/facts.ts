@@ -14,10 +14,10 @@ import {
 } from '../../store/origin.ts'
 import type { Outcome } from '../../store/outcome.ts'
 import { isMembershipRule } from '../../store/problems.ts'
-import { upgradeText, versionsText } from '../panels/versions.ts'
 import { count, duration, moment } from '../wording/figures.ts'
 import { deathText, lostText, memberTexts, ofTerm, operationName } from './incidents.ts'
 import { reportSentences } from './last-reports.ts'
+import { upgradeText, versionsText } from './versions.ts'
 
 /** The first response that a fact is about, or the event that most likely lost a value. */
 export function explainedIn(facts: readonly Fact[]): Outcome['explained'] {

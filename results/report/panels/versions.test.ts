@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { originOf } from '../../origin/origin.ts'
+import { upgradeText } from '../headline/versions.ts'
 import { explain } from '../headline/why.ts'
-import { upgradeOf, upgradeText, versionPeriods } from './versions.ts'
+import { upgradeOf, versionPeriods } from './versions.ts'
 
 const events: SystemEvent[] = [
   ...['n1', 'n2'].map((node) => ({ type: 'node-started', node, timeUs: -1 }) as const),
