@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { builtProgram } from '../results/report/program.ts'
+import { builtProgram } from '../results/html/run/program.ts'
 
 test("the page is built without the settings of the user's project", { tags: ['slow'] }, () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-'))

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { builtProgram } from '../results/report/program.ts'
+import { builtProgram } from '../results/html/run/program.ts'
 
 // Under a test runner, Vite would make a development build, which contains the paths of the sources.
 process.env.NODE_ENV = 'production'
@@ -22,7 +22,11 @@ try {
         write: false,
         target: 'es2023',
         minify: true,
-        lib: { entry: join(import.meta.dirname, '..', 'results', 'page', 'main.tsx'), formats: ['iife'], name: 'page' },
+        lib: {
+          entry: join(import.meta.dirname, '..', 'results', 'html', 'browser', 'main.tsx'),
+          formats: ['iife'],
+          name: 'page',
+        },
       },
     }),
   ].flat()

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { browserPath } from '../results/page/browser.fixture.ts'
+import { browserPath } from '../results/html/browser/browser.fixture.ts'
 import { takePictures } from './report-pictures.ts'
 
 const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import type { Page } from 'playwright-core'
-import { launchBrowser, reportReady, watchedPage } from '../results/page/browser.fixture.ts'
+import { launchBrowser, reportReady, watchedPage } from '../results/html/browser/browser.fixture.ts'
 import { readRun } from '../results/store/load.ts'
 import { ManualPage } from './manual-page.ts'
 

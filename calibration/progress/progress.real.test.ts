@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/run/simulate/simulate.ts'
-import { explanationOf } from '../../results/report/headline/headline.ts'
+import { explanationOf } from '../../results/headline/headline.ts'
 
 const restartOfAll = '--nodes 3 --clients 3 --faults kill:all --scenario none --fault-length 1 --calm 20 --time 5'
 const longKill = '--plain --nodes 3 --clients 3 --with rate=5 --faults kill:leader --scenario none --fault-length 20'

@@ -1,6 +1,6 @@
 /** What the trace of a built-in node says about its state at each moment. */
 import type { TermRuns, TracedEvent } from '../../cluster/raft-kv/index.ts'
-import { type Run, within } from '../../results/raft/shown-log.ts'
+import { type Run, within } from '../../results/analysis/raft/shown-log.ts'
 
 /** A log on disk. `base` is the last index of a snapshot that replaced it, whose terms the trace does not have. */
 interface Disk {

@@ -6,10 +6,15 @@ import {
   coverageRows,
   diskCoverage,
   paceOf,
-} from '../../results/coverage/coverage.ts'
-import { type CoveragePointRow, coveragePointRows, noCoveragePoints, withRun } from '../../results/coverage/rows.ts'
-import { emptyTally, livenessCheckCount, type Tally, withTally } from '../../results/coverage/tally.ts'
-import { totalTime } from '../../results/coverage/time-spent.ts'
+} from '../../results/analysis/coverage/coverage.ts'
+import {
+  type CoveragePointRow,
+  coveragePointRows,
+  noCoveragePoints,
+  withRun,
+} from '../../results/analysis/coverage/rows.ts'
+import { emptyTally, livenessCheckCount, type Tally, withTally } from '../../results/analysis/coverage/tally.ts'
+import { totalTime } from '../../results/analysis/coverage/time-spent.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import { allScenarios } from '../planning/planner/scenarios/scenarios.ts'
 import type { PlannedRuns } from '../run/parallel/planned-run.ts'

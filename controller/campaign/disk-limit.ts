@@ -4,12 +4,12 @@
  */
 import { readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { prune, type SizedRun, sizedRuns } from '../../results/catalog/prune.ts'
+import { bytesOf, compressSparseFiles, sizeText } from '../../results/catalog/space.ts'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings } from '../../results/findings/store.ts'
-import { hasDirectory } from '../../results/site/shown.ts'
-import { defaultReportBytes } from '../../results/site/write.ts'
-import { prune, type SizedRun, sizedRuns } from '../../results/store/list/prune.ts'
-import { bytesOf, compressSparseFiles, sizeText } from '../../results/store/list/space.ts'
+import { hasDirectory } from '../../results/html/campaign/shown.ts'
+import { defaultReportBytes } from '../../results/html/campaign/write.ts'
 import type { DoRuns } from '../run/parallel/do-runs.ts'
 import {
   type CampaignPlace,

@@ -2,8 +2,8 @@ import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from 'vitest'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import type { FindingRow } from '../../results/findings/rows.ts'
-import { HintTally } from '../../results/summaries/hints.ts'
-import { type CampaignFacts, campaignSummary } from '../../results/summaries/of-campaign.ts'
+import { HintTally } from '../../results/text/campaign/hints.ts'
+import { type CampaignFacts, campaignSummary } from '../../results/text/campaign/of-campaign.ts'
 import { endingText } from './ending.ts'
 
 const many = <Item>(length: number, item: (at: number) => Item) => Array.from({ length }, (_none, at) => item(at))

@@ -1,7 +1,6 @@
 /** The last lines that a campaign prints. They fit on one screen, and the page has everything that they leave out. */
 import { join } from 'node:path'
 import pc from 'picocolors'
-import { missingText } from '../../results/coverage/table.ts'
 import { findingTitle, nextSteps } from '../../results/findings/advice.ts'
 import { idOf } from '../../results/findings/finding.ts'
 import { revisionsText } from '../../results/findings/revisions.ts'
@@ -20,17 +19,18 @@ import {
   statusWord,
   symptomsText,
 } from '../../results/findings/rows.ts'
-import { clueLines } from '../../results/report/headline/clues.ts'
-import { count, plural, shortened } from '../../results/report/wording/figures.ts'
-import { visible } from '../../results/report/wording/html.ts'
-import { siteFiles } from '../../results/site/files.ts'
-import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
-import { caveatsOf } from '../../results/summaries/caveats.ts'
-import { hintText, isAboutSetup } from '../../results/summaries/hints.ts'
-import { unstoredText } from '../../results/summaries/notable-runs.ts'
-import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/summaries/of-campaign.ts'
-import { summaryFiles } from '../../results/summaries/of-run.ts'
-import { gapsAtMost, overviewOf } from '../../results/summaries/overview.ts'
+import { count, plural, shortened } from '../../results/format/figures.ts'
+import { visible } from '../../results/format/html.ts'
+import { clueLines } from '../../results/headline/clues.ts'
+import { siteFiles } from '../../results/html/campaign/files.ts'
+import { blindSpotLines } from '../../results/text/campaign/blind-spots.ts'
+import { caveatsOf } from '../../results/text/campaign/caveats.ts'
+import { missingText } from '../../results/text/campaign/coverage-table.ts'
+import { hintText, isAboutSetup } from '../../results/text/campaign/hints.ts'
+import { unstoredText } from '../../results/text/campaign/notable-runs.ts'
+import { type CampaignSummary, isStillOpen, noFailoverText } from '../../results/text/campaign/of-campaign.ts'
+import { gapsAtMost, overviewOf } from '../../results/text/campaign/overview.ts'
+import { summaryFiles } from '../../results/text/run/of-run.ts'
 import { wrapped } from '../terminal/display.ts'
 
 export interface Ending {

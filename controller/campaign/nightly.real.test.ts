@@ -2,7 +2,7 @@ import { appendFileSync, cpSync, mkdtempSync, readdirSync, readFileSync, rmSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readCampaign } from '../../results/summaries/of-campaign.ts'
+import { readCampaign } from '../../results/text/campaign/of-campaign.ts'
 import { killAll, launch, processesOf } from '../tests/fixtures/launch.ts'
 
 const timeout = 600_000

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { summaryFiles } from '../../results/summaries/of-run.ts'
+import { summaryFiles } from '../../results/text/run/of-run.ts'
 
 const reserveFile = '.reserve'
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Mode } from '../../cluster/interfaces/runtime.ts'
-import { missingRows } from '../../results/coverage/coverage.ts'
+import { missingRows } from '../../results/analysis/coverage/coverage.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf, isSeen } from '../../results/findings/findings.ts'
@@ -19,11 +19,11 @@ import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { type Revision, versionText } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
-import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
-import { writeCampaignSummaries } from '../../results/summaries/campaign-files.ts'
-import { earlierCampaigns } from '../../results/summaries/earlier.ts'
-import { FunctionTally, lcovFile } from '../../results/summaries/functions.ts'
-import { HintTally } from '../../results/summaries/hints.ts'
+import { BlindSpotTally } from '../../results/text/campaign/blind-spots.ts'
+import { writeCampaignSummaries } from '../../results/text/campaign/campaign-files.ts'
+import { earlierCampaigns } from '../../results/text/campaign/earlier.ts'
+import { FunctionTally, lcovFile } from '../../results/text/campaign/functions.ts'
+import { HintTally } from '../../results/text/campaign/hints.ts'
 import {
   type BriefCampaign,
   type CampaignFacts,
@@ -34,7 +34,7 @@ import {
   type OpenWait,
   type PassedRun,
   readCampaign,
-} from '../../results/summaries/of-campaign.ts'
+} from '../../results/text/campaign/of-campaign.ts'
 import { hasForeignLabel, withLabel } from '../planning/inputs/labels.ts'
 import { numberOf } from '../planning/inputs/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'

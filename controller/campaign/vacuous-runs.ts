@@ -1,5 +1,5 @@
 /** Decides how many vacuous runs a campaign may have, and says so if it has more. */
-import { count, plural } from '../../results/report/wording/figures.ts'
+import { count, plural } from '../../results/format/figures.ts'
 import { exitCodeOf, type OutcomeName } from '../../results/store/outcome.ts'
 
 /** Some drawn faults have no effect by chance, so a tenth of the runs with drawn settings may be vacuous. */

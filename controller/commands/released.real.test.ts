@@ -11,7 +11,7 @@ import { decodeCommand, KvStore } from '../../cluster/raft-kv/kv/store.ts'
 // biome-ignore lint/style/noRestrictedImports: the test opens the files of a released node.
 import { type Recovered, Storage } from '../../cluster/raft-kv/node/storage.ts'
 import { run as runOnce } from '../../index.ts'
-import { type Site, serving } from '../../results/serve/serving.fixture.ts'
+import { type Site, serving } from '../../results/html/server/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
 import { CampaignResults } from '../campaign/results.ts'
 import { readDefinition, realRuns } from '../campaign/schedule/planned-runs.ts'

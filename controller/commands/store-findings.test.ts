@@ -1,11 +1,11 @@
 import { rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
+import { freshRoot } from '../../results/catalog/runs.fixture.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { storeFindings } from '../../results/findings/findings.fixture.ts'
 import { statusOf } from '../../results/findings/findings.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
-import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { type Reproducer, reproducerOfFinding } from '../investigate/verify/reproducer.ts'
 import { storeAnswer } from './store-findings.ts'
 

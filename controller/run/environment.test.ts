@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { quoted } from '../../results/report/wording/shell.ts'
+import { quoted } from '../../results/format/shell.ts'
 import type { PlanOptions } from '../planning/inputs/options.ts'
 import { repeatCommand, repeatPlan } from '../planning/inputs/repeat.ts'
 import { typedCommand } from './environment.ts'

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { execaSync } from '../../cluster/base/lazy-packages.ts'
 import { packageRoot } from '../../cluster/base/package-root.ts'
 import { masked, storedOption } from '../../cluster/base/secrets.ts'
-import { quoted } from '../../results/report/wording/shell.ts'
+import { quoted } from '../../results/format/shell.ts'
 import type { Environment } from '../../results/store/run.ts'
 
 /** The version of faultline. */

@@ -1,6 +1,6 @@
 /** Keeps the memory of a long run on real processes within 2 GB. The controller holds the whole history until its report. */
 import { setFlagsFromString } from 'node:v8'
-import { count } from '../../results/report/wording/figures.ts'
+import { count } from '../../results/format/figures.ts'
 
 export interface HistorySize {
   /** The size of the file. The events need about as much memory. */

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { fileLines } from '../../cluster/base/file-pieces.ts'
 import type { NodeId, QuotedLine, System } from '../../cluster/interfaces/system.ts'
-import { longestLogLine } from '../../results/report/panels/logs.ts'
+import { longestLogLine } from '../../results/analysis/logs/logs.ts'
 
 const sampleEveryUs = 100_000
 

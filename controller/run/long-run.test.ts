@@ -1,6 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { opsAtMost, pageData } from '../../results/report/data.ts'
+import { opsAtMost, pageData } from '../../results/html/run/data.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
 import { historyLimits, limitReached } from './history-limits.ts'

@@ -2,7 +2,7 @@
 import pc from 'picocolors'
 import { reportsLeaders, type SystemKind } from '../../cluster/interfaces/system-kind.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
-import { count } from '../../results/report/wording/figures.ts'
+import { count } from '../../results/format/figures.ts'
 import { type ProgressLine, showProgress } from '../terminal/display.ts'
 import type { Session } from './session/session.ts'
 

@@ -1,7 +1,7 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
 
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import type { TimeSpent } from '../../results/coverage/time-spent.ts'
+import type { TimeSpent } from '../../results/analysis/coverage/time-spent.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { codeFingerprintOf, fingerprintOfRun } from './code-fingerprint.ts'
 import type { SessionResult } from './judge/session-result.ts'

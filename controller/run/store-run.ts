@@ -1,12 +1,12 @@
 /** The last step of a real run: writes its outcome and its report. If the disk is full, the caller still gets both. */
 
-import type { TextReport } from '../../results/report/text.ts'
-import { shortened } from '../../results/report/wording/figures.ts'
+import { shortened } from '../../results/format/figures.ts'
+import { writeReport } from '../../results/html/write-report.ts'
 import { reasonOf, showsFullDisk } from '../../results/store/disk.ts'
 import type { StoredOutcome } from '../../results/store/older-releases.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
-import { type RunSummary, readSummary, summaryOf } from '../../results/summaries/of-run.ts'
-import { writeReport } from '../../results/summaries/write-report.ts'
+import { type RunSummary, readSummary, summaryOf } from '../../results/text/run/of-run.ts'
+import type { TextReport } from '../../results/text/run/text.ts'
 import type { PreparedRun } from './prepare.ts'
 import { type Recording, storeErrors } from './record.ts'
 

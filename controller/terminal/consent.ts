@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline/promises'
 import { fillEnvironment } from '../../cluster/base/placeholders.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { stateDirectory } from '../../cluster/runtimes/already-running/open-faults.ts'
-import { quoted } from '../../results/report/wording/shell.ts'
+import { quoted } from '../../results/format/shell.ts'
 
 export interface Consent {
   /** The user has typed `--yes`. */

@@ -3,11 +3,11 @@
 import { relative } from 'node:path'
 import pc from 'picocolors'
 import { wasPrinted } from '../../cluster/base/warnings.ts'
-import { sourceLine } from '../../results/report/headline/clues.ts'
-import { explanationOf, type Judged } from '../../results/report/headline/headline.ts'
-import { type Paragraph, paragraphText } from '../../results/report/text.ts'
+import { sourceLine } from '../../results/headline/clues.ts'
+import { explanationOf, type Judged } from '../../results/headline/headline.ts'
 import type { Clues } from '../../results/store/clues.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
+import { type Paragraph, paragraphText } from '../../results/text/run/text.ts'
 import { printWorkflowCommand } from './streams.ts'
 
 export interface ProgressLine {

@@ -5,7 +5,7 @@
  */
 import { format } from 'node:util'
 import { masked } from '../../cluster/base/secrets.ts'
-import { visible } from '../../results/report/wording/html.ts'
+import { visible } from '../../results/format/html.ts'
 import { guardStream } from './streams.ts'
 
 guardStream(process.stdout)

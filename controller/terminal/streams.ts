@@ -1,6 +1,6 @@
 /** Standard output and standard error, below `console`: what may pass through them, and when they have been written. */
 import { StringDecoder } from 'node:string_decoder'
-import { escapeWorkflowCommands } from '../../results/report/wording/html.ts'
+import { escapeWorkflowCommands } from '../../results/format/html.ts'
 
 let isOwnCommand = false
 

@@ -34,10 +34,10 @@ const forbidden = [
   ['nemesis/a.ts', '../results/store.ts'],
   ['nemesis/b.ts', '../controller/run.ts'],
   ['nemesis/c.ts', '../cluster/raft-kv/node/options.ts'],
-  ['results/report/a.ts', '../../controller/run.ts'],
+  ['results/html/run/a.ts', '../../controller/run.ts'],
   ['controller/campaign/a.ts', '../../cluster/raft-kv/index.ts'],
   ['controller/planning/a.ts', '../../cluster/systems/raft-kv.ts'],
-  ['results/coverage/a.ts', '../../cluster/systems/etcd.ts'],
+  ['results/analysis/coverage/a.ts', '../../cluster/systems/etcd.ts'],
   ['cluster/runtimes/sim/a.test.ts', '../../raft-kv/raft/message.ts'],
   ['controller/run/a.ts', '../../cluster/raft-kv/bugs/index.ts'],
 ] as const
@@ -53,7 +53,7 @@ const allowed = [
   ['workloads/good-checker.ts', 'porcupine-ts/formats'],
   ['workloads/built-in/good.ts', '../definition/api.ts'],
   ['nemesis/good.ts', '../workloads/op.ts'],
-  ['results/report/good.ts', '../../nemesis/plan.ts'],
+  ['results/html/run/good.ts', '../../nemesis/plan.ts'],
   ['controller/commands/good.ts', '../../results/store.ts'],
 ] as const
 
@@ -71,13 +71,13 @@ test('an import against the order of the folders or past the door of our Raft st
   expect(broken).toEqual(new Set(forbidden.map(([file]) => `${file} lint/style/noRestrictedImports`)))
 })
 
-test.each(['checker', 'cluster', 'controller'])(
+test.each(['checker', 'cluster', 'results', 'controller'])(
   'the sub-folders of %s import each other in the order of the architecture',
   (top) => {
     const page = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
     const order = Array.from(page.matchAll(new RegExp(`^\\| \`${top}/([\\w-]+)/\` \\|`, 'gm')), ([, name]) => name!)
     const folders = readdirSync(join(root, top), { withFileTypes: true }).filter(
-      (entry) => entry.isDirectory() && entry.name !== 'node_modules',
+      (entry) => entry.isDirectory() && !['node_modules', 'runs', 'campaigns'].includes(entry.name),
     )
     expect(order.toSorted()).toEqual(folders.map(({ name }) => name).sort())
     expect(order.length).toBeLessThanOrEqual(8)

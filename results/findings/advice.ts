@@ -1,8 +1,8 @@
 /** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
 import { rules } from '../../cluster/messages/audit/rules/rules.ts'
-import { nameOf, outcomeTitles, ruleTitle } from '../report/headline/headline.ts'
-import { shortenedAtWord } from '../report/wording/figures.ts'
-import { commandOn } from '../report/wording/shell.ts'
+import { shortenedAtWord } from '../format/figures.ts'
+import { commandOn } from '../format/shell.ts'
+import { nameOf, outcomeTitles, ruleTitle } from '../headline/headline.ts'
 import { isDeathOutcome, outcomes } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
 import type { Example, Finding, FindingStatus, Sighting } from './finding.ts'

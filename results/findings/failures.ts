@@ -3,8 +3,8 @@
  * other problem is a failure that can become a finding. `grouping.ts` joins the failures of many runs.
  */
 
-import { type StoredHeadline, storedHeadlineOf } from '../report/headline/headline.ts'
-import { explain } from '../report/headline/why.ts'
+import { type StoredHeadline, storedHeadlineOf } from '../headline/headline.ts'
+import { explain } from '../headline/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'

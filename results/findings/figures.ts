@@ -1,5 +1,5 @@
 /** Counts what the runs of a finding have in common. */
-import { count } from '../report/wording/figures.ts'
+import { count } from '../format/figures.ts'
 import { traits } from '../store/traits.ts'
 import { causeOf, isListed } from './causes.ts'
 import { kindsOf } from './failures.ts'

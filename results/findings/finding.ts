@@ -1,10 +1,10 @@
 /** A finding and the runs of a campaign, as they are stored. */
 
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import type { RunCoveragePoints } from '../coverage/of-run.ts'
-import type { Tally } from '../coverage/tally.ts'
-import type { TimeSpent } from '../coverage/time-spent.ts'
-import type { StoredHeadline } from '../report/headline/headline.ts'
+import type { RunCoveragePoints } from '../analysis/coverage/of-run.ts'
+import type { Tally } from '../analysis/coverage/tally.ts'
+import type { TimeSpent } from '../analysis/coverage/time-spent.ts'
+import type { StoredHeadline } from '../headline/headline.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { AuditLimit, OutcomeName } from '../store/outcome.ts'
 import type { Environment, Revision } from '../store/run.ts'

@@ -1,6 +1,6 @@
 /** Translates the findings and campaign summaries of older releases when they are loaded. */
 
-import { headlineOf, nameOf, outcomeTitles, type StoredHeadline } from '../report/headline/headline.ts'
+import { headlineOf, nameOf, outcomeTitles, type StoredHeadline } from '../headline/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
 import { isDeathOutcome, type OutcomeName } from '../store/outcome.ts'
 import { traits } from '../store/traits.ts'

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { freshRoot, makeRun } from '../store/list/runs.fixture.ts'
+import { freshRoot, makeRun } from '../catalog/runs.fixture.ts'
 import { readSmallFiles } from '../store/load.ts'
 import type { Finding } from './finding.ts'
 import { storeFindings } from './findings.fixture.ts'

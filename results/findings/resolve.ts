@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { commandOn } from '../report/wording/shell.ts'
+import { commandOn } from '../format/shell.ts'
 import { isRunName, resolveRun } from '../store/load.ts'
 import type { Problem } from '../store/problems.ts'
 import { files, type LoadedRun } from '../store/run.ts'

@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { plural } from '../report/wording/figures.ts'
+import { plural } from '../format/figures.ts'
 import { endsWithinLine, wrapStoreError } from '../store/disk.ts'
 import { type Revision, revisionText, shortCommit } from '../store/run.ts'
 import type { Finding, Pass, Sighting } from './finding.ts'

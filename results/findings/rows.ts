@@ -2,8 +2,8 @@
 
 import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan/plan.ts'
-import { outcomeTitles, type StoredHeadline } from '../report/headline/headline.ts'
-import { count, plural } from '../report/wording/figures.ts'
+import { count, plural } from '../format/figures.ts'
+import { outcomeTitles, type StoredHeadline } from '../headline/headline.ts'
 import type { Clues } from '../store/clues.ts'
 import { amountsOf } from '../store/counts.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'

@@ -1,4 +1,4 @@
-/** The experiments that show what a failure needs. `results/report/wording/experiments.ts` writes the sentences. */
+/** The experiments that show what a failure needs. `results/text/run/experiments.ts` writes the sentences. */
 
 /** How an experiment differs from the reproducer. Faults are named as in plans, such as `power`. */
 export type Variation =

@@ -1,4 +1,4 @@
-/** The origin of a failure: the typed facts from which its cause is worded. `results/origin/` finds them, and `results/report/headline/why.ts` writes the sentences. */
+/** The origin of a failure: the typed facts from which its cause is worded. `results/analysis/origin/` finds them, and `results/headline/why.ts` writes the sentences. */
 
 import type { DiskFault, Link } from '../../cluster/interfaces/controls.ts'
 import type { HeldMessage } from '../../cluster/interfaces/hold.ts'

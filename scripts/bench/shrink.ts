@@ -11,7 +11,7 @@ import { showing, tryPlans, withSeed } from '../../controller/investigate/try-pl
 import { firstSeed } from '../../controller/planning/inputs/seed.ts'
 import { type FinishedRun, simulate } from '../../controller/run/parallel/finished-run.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
-import { experimentSentences } from '../../results/report/wording/experiments.ts'
+import { experimentSentences } from '../../results/text/run/experiments.ts'
 import { wholeNumber } from './contenders.ts'
 
 const usualBugs = [

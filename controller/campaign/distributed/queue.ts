@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type PgBoss from 'pg-boss'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { writeReport } from '../../../results/html/write-report.ts'
 import { reasonOf, wrapStoreError } from '../../../results/store/disk.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
-import { writeReport } from '../../../results/summaries/write-report.ts'
 import { exactVersion } from '../../run/environment.ts'
 
 export interface JobData {

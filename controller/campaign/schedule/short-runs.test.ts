@@ -5,7 +5,7 @@ import { split } from 'shlex'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { emptyTally, type Tally } from '../../../results/coverage/tally.ts'
+import { emptyTally, type Tally } from '../../../results/analysis/coverage/tally.ts'
 import { plansOfCommand } from '../../planning/planner/commands.fixture.ts'
 import { campaignRuns, type OpenCampaign, realRuns } from './planned-runs.ts'
 

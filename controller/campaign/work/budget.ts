@@ -1,7 +1,7 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import type { TimeSpent } from '../../../results/coverage/time-spent.ts'
+import type { TimeSpent } from '../../../results/analysis/coverage/time-spent.ts'
 import { longestTimerMs } from '../../investigate/try-plans.ts'
 import { isIsolated } from '../../run/simulate/simulate.ts'
 import type { TaskName } from './task.ts'

@@ -3,8 +3,8 @@
  * takes to find each bug. The planner sees a bug only as the value of an option.
  */
 
-import { headlineOf } from '../../../results/report/headline/headline.ts'
-import { plural } from '../../../results/report/wording/figures.ts'
+import { plural } from '../../../results/format/figures.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
 import { type Outcome, outcomes } from '../../../results/store/outcome.ts'
 import { campaignRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { switchesFor } from '../../planning/planner/v1/planner.ts'

@@ -7,8 +7,8 @@ import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import type { MessageAudit } from '../../../cluster/messages/audit/audit.ts'
 import { quoteOf } from '../../../cluster/messages/audit/quote.ts'
 import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
-import { count, plural } from '../../../results/report/wording/figures.ts'
-import { visible } from '../../../results/report/wording/html.ts'
+import { count, plural } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
 import { auditNotes } from '../../run/judge/rules/message-notes.ts'
 
 /** A line that has passed, or else advice. A run reports a broken rule, so it does not fail the check. */

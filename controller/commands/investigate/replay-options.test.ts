@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { freshRoot, makeRun } from '../../../results/store/list/runs.fixture.ts'
+import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import { replayCommand } from './replay.ts'
 
 const root = freshRoot()

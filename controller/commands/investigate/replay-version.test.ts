@@ -1,11 +1,11 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { freshRoot, makeRun } from '../../../results/store/list/runs.fixture.ts'
+import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
 import { readRun } from '../../../results/store/store.ts'
-import { campaignSummary } from '../../../results/summaries/of-campaign.ts'
-import { summaryOf } from '../../../results/summaries/of-run.ts'
+import { campaignSummary } from '../../../results/text/campaign/of-campaign.ts'
+import { summaryOf } from '../../../results/text/run/of-run.ts'
 import { versionChange } from './replay.ts'
 
 const root = freshRoot()

@@ -17,10 +17,10 @@ import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { formerSignatureOf, labelOf } from '../../../results/findings/signatures.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
-import { explanationOf, headlineOf } from '../../../results/report/headline/headline.ts'
-import { count, plural } from '../../../results/report/wording/figures.ts'
-import { visible } from '../../../results/report/wording/html.ts'
-import { commandOn, quoted } from '../../../results/report/wording/shell.ts'
+import { count, plural } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
+import { commandOn, quoted } from '../../../results/format/shell.ts'
+import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import {
   exitCodeOf,
   isFailure,

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { freshRoot, makeRun } from '../../../results/store/list/runs.fixture.ts'
+import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import { readWithoutHistory } from '../../../results/store/store.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { saveCommand } from './save.ts'

@@ -16,13 +16,13 @@ import {
 } from '../../../cluster/raft-kv/index.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { isRunOrFinding, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
-import { hintLines } from '../../../results/report/wording/audit.ts'
-import { moment } from '../../../results/report/wording/figures.ts'
-import { visible } from '../../../results/report/wording/html.ts'
+import { moment } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
 import { reasonOf } from '../../../results/store/disk.ts'
 import { readSmallFiles } from '../../../results/store/load.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
+import { hintLines } from '../../../results/text/run/audit.ts'
 
 interface AuditOptions {
   readonly logEvent: readonly LineReader[]

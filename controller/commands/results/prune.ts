@@ -1,10 +1,10 @@
 /** `faultline prune`: removes old runs, so that the directory of runs stays below a size. */
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Pruned, prune } from '../../../results/catalog/prune.ts'
+import { sizeText } from '../../../results/catalog/space.ts'
 import { runsOf } from '../../../results/findings/reproducers.ts'
 import { readFindings } from '../../../results/findings/store.ts'
-import { plural } from '../../../results/report/wording/figures.ts'
-import { type Pruned, prune } from '../../../results/store/list/prune.ts'
-import { sizeText } from '../../../results/store/list/space.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 
 interface PruneCommandOptions {

@@ -1,8 +1,8 @@
 import { Command } from 'commander'
 import { headedBy, otherRunGiven, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
-import { writeReport } from '../../../results/summaries/write-report.ts'
 import { readJudged } from '../../run/judge/judge-interrupted.ts'
 import { coloured } from '../../terminal/display.ts'
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { makeDirectory, makeRun } from '../../../results/store/list/runs.fixture.ts'
+import { makeDirectory, makeRun } from '../../../results/catalog/runs.fixture.ts'
 import { eventually, launch } from '../../tests/fixtures/launch.ts'
 
 let cwd = ''

@@ -1,8 +1,6 @@
 /** `faultline runs`: lists runs as a table or as JSON. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
-import { count, plural, shortened } from '../../../results/report/wording/figures.ts'
-import { visible } from '../../../results/report/wording/html.ts'
 import {
   columns,
   type Listing,
@@ -11,7 +9,9 @@ import {
   type RunRow,
   runsJson,
   sorts,
-} from '../../../results/store/list/run-list.ts'
+} from '../../../results/catalog/run-list.ts'
+import { count, plural, shortened } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
 import { readJudgedRows } from '../../run/judge/judge-interrupted.ts'

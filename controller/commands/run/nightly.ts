@@ -6,7 +6,7 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { canaryFor } from '../../../cluster/systems/index.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { type Canary, onlySimulatedText } from '../../../results/summaries/of-campaign.ts'
+import { type Canary, onlySimulatedText } from '../../../results/text/campaign/of-campaign.ts'
 import { Campaign } from '../../campaign/campaign.ts'
 import { inCampaign, type Place } from '../../campaign/campaign-directory.ts'
 import {

@@ -5,7 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
 import { packageRoot } from '../../../cluster/base/package-root.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { quoted } from '../../../results/report/wording/shell.ts'
+import { quoted } from '../../../results/format/shell.ts'
 import { asUsage } from '../../planning/inputs/parts.ts'
 import { grpcRequests } from './init-grpc.ts'
 

@@ -13,7 +13,7 @@
 import type { Rate } from '../../../results/findings/finding.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
-import { plural } from '../../../results/report/wording/figures.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { amountsOf } from '../../../results/store/counts.ts'
 import type { BranchFacts, Experiment, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'

@@ -1,5 +1,5 @@
 /** Words what the fingerprints of the code say about a call of `verify`. */
-import { plural } from '../../../results/report/wording/figures.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { drawnFrom, isFailed } from './comparison.ts'
 import type { State } from './next.ts'
 

@@ -1,8 +1,8 @@
 /** Verifies a rare bug of a simulated Node.js store, after edits that fix it and edits that do not. */
 import { rmSync } from 'node:fs'
 import { afterAll, expect, test } from 'vitest'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { isRare } from '../../../results/findings/reproducers.ts'
-import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import { EditedStore, type Edits } from './edited-store.fixture.ts'
 import { verificationText } from './text.ts'
 

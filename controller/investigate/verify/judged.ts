@@ -5,7 +5,7 @@ import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../re
 import { isVague, mayReplace } from '../../../results/findings/relation.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
-import { headlineOf, warningText } from '../../../results/report/headline/headline.ts'
+import { headlineOf, warningText } from '../../../results/headline/headline.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { fewOks } from '../../run/judge/reasons.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs'
 import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { examplePlan, stuckRun } from '../../../results/store/examples.fixture.ts'
-import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import { idOf, needsOf, reproducerOfRun } from './reproducer.ts'
 
 const root = freshRoot()

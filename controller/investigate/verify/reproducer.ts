@@ -17,7 +17,7 @@ import { findingGiven, otherRunGiven, resolveRunOrFinding } from '../../../resul
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
-import { headlineOf } from '../../../results/report/headline/headline.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { Fields } from '../../../results/store/fields.ts'

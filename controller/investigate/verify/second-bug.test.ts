@@ -1,8 +1,8 @@
 /** What `verify` says about a fixed bug while the store has another failure. */
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
-import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import type { Problem } from '../../../results/store/problems.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'

@@ -1,6 +1,6 @@
 /** Says why the time limit or a long wait has left a verification undecided. */
 import { failoverBoundMs } from '../../../nemesis/liveness/bound.ts'
-import { count } from '../../../results/report/wording/figures.ts'
+import { count } from '../../../results/format/figures.ts'
 import { isStall } from '../stalls.ts'
 import { isTooShort, isUnfinished, longestServedMs, ratedTries } from './comparison.ts'
 import type { Reproducer } from './reproducer.ts'

@@ -25,7 +25,7 @@ import {
 } from '../../../cluster/systems/load.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { faultsWith } from '../../../nemesis/registry.ts'
-import { quoted } from '../../../results/report/wording/shell.ts'
+import { quoted } from '../../../results/format/shell.ts'
 import { readWorkload } from '../../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../../workloads/index.ts'

@@ -3,7 +3,7 @@
 import { relative } from 'node:path'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { quoted } from '../../../results/report/wording/shell.ts'
+import { quoted } from '../../../results/format/shell.ts'
 import { type DurationFlag, durationWord } from './durations.ts'
 import type { PlanOptions } from './options.ts'
 import { parseSeed, withVariation } from './seed.ts'

@@ -1,6 +1,6 @@
 /** Plans the runs of a command line without running them. */
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { emptyTally, type Tally, withTally } from '../../../results/coverage/tally.ts'
+import { emptyTally, type Tally, withTally } from '../../../results/analysis/coverage/tally.ts'
 import { realRuns, simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { planOptionsFrom } from '../../commands/options.ts'
 import { campaignCommand, campaignFrom } from '../../commands/run/campaign.ts'

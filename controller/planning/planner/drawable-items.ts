@@ -2,7 +2,7 @@
 import { isDefinitionFile } from '../../../cluster/systems/load.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../../nemesis/registry.ts'
-import type { CoverageItem } from '../../../results/coverage/coverage.ts'
+import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { workloadFor } from '../inputs/parts.ts'
 import { parseSeed, type Seed, withVariation } from '../inputs/seed.ts'

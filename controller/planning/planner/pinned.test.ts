@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
-import { emptyTally } from '../../../results/coverage/tally.ts'
+import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { Steering } from '../../campaign/schedule/steering.ts'
 import { enterReleasedPaths, hashOf, hashOfPlans, hashOfSteeredPlans, type OptionNames } from './v1/fixtures/pinned.ts'
 

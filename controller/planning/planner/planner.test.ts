@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import { emptyTally } from '../../../results/coverage/tally.ts'
+import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { realRuns } from '../../campaign/schedule/planned-runs.ts'
 import { parseSeed } from '../inputs/seed.ts'
 import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'

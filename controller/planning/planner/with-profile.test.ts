@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
-import { emptyTally } from '../../../results/coverage/tally.ts'
+import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { Steering } from '../../campaign/schedule/steering.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { drawableItemsOf } from './drawable-items.ts'

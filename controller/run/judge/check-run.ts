@@ -11,7 +11,7 @@ import {
 import type { History } from 'porcupine-ts/formats'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
-import { moment } from '../../../results/report/wording/figures.ts'
+import { moment } from '../../../results/format/figures.ts'
 import { readSmallFiles } from '../../../results/store/load.ts'
 import { matchedOperations } from '../../../results/store/operations.ts'
 import { namedSentence, type Problem } from '../../../results/store/problems.ts'

@@ -2,8 +2,8 @@
 import { crashName, crashText, type Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { type FaultEvidence, isStillActive } from '../../../nemesis/plan/plan.ts'
-import { outcomeTitles } from '../../../results/report/headline/headline.ts'
-import { count, moment, shortenedAtWord } from '../../../results/report/wording/figures.ts'
+import { count, moment, shortenedAtWord } from '../../../results/format/figures.ts'
+import { outcomeTitles } from '../../../results/headline/headline.ts'
 import { causeWithLog, occurrences, type Problem } from '../../../results/store/problems.ts'
 
 /** In order of their first occurrence. The cause quotes the end of the log of that one. */

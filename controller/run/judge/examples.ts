@@ -3,10 +3,11 @@
  * The fewer faults precede an example, the fewer can be blamed wrongly. So the example is the earliest occurrence, unless
  * several faults could have caused it and a later one leaves fewer.
  */
+
+import { originOf } from '../../../results/analysis/origin/origin.ts'
+import type { RunRecords } from '../../../results/analysis/records/records.ts'
 import { causeOfProblem } from '../../../results/findings/origins.ts'
 import { namesWithRole } from '../../../results/findings/relation.ts'
-import { originOf } from '../../../results/origin/origin.ts'
-import type { RunRecords } from '../../../results/origin/records/records.ts'
 import { suspectedFaults } from '../../../results/store/origin.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
 import { namedSentence, type Problem, withFaults } from '../../../results/store/problems.ts'

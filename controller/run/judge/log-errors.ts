@@ -1,8 +1,8 @@
 /** Finds the errors in the logs of the nodes, and tells those that began with the faults from those of a healthy cluster. */
 import type { QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
-import { errorIn, patternOf } from '../../../results/origin/clues/log-lines.ts'
-import { virtualStamp } from '../../../results/report/panels/log-clock.ts'
+import { virtualStamp } from '../../../results/analysis/logs/log-clock.ts'
+import { errorIn, patternOf } from '../../../results/analysis/origin/clues/log-lines.ts'
 import type { LogError, Outcome } from '../../../results/store/outcome.ts'
 
 const maxPatterns = 200

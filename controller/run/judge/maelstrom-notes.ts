@@ -1,6 +1,6 @@
 /** Notes on a run of a program for Maelstrom: its protocol errors, and where Maelstrom is stricter than faultline. */
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { moment } from '../../../results/report/wording/figures.ts'
+import { moment } from '../../../results/format/figures.ts'
 import { staleFinalRead } from '../../../workloads/built-in/convergent.ts'
 import { type Op, opsOf } from '../../../workloads/checking/op.ts'
 import type { SessionResult } from './session-result.ts'

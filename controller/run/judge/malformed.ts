@@ -1,6 +1,6 @@
 /** Reports the responses whose result had the wrong type, although the same operation had worked before. */
 import type { Matched } from 'porcupine-ts/formats'
-import { moment } from '../../../results/report/wording/figures.ts'
+import { moment } from '../../../results/format/figures.ts'
 import { describeRequest, shownOperation } from '../../../results/store/operations.ts'
 import { anomalyProblem, type Problem } from '../../../results/store/problems.ts'
 import { shownResponse } from './responses.ts'

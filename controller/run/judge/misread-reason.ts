@@ -1,7 +1,7 @@
 /** Quotes the responses that a definition seems to misread, and words the lines that it lacks. */
 import { advice, operationOf } from '../../../cluster/definitions/clients/advice.ts'
 import type { Written } from '../../../cluster/interfaces/system-kind.ts'
-import { plural } from '../../../results/report/wording/figures.ts'
+import { plural } from '../../../results/format/figures.ts'
 import { shownOperation } from '../../../results/store/operations.ts'
 import type { Reason } from '../../../results/store/problems.ts'
 import type { Responses } from '../../../workloads/clients/responses.ts'

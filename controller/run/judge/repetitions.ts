@@ -1,5 +1,5 @@
 /** Tells the reader about the writes that were sent again, because the history shows only their first attempts. */
-import { moment, plural } from '../../../results/report/wording/figures.ts'
+import { moment, plural } from '../../../results/format/figures.ts'
 import type { Anomaly } from '../../../results/store/outcome.ts'
 import { namedSentence } from '../../../results/store/problems.ts'
 import type { Repetitions } from '../../../workloads/clients/repeated-writes.ts'

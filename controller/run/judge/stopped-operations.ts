@@ -5,7 +5,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { FaultEvidence, Plan } from '../../../nemesis/plan/plan.ts'
 import { isAcknowledgedWrite } from '../../../nemesis/triggers.ts'
-import { moment, plural } from '../../../results/report/wording/figures.ts'
+import { moment, plural } from '../../../results/format/figures.ts'
 import type { Reason } from '../../../results/store/problems.ts'
 import { contactIn, type Responses } from '../../../workloads/clients/responses.ts'
 import { reasonFor, shortTimeoutMs } from './reasons.ts'

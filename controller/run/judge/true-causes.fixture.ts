@@ -1,6 +1,6 @@
 /**
  * Checks the sentences of a cause against the records of a simulated run. It reads only the sentences, and shares no code
- * with `results/origin/`, so that a mistake there does not recur here.
+ * with `results/analysis/origin/`, so that a mistake there does not recur here.
  */
 import { type Matched, matched } from 'porcupine-ts/formats'
 import type { Link } from '../../../cluster/interfaces/controls.ts'

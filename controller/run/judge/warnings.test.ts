@@ -1,7 +1,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
-import { headlineOf } from '../../../results/report/headline/headline.ts'
+import { headlineOf } from '../../../results/headline/headline.ts'
 import { type FailoverRun, failoverOf } from './liveness/failover.ts'
 import { type ValidRun, warningsOf as warningsWith } from './warnings.ts'
 

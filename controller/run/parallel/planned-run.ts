@@ -1,8 +1,8 @@
 /** The runs that a campaign or a search hands over to be done. */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { CoverageItem } from '../../../results/coverage/coverage.ts'
-import type { Tally } from '../../../results/coverage/tally.ts'
+import type { CoverageItem } from '../../../results/analysis/coverage/coverage.ts'
+import type { Tally } from '../../../results/analysis/coverage/tally.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 

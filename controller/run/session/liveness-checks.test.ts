@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { contactOf } from '../../../cluster/definitions/clients/client-errors.ts'
 import { historyTimeUs, type LivenessCheck, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
-import { explanationOf } from '../../../results/report/headline/headline.ts'
+import { explanationOf } from '../../../results/headline/headline.ts'
 import { type Model, type ModelRun, runModel } from './model-cluster.fixture.ts'
 
 const away = (task: 'leader-away' | 'followers-away' | 'lead' | 'restart', fault = 'partition') => ({

@@ -5,7 +5,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
-import { moment, shortened } from '../../../results/report/wording/figures.ts'
+import { moment, shortened } from '../../../results/format/figures.ts'
 import { describeEvent, nodeOf } from '../../../results/store/describe-event.ts'
 import { describeOp, describeRequest } from '../../../results/store/operations.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'

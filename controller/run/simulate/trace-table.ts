@@ -6,8 +6,8 @@
 import type { NodeMessage } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { duration } from '../../../results/report/wording/figures.ts'
-import { visible } from '../../../results/report/wording/html.ts'
+import { duration } from '../../../results/format/figures.ts'
+import { visible } from '../../../results/format/html.ts'
 import { describeEvent, nodeOf } from '../../../results/store/describe-event.ts'
 import { runSimulated } from './simulate.ts'
 

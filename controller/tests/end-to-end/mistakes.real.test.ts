@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { readRows } from '../../../results/store/list/run-list.ts'
+import { readRows } from '../../../results/catalog/run-list.ts'
 import { run } from '../../library/run.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 

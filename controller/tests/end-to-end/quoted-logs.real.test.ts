@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { reportText } from '../../../results/report/text.ts'
 import { readRun } from '../../../results/store/load.ts'
+import { reportText } from '../../../results/text/run/text.ts'
 import { killAll, launch } from '../fixtures/launch.ts'
 
 /** It has words that reports of 0.1.0 used, and that are translated in such reports. */

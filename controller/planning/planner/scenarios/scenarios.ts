@@ -14,7 +14,7 @@
  */
 
 import { lookUp, setting } from '../../../../cluster/base/usage.ts'
-import { shownScenarioName } from '../../../../results/coverage/scenario-texts.ts'
+import { shownScenarioName } from '../../../../results/analysis/coverage/scenario-texts.ts'
 import { aftermathScenarios } from './aftermath-scenarios.ts'
 import { basicScenarios } from './basic-scenarios.ts'
 import { changeScenarios, smallClusterScenarios } from './change-scenarios.ts'

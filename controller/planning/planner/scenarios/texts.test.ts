@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { scenarioText, shownScenarioName } from '../../../../results/coverage/scenario-texts.ts'
-import { missingText } from '../../../../results/coverage/table.ts'
+import { scenarioText, shownScenarioName } from '../../../../results/analysis/coverage/scenario-texts.ts'
+import { missingText } from '../../../../results/text/campaign/coverage-table.ts'
 import { planOptionsFrom } from '../../../commands/options.ts'
 import { checkedOptions } from '../../../library/options.ts'
 import { allScenarios, scenarioNamed } from './scenarios.ts'

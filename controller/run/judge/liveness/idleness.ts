@@ -1,9 +1,9 @@
 /** Judges what a cluster did while it had neither faults nor requests. Without a promise, that gives only hints. */
 import type { Idleness } from '../../../../nemesis/plan/liveness-check.ts'
-import { duration, moment } from '../../../../results/report/wording/figures.ts'
+import { electionsOf } from '../../../../results/analysis/timeline/reigns.ts'
+import { duration, moment } from '../../../../results/format/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
-import { electionsOf } from '../../../../results/timeline/reigns.ts'
 import type { Promising } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 

@@ -1,5 +1,5 @@
 /** Judges what a system did while its faults lasted. A broken promise is a failure, and anything less is a warning. */
-import { moment } from '../../../../results/report/wording/figures.ts'
+import { moment } from '../../../../results/format/figures.ts'
 import { noticeableLagMs, type Problem, type Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
 import type { Promising } from './exemptions.ts'

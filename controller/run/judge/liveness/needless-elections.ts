@@ -2,10 +2,11 @@
  * Finds the elections that no fault explains. With pre-votes, a node raises its term only if a majority has lost the
  * leader (Ongaro's dissertation, 9.6). So a leader that keeps its majority keeps its term, once all nodes have that term.
  */
+
+import { areAllConnected, areConnected, peersOf } from '../../../../results/analysis/timeline/phases.ts'
+import { electionsOf } from '../../../../results/analysis/timeline/reigns.ts'
+import { overlap } from '../../../../results/analysis/timeline/timeline.ts'
 import type { Election } from '../../../../results/store/origin.ts'
-import { areAllConnected, areConnected, peersOf } from '../../../../results/timeline/phases.ts'
-import { electionsOf } from '../../../../results/timeline/reigns.ts'
-import { overlap } from '../../../../results/timeline/timeline.ts'
 import type { RunPeriods } from './periods.ts'
 
 export interface NeedlessElection {

@@ -6,9 +6,9 @@ import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.t
 import type { Absence, Idleness, LivenessResult } from '../../../../nemesis/plan/liveness-check.ts'
 import { type FaultEvidence, nodeNames, type Plan } from '../../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../../nemesis/registry.ts'
-import { type Phase, peersOf, phasesOf } from '../../../../results/timeline/phases.ts'
-import type { Reign } from '../../../../results/timeline/reigns.ts'
-import { type Period, timelineOf } from '../../../../results/timeline/timeline.ts'
+import { type Phase, peersOf, phasesOf } from '../../../../results/analysis/timeline/phases.ts'
+import type { Reign } from '../../../../results/analysis/timeline/reigns.ts'
+import { type Period, timelineOf } from '../../../../results/analysis/timeline/timeline.ts'
 import { type SettledVoters, settledVotersOf } from './settled-voters.ts'
 
 export interface LivenessRun {

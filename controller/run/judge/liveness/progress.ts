@@ -1,11 +1,11 @@
 /** Judges whether a connected majority served. Only a liveness check can fail the run, and a stall alone is a warning. */
 import { type Absence, hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
 import { refusalsText } from '../../../../nemesis/recovery/refusals.ts'
-import { duration, moment } from '../../../../results/report/wording/figures.ts'
+import { overlap } from '../../../../results/analysis/timeline/timeline.ts'
+import { duration, moment } from '../../../../results/format/figures.ts'
 import { shownOperation } from '../../../../results/store/operations.ts'
 import type { Problem, StallKind, Warning } from '../../../../results/store/outcome.ts'
 import { anomalyProblem } from '../../../../results/store/problems.ts'
-import { overlap } from '../../../../results/timeline/timeline.ts'
 import { type Promising, whyUnpromised } from './exemptions.ts'
 import type { RunPeriods } from './periods.ts'
 import { type Stall, stallsIn } from './stalls.ts'

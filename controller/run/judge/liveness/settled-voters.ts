@@ -2,7 +2,7 @@
 import type { MemberState } from '../../../../cluster/interfaces/members.ts'
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
-import type { Period } from '../../../../results/timeline/timeline.ts'
+import type { Period } from '../../../../results/analysis/timeline/timeline.ts'
 
 export interface SettledVoters extends Period {
   readonly voters: readonly NodeId[]

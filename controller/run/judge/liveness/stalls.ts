@@ -7,8 +7,14 @@ import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import { majorityOf } from '../../../../cluster/messages/audit/rules/elections.ts'
 import { stallMs } from '../../../../nemesis/liveness/bound.ts'
 import type { Majority } from '../../../../nemesis/plan/liveness-check.ts'
-import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../../results/timeline/phases.ts'
-import { overlap, type Period } from '../../../../results/timeline/timeline.ts'
+import {
+  areAllConnected,
+  areConnected,
+  type Phase,
+  peersOf,
+  reaches,
+} from '../../../../results/analysis/timeline/phases.ts'
+import { overlap, type Period } from '../../../../results/analysis/timeline/timeline.ts'
 import type { RunPeriods } from './periods.ts'
 
 /** It lasts until its fault changes. The nodes of the majority all reach each other. */

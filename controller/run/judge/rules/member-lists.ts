@@ -13,8 +13,8 @@ import { LeaderTracker } from '../../../../cluster/interfaces/events.ts'
 import { isMember, type MemberList } from '../../../../cluster/interfaces/members.ts'
 import type { NodeId } from '../../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
-import { moment } from '../../../../results/report/wording/figures.ts'
-import { spansAt, type Timeline, timelineOf } from '../../../../results/timeline/timeline.ts'
+import { spansAt, type Timeline, timelineOf } from '../../../../results/analysis/timeline/timeline.ts'
+import { moment } from '../../../../results/format/figures.ts'
 import type { Suspicion } from './suspicion.ts'
 
 type ListEvent = Extract<SystemEvent, { type: 'member-list' }>

@@ -4,7 +4,7 @@ import { masked } from '../../../../cluster/base/secrets.ts'
 import { messageRules } from '../../../../cluster/interfaces/audit-settings.ts'
 import type { BlindSpot } from '../../../../cluster/messages/audit/advice/blind-spots.ts'
 import type { MessageAuditResult } from '../../../../cluster/messages/audit/audit.ts'
-import { moment } from '../../../../results/report/wording/figures.ts'
+import { moment } from '../../../../results/format/figures.ts'
 import type { AuditCoverage } from '../../../../results/store/outcome.ts'
 
 export function coverageOf({ mapping, messages, reached, understood, switchedOff }: MessageAuditResult): AuditCoverage {

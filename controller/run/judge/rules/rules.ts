@@ -7,7 +7,7 @@ import type { AuditResult, BrokenInvariant } from '../../../../cluster/interface
 import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
 import type { Protocol } from '../../../../cluster/interfaces/system-kind.ts'
 import type { MessageAuditResult } from '../../../../cluster/messages/audit/audit.ts'
-import { moment } from '../../../../results/report/wording/figures.ts'
+import { moment } from '../../../../results/format/figures.ts'
 import { electionSuspicions, reportsTerms } from './elections.ts'
 import { memberSuspicions } from './member-lists.ts'
 import { auditNotes } from './message-notes.ts'

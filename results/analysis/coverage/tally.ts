@@ -1,0 +1,246 @@
+/** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
+
+import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
+import { isHold } from '../../../nemesis/faults/hold-fault.ts'
+import { parseFaultId, scenarioOf } from '../../../nemesis/plan/fault-id.ts'
+import { isOfLivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
+import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
+import type { BeginStep, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { linkFaults, nameIn } from '../../../nemesis/registry.ts'
+import { type Amounts, amountsOf, faultCounts } from '../../store/counts.ts'
+import { type AuditCoverage, type Outcome, outcomes } from '../../store/outcome.ts'
+
+/** The faults that each scenario needs, by its name. */
+export type KnownScenarios = Readonly<Record<string, { readonly needs: readonly string[] }>>
+
+export interface Tally {
+  readonly runs: number
+  /** A run has failed, which may have ended it before its faults. */
+  readonly hasFailure?: true
+  /** The successful operations of the histories that the checker has decided. */
+  readonly operations: number
+  /** Absent if an older release has made one of the runs. */
+  readonly amounts?: Amounts
+  readonly workloads: Counts
+  /** By `NAME:TARGET`. */
+  readonly faults: Counts
+  readonly scenarios: Counts
+  /** Absent if there were none. */
+  readonly examinations?: number
+  /** The kinds of faults that took effect in them. `faults` does not count those. */
+  readonly examinationFaults?: readonly string[]
+  /** How often each of these kinds took effect. Older releases did not count that. */
+  readonly checkFaults?: Readonly<Record<string, number>>
+  /** The messages that the audit has read as those of Raft. Absent if no run was audited. */
+  readonly understood?: number
+  /** The rules that it has checked. Absent like `understood`, and in summaries of older releases. */
+  readonly checkedRules?: readonly string[]
+  readonly diskSteps?: FaultEvidence['diskSteps']
+}
+
+type Counts = Readonly<Record<string, Count>>
+
+export interface Count {
+  readonly tries: number
+  /** The tries that took effect. */
+  readonly effects: number
+  /** Why one of the other tries did not. */
+  readonly why?: string
+  /** A fault of links met nodes that sent no messages. The run shows that they work without links. */
+  readonly isNeedless?: true
+}
+
+export const emptyTally: Tally = {
+  runs: 0,
+  operations: 0,
+  amounts: { faults: 0, operations: 0 },
+  workloads: {},
+  faults: {},
+  scenarios: {},
+}
+
+export interface CountedRun {
+  readonly plan: Plan
+  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages' | 'examinations' | 'audited'>
+  readonly evidence: readonly FaultEvidence[]
+}
+
+export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
+  const { outcome, cause, verdict, counts, audited } = run.outcome
+  const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
+  // The faults of liveness checks are no substitute for those that the campaign was meant to test.
+  const planned = run.evidence.filter((each) => !isOfLivenessCheck(each))
+  const ofChecks = run.evidence.filter((each) => isOfLivenessCheck(each) && each.effect !== undefined)
+  const hasFailure = outcomes[outcome].exitCode === outcomes.illegal.exitCode
+  // A failure may end a run early. A fault or play that was cut off by it is no attempt.
+  const tried = planned.filter(({ effect, endedUs }) => !hasFailure || effect !== undefined || endedUs !== undefined)
+  const plays = scenarioCounts(run, known).filter(([, { effects }]) => !hasFailure || effects > 0)
+  return {
+    runs: 1,
+    ...(hasFailure && { hasFailure }),
+    operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
+    amounts: amountsOf({ counts, faults: faultCounts(run.evidence) }),
+    workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
+    faults: sumByName(tried.map((each) => faultCount(each, run))),
+    scenarios: sumByName(plays),
+    ...livenessCheckCount(run.outcome.examinations?.length),
+    ...examinationFaults(effectiveKinds(ofChecks)),
+    ...checkFaults(ofChecks.map(({ planned }) => [planned.fault, 1])),
+    ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
+    ...allDiskSteps(run.evidence),
+  }
+}
+
+/** The sum does not depend on the order of the runs. */
+export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
+  const both = (kind: 'workloads' | 'faults' | 'scenarios'): Counts =>
+    sumByName([...Object.entries(sum[kind]), ...Object.entries(run[kind])])
+  return {
+    runs: sum.runs + run.runs,
+    ...((sum.hasFailure || run.hasFailure) && { hasFailure: true }),
+    operations: sum.operations + run.operations,
+    ...(sum.amounts &&
+      run.amounts && {
+        amounts: {
+          faults: sum.amounts.faults + run.amounts.faults,
+          operations: sum.amounts.operations + run.amounts.operations,
+        },
+      }),
+    workloads: both('workloads'),
+    faults: both('faults'),
+    scenarios: both('scenarios'),
+    ...livenessCheckCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
+    ...examinationFaults([sum, run].flatMap((each) => each.examinationFaults ?? [])),
+    ...checkFaults([sum, run].flatMap((each) => Object.entries(each.checkFaults ?? {}))),
+    ...((sum.understood ?? run.understood) !== undefined && {
+      understood: (sum.understood ?? 0) + (run.understood ?? 0),
+    }),
+    ...((sum.checkedRules ?? run.checkedRules) && {
+      checkedRules: [...new Set([sum, run].flatMap((each) => each.checkedRules ?? []))].sort(),
+    }),
+    ...allDiskSteps([sum, run]),
+  }
+}
+
+function checkedRulesOf({ understood, uncheckedRules }: AuditCoverage): string[] {
+  return understood === 0 ? [] : messageRules.filter((rule) => !uncheckedRules.includes(rule)).sort()
+}
+
+export function sumOf(counts: readonly Count[]): Count {
+  const [why] = counts.flatMap((each) => each.why ?? []).sort()
+  return {
+    tries: counts.reduce((sum, { tries }) => sum + tries, 0),
+    effects: counts.reduce((sum, { effects }) => sum + effects, 0),
+    ...(why !== undefined && { why }),
+    ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
+  }
+}
+
+export function livenessCheckCount(examinations = 0): Pick<Tally, 'examinations'> {
+  return examinations === 0 ? {} : { examinations }
+}
+
+function examinationFaults(kinds: readonly string[]): Pick<Tally, 'examinationFaults'> {
+  return kinds.length === 0 ? {} : { examinationFaults: [...new Set(kinds)].sort() }
+}
+
+function checkFaults(counts: readonly (readonly [kind: string, times: number])[]): Pick<Tally, 'checkFaults'> {
+  const sums = new Map<string, number>()
+  for (const [kind, times] of counts.toSorted()) sums.set(kind, (sums.get(kind) ?? 0) + times)
+  return sums.size === 0 ? {} : { checkFaults: Object.fromEntries(sums) }
+}
+
+function allDiskSteps(parts: readonly Pick<Tally, 'diskSteps'>[]): Pick<Tally, 'diskSteps'> {
+  const union = (list: 'seen' | 'hit') => [...new Set(parts.flatMap(({ diskSteps }) => diskSteps?.[list] ?? []))].sort()
+  const seen = union('seen')
+  return seen.length === 0 ? {} : { diskSteps: { seen, hit: union('hit') } }
+}
+
+type Named = readonly [name: string, count: Count]
+
+function sumByName(counts: readonly Named[]): Counts {
+  const groups = [...Map.groupBy(counts, ([name]) => name)]
+  return Object.fromEntries(groups.map(([name, group]) => [name, sumOf(group.map(([, count]) => count))]))
+}
+
+function oneTry(hasEffect: boolean, why: string | undefined): Count {
+  return { tries: 1, effects: Number(hasEffect), ...(!hasEffect && why !== undefined && { why }) }
+}
+
+function faultCount(evidence: FaultEvidence, run: CountedRun): Named {
+  const { effect, planned, refuted, skipped, unconfirmed } = evidence
+  const name = `${planned.fault}:${planned.target.pick}`
+  if (effect === undefined && isNeedless(evidence, run)) return [name, { tries: 1, effects: 0, isNeedless: true }]
+  return [name, oneTry(effect !== undefined, refuted ?? unconfirmed ?? skipped)]
+}
+
+/** Whether a fault of links met nodes that sent no messages. */
+function isNeedless({ beganUs, planned }: FaultEvidence, { outcome, plan }: CountedRun): boolean {
+  const isSilent = plan.system.nodes > 1 && outcome.messages?.betweenNodes === 0
+  return beganUs !== undefined && isSilent && linkFaults.includes(planned.fault)
+}
+
+/** Faults that belong to no scenario of the plan are left out, and so are scenarios that the plan has cut short. */
+function scenarioCounts(run: CountedRun, known: KnownScenarios): Named[] {
+  const plays = Map.groupBy(run.evidence, ({ planned }) => parseFaultId(planned.id).play)
+  const list = run.plan.scenarios?.list ?? []
+  return [...plays].flatMap(([play, faults]): Named[] => {
+    const scenario = scenarioOf(list, play)
+    if (scenario === undefined || scenario.isCutShort) return []
+    const why = whyIneffective({ ...scenario, needs: known[scenario.name]?.needs ?? [] }, faults, run)
+    return [[scenario.name, oneTry(why === undefined, why)]]
+  })
+}
+
+/**
+ * A play counts if it got to its last fault, each awaited message was caught, and each of the scenario's own faults took
+ * effect. `faults` are those of one play, in the order of their steps.
+ */
+function whyIneffective(
+  scenario: PlannedScenario & { readonly needs: readonly string[] },
+  faults: readonly FaultEvidence[],
+  run: CountedRun,
+): string | undefined {
+  const begins = scenario.steps.filter((step) => step.step === 'begin')
+  if (faults.length !== begins.length) return 'a failover did not happen in time, or the main phase ended'
+  if (faults.every(({ effect }) => effect === undefined)) return 'its faults had no effect'
+  const idle = begins.flatMap((step, at) => {
+    const evidence = faults[at]
+    return evidence === undefined || evidence.effect !== undefined ? [] : { step, evidence }
+  })
+  const awaited = scenario.steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
+  if (idle.some(({ step }) => awaited.includes(step.as))) return 'the message that it waits for was not sent'
+  const own = ownSteps(scenario.needs.map(nameIn), begins)
+  const missed = idle.find(
+    ({ step, evidence }) => own.includes(step) && !mayBeIdle(step, evidence) && !isNeedless(evidence, run),
+  )
+  return missed && `its fault ${missed.step.fault} had no effect`
+}
+
+/**
+ * The faults that make up a scenario: those on nodes that it has chosen, and those of a kind that it needs. The planner has
+ * added the others, such as slow links or an overlapping restart.
+ */
+function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): readonly BeginStep[] {
+  const own = begins.filter(({ fault, on }) => on !== undefined || needs.includes(fault))
+  // The only fault of `single` comes after any slow links and syncs.
+  return own.length > 0
+    ? own
+    : begins.filter(({ fault, target }) => fault !== 'weather' && !target.isOfSyncs).slice(0, 1)
+}
+
+/** Whether a scenario reaches its aim even if this fault, which it does not wait for, has no effect. */
+function mayBeIdle({ as, on }: BeginStep, { beganUs, planned }: FaultEvidence): boolean {
+  const { from, nodes, pick } = planned.target
+  // A small cluster has no node for the step.
+  if (nodes?.length === 0 || from?.length === 0) return true
+  // The hold bars messages that the nodes may never send.
+  if (isHold(planned)) return beganUs !== undefined
+  // A transfer may go to a node that is away, or be interrupted.
+  if (planned.fault === 'move-leader' && planned.composite === 'transfer') return beganUs !== undefined
+  if (planned.fault !== 'membership') return false
+  // A chosen node may have no majority, and must then refuse the change.
+  if (on !== undefined) return beganUs !== undefined
+  // The first change only brings the cluster to a size that it may have already.
+  return as === 'membership1' && ['even', 'grow'].includes(pick)
+}

@@ -1,0 +1,21 @@
+/** Finds the holds that a campaign waits for in vain. Its summary names them, and on real processes it stops drawing them. */
+import { hold } from '../../../nemesis/faults/hold-fault.ts'
+import { nameIn } from '../../../nemesis/registry.ts'
+import type { Tally } from './tally.ts'
+
+/** A hold may miss a message that the store does send, for example if no snapshot is due. So a few misses prove nothing. */
+const mostIdleTries = 10
+
+/** Whether the nodes have served clients, and the audit has read no message as one of Raft. TLS does that. */
+export function isUnreadable({ operations, understood }: Tally): boolean {
+  return understood === 0 && operations > 0
+}
+
+/** The names for `--without`: `hold` if no message can be read, and otherwise each `hold:TARGET` that never caught one. */
+export function deadTriggers(tally: Tally): string[] {
+  if (isUnreadable(tally)) return [hold.name]
+  return Object.entries(tally.faults)
+    .filter(([name, { effects, tries }]) => nameIn(name) === hold.name && effects === 0 && tries >= mostIdleTries)
+    .map(([name]) => name)
+    .sort()
+}

@@ -1,0 +1,417 @@
+import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
+import { expect, test } from 'vitest'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { FaultEvidence } from '../../../nemesis/plan/plan.ts'
+import { causeOfProblem } from '../../findings/origins.ts'
+import { anomalyTitle } from '../../headline/headline.ts'
+import { explain } from '../../headline/why.ts'
+import { shownOperation } from '../../store/operations.ts'
+import type { RunRecords } from '../records/records.ts'
+import { originOf } from './origin.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const started = nodes.map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
+const lost = 'lost acknowledged write'
+
+/** The example of the checker has the write and the last read. The value vanished between 3 s and 6 s. */
+const register = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 2), read(3, 2), read(6, 1), read(9, 1)]
+const period = 'The value was last read on n1 at 3.000 s, and first missing on n1 at 6.000 s.'
+
+test('a loss is explained between the last read with the value and the first one without it', () => {
+  const events = [leader(1.5, 'n1', 1), leader(4, 'n2', 2), leader(7, 'n3', 3)]
+  const faults = [
+    fault('pause', 1, 2),
+    fault('partition', 3.5, 5),
+    idle(fault('slow-disk', 3, 6)),
+    fault('clock', 7, 8),
+  ]
+  expect(explained(lost, register, [1, 5], { events, faults })).toEqual({
+    kind: 'election',
+    isCircumstantial: true,
+    why: `${period} In that time, n2 became leader of term 2 at 4.000 s.`,
+    traits: [],
+    explained: { timeUs: 4e6, what: 'n2 became leader', period: { fromUs: 2_999_000, toUs: 6e6 } },
+  })
+})
+
+test.each([lost, 'non-monotonic read'])(
+  'a power cut that removed data is not blamed beside a kill, but names the kind of a %s',
+  (kind) => {
+    const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
+    const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
+    const events = [
+      leader(0.2, 'n1', 1),
+      kill,
+      ...nodes.map((node) => ({ ...cut, node, lostBytes: 400 })),
+      leader(5.5, 'n1', 2),
+    ]
+    expect(explained(kind, register, [3, 5], { events })).toMatchObject({
+      kind: 'power-cut',
+      why: `${period} In that time, n1 became leader of term 2 at 5.500 s. Either of 2 faults in that period may have lost it, and not all data had been synced.`,
+      circumstances: expect.arrayContaining([
+        'n2 died (SIGKILL) at 3.500 s.',
+        'All nodes lost power at 5.000 s and lost 1,200 unsynced bytes.',
+      ]),
+    })
+    expect(explained(kind, register, [3, 5], { events: events.filter((each) => each !== kill) }).why).toContain(
+      'In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes, and n1 became leader of term 2 at 5.500 s.',
+    )
+  },
+)
+
+const lostAtOnce = [op(0.5, 'write', 1), op(1, 'write', 2), read(6, 1), read(9, 1)]
+const candidate: SystemEvent = {
+  timeUs: 0,
+  type: 'trace',
+  node: 'n3',
+  event: { type: 'role', role: 'candidate', term: 1 },
+}
+
+test.each([
+  [0.9995, [], 'While that operation on n1 was open, n2 became leader of term 2 at 1.000 s.'],
+  [
+    1.1,
+    [],
+    'In that time, n2 was first seen as leader of term 2 at 1.100 s, but may have been elected before 1.000 s.',
+  ],
+  [1.1, [candidate], 'In that time, n2 became leader of term 2 at 1.100 s.'],
+])('an election at %d s is not put after an acknowledgement at 1 s that it may precede', (atS, reports, sentence) => {
+  const { why } = explained(lost, lostAtOnce, [1, 3], { events: [...reports, leader(atS, 'n2', 2)] })
+  expect(why).toContain(`and first missing on n1 at 6.000 s. ${sentence}`)
+})
+
+test('a write that its leader acknowledged after it had stepped down is blamed first, with the message before it', () => {
+  const slow = { ...op(1, 'write', 2), invocation: op(0.6, 'write', 2).invocation }
+  const operations = lostAtOnce.with(1, slow)
+  const down: SystemEvent = {
+    timeUs: 0.8e6,
+    type: 'trace',
+    node: 'n1',
+    event: { type: 'role', role: 'follower', term: 2 },
+  }
+  const message = (id: number, receivedUs: number) => ({
+    id,
+    from: 'n2',
+    to: 'n1',
+    sentUs: receivedUs - 500,
+    receivedUs,
+    type: 'append',
+    text: '',
+    body: { id },
+  })
+  const messages = [message(1, 0.9e6), message(2, 0.999e6), message(3, 1.001e6)]
+  const origin = originOf(
+    { type: 'anomaly', timesUs: [], anomaly: { class: lost, core: [slow, operations[3]!].map(shownOperation) } },
+    {
+      operations,
+      events: [...started, leader(0.1, 'n1', 1), down],
+      faults: [fault('partition', 0.5, 0.7), fault('pause', 2, 3)],
+      traffic: { isComplete: () => true, flows: () => [], find: (isWanted) => messages.filter(isWanted) },
+    },
+  )
+  const { why, clues } = explain({ type: 'anomaly', origin })
+  expect(why).toMatch(
+    /^n1 acknowledged the write at 1.000 s, although it had stepped down at 0.800 s, while that request was open\./,
+  )
+  expect(clues).toMatchObject({ lastInput: { node: 'n1', act: 'acknowledged' }, quoted: [{ messageId: 2 }] })
+})
+
+test('a stale read is not explained by the faults that lost its value later', () => {
+  const history = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 1), read(3, 2), read(6, 1), read(9, 1)]
+  const death: SystemEvent = { type: 'node-dead', timeUs: 4e6, node: 'n1', wanted: true, how: 'SIGKILL' }
+  const { why, circumstances = [], explained: moment } = explained('stale read', history, [1, 2], { events: [death] })
+  expect([why, ...circumstances].join(' ')).toBe(
+    'The value was seen again on n1 at 3.000 s, but went missing on n1 at 6.000 s.',
+  )
+  expect(moment).toBeUndefined()
+})
+
+test('a leader that serves a stale read is outdated even if its successor has died', () => {
+  const history = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 1), read(3, 2)]
+  const death: SystemEvent = { type: 'node-dead', timeUs: 1.5e6, node: 'n2', wanted: true, how: 'SIGKILL' }
+  const events = [leader(0.1, 'n1', 1), leader(0.8, 'n2', 2), death]
+  expect(explained('stale read', history, [1, 2], { events })).toMatchObject({
+    kind: 'outdated-node',
+    why: expect.stringContaining('n2 had taken over 1.2'),
+  })
+})
+
+test('a stall that began before its liveness check is explained by what happened then, and by the logs', () => {
+  const failed = (atS: number): Matched => ({ invocation: op(atS, 'write', 3).invocation, completion: undefined })
+  const operations = [op(1, 'write', 2), failed(3), failed(21)]
+  const wait = { nodes: ['n2', 'n3'], absent: ['n1'], faults: [], fromUs: 20e6, toUs: 30e6, refusals: [] }
+  const death = (node: string, atS: number): SystemEvent => ({
+    type: 'node-dead',
+    timeUs: atS * 1e6,
+    node,
+    wanted: true,
+    how: 'SIGKILL',
+  })
+  const origin = originOf(
+    { type: 'anomaly', timesUs: [30e6], anomaly: { class: 'no progress', core: [] } },
+    {
+      operations,
+      events: [...started, leader(0.1, 'n1', 1), death('n1', 1.2), death('n2', 19), death('n3', 19)],
+      faults: [fault('kill', 1.2, 2)],
+      examinations: [{ fromUs: 18e6, toUs: 30e6, absences: [wait] }],
+      logLines: () =>
+        [21, 22, 23].map((atS) => ({ node: 'n2', timeUs: atS * 1e6, text: `vote denied in term ${atS}` })),
+    },
+  )
+  expect(explain({ type: 'anomaly', origin })).toMatchObject({
+    why: 'The writes had already stopped at 1.000 s, before faultline took nodes away to check that. n1 became leader of term 1 at 0.100 s, and then died (SIGKILL) at 1.200 s.',
+    clues: { logged: { node: 'n2', count: 3, text: 'vote denied in term 21' } },
+  })
+})
+
+test.each([
+  [nodes, { count: 3, isOfAllNodes: true, text: 'Error: cannot apply 1' }],
+  [['n1', 'n2'], undefined],
+])('an error that %j repeat from the start is quoted only if these are all nodes', (loggers, logged) => {
+  const logLines = () =>
+    loggers.flatMap((node) => [1, 2, 3].map((at) => ({ node, timeUs: at, text: `Error: cannot apply ${at}` })))
+  const core = [register[1]!, register[5]!].map(shownOperation)
+  const { clues } = originOf(
+    { type: 'anomaly', timesUs: [], anomaly: { class: lost, core } },
+    { operations: register, events: started, faults: [], logLines },
+  )
+  expect(clues?.logged).toEqual(logged && expect.objectContaining(logged))
+})
+
+test('if only a follower lacks a value, its snapshot is named and the elections of others are not', () => {
+  const installed = {
+    type: 'trace',
+    timeUs: 5.9e6,
+    node: 'n1',
+    event: { type: 'snapshot-installed', index: 4 },
+  } as const
+  const events = [leader(4, 'n2', 2), leader(5, 'n3', 3), installed]
+  expect(explained(lost, register, [1, 5], { events })).toMatchObject({
+    kind: 'election',
+    why: `${period} Before n1 served the read at 6.000 s, it installed a snapshot at 5.900 s.`,
+  })
+})
+
+test('a loss without any event has an unknown cause', () => {
+  expect(explained(lost, register, [1, 5]).why).toBe(
+    `The cause is unknown. ${period} In that time, no election was seen and no fault took effect.`,
+  )
+})
+
+test.each([
+  ['n1', 5.5, true],
+  ['n2', 5.5, false],
+  ['n1', 6.5, false],
+])('a snapshot that is released to %s at %d s is part of the cause: %s', (to, releasedS, isNamed) => {
+  const link = { from: 'n3', to }
+  const events: SystemEvent[] = [
+    { type: 'message-held', timeUs: 1e6, id: 1, link, message: 'snapshot' },
+    { type: 'messages-released', timeUs: releasedS * 1e6, id: 1, link, count: 1 },
+  ]
+  const { why } = explained(lost, register, [1, 5], { events })
+  expect(why?.includes('a snapshot from n3 held back from 1.000 s to')).toBe(isNamed)
+})
+
+test.each([
+  ['n1', 'stale-read-from-deposed-leader', 'Stale read or lost write on key k'],
+  ['n2', 'missing-write', 'Lost write on key k'],
+])('if the old leader n1 and then %s lack a write of n2, the cause is %s', (last, name, title) => {
+  const at = (node: string, { invocation, completion }: Matched): Matched => ({
+    invocation: { ...invocation, node },
+    completion: { ...completion!, node },
+  })
+  const operations = [at('n2', op(2, 'write', 2)), read(3, null), at(last, read(4, null))]
+  const anomaly = {
+    class: lost,
+    key: 'k',
+    sentence: '',
+    confirmed: true,
+    core: operations.slice(0, 2).map(shownOperation),
+  }
+  const events = [...started, leader(0.1, 'n1', 1), leader(1, 'n2', 2)]
+  const symptom = { type: 'anomaly', timesUs: [], anomaly } as const
+  const origin = originOf(symptom, { operations, events, faults: [fault('partition', 0.5, 5)] })
+  const problem = { ...symptom, outcome: 'illegal', name: lost, cause: '', count: 1, origin } as const
+  expect([causeOfProblem(problem).name, anomalyTitle(anomaly, { problems: [problem] })]).toEqual([name, title])
+})
+
+test('a value that returns was not lost', () => {
+  const events = [leader(4, 'n1', 2)]
+  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({
+    kind: 'unknown',
+    why: 'The cause is unknown. The newer value was seen again on n1 at 10.000 s.',
+  })
+})
+
+test('a value returns even if the old one was sent again', () => {
+  const history = [...register, op(9.5, 'write', 1), read(10, 2)]
+  expect(explained('stale read', history, [1, 4]).why).toContain('The newer value was seen again on n1 at 10.000 s.')
+})
+
+test('the node of a write is not blamed if its value returns', () => {
+  const events: SystemEvent[] = [
+    { timeUs: 1.1e6, type: 'node-paused', node: 'n1' },
+    { timeUs: 2e6, type: 'node-resumed', node: 'n1' },
+    leader(5.5, 'n1', 2),
+  ]
+  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).why).toBe(
+    'n1 served this read 500 ms after it had become the leader. The newer value was seen again on n1 at 10.000 s.',
+  )
+})
+
+test.each<[string, Matched[], SystemEvent[], boolean]>([
+  ['two reads of the leader', register, [leader(4, 'n1', 2)], true],
+  ['two reads, if no leader is known', register, [], true],
+  ['one read of the leader', register.slice(0, -1), [leader(4, 'n1', 2)], false],
+  ['two reads of a follower', register, [leader(4, 'n2', 2)], false],
+  ['a change', [...register.slice(0, -1), op(7, 'cas', [1, 3], { swapped: true })], [leader(4, 'n2', 2)], true],
+])('whether a loss is confirmed by %s', (_title, operations, events, isConfirmed) => {
+  const core = [operations[1]!, operations[4]!].map(shownOperation)
+  const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: lost, core } } as const
+  const { facts } = originOf(symptom, { operations, events: [...started, ...events], faults: [] })
+  expect(facts.flatMap((fact) => (fact.type === 'loss' ? !fact.isUnconfirmed : []))).toEqual([isConfirmed])
+})
+
+test('a member list that breaks a rule is not its own cause', () => {
+  const events: SystemEvent[] = [
+    { timeUs: -2e6, type: 'member', node: 'n4', state: 'removed', why: '' },
+    { timeUs: 4e6, type: 'member', node: 'n4', state: 'member', why: '' },
+  ]
+  const observed = { operations: [], events, faults: [fault('kill', 0, 0.1)] }
+  expect(originOf({ type: 'rule', timesUs: [4e6] }, observed).facts).toEqual([])
+  expect(originOf({ type: 'rule', timesUs: [5e6] }, observed).kind).toBe('member-change')
+})
+
+test('a leader that the tester has numbered has no term', () => {
+  const event = { type: 'role', role: 'leader', term: 7, isAmbiguous: true } as const
+  const events: SystemEvent[] = [{ timeUs: 4e6, type: 'trace', node: 'n1', event }]
+  expect(explained(lost, register, [1, 5], { events }).why).toBe(`${period} In that time, n1 became leader at 4.000 s.`)
+})
+
+const txn = (atS: number, ...parts: Json[]): Matched => op(atS, 'txn', parts, { value: parts })
+
+test.each<[string, Matched[]]>([
+  ['appended word', [op(1, 'append', '1 '), read(3, '1 '), read(6, '21 '), read(9, '21 ')]],
+  ['element of a set', [op(1, 'add', 1), read(3, [1]), read(6, [2]), read(9, [2])]],
+  [
+    'append of a transaction',
+    [txn(1, ['append', 'x', 1]), txn(3, ['r', 'x', [1]]), txn(6, ['r', 'x', []]), txn(9, ['r', 'x', []])],
+  ],
+])('a lost %s is followed through the reads', (_title, history) => {
+  expect(explained('lost write', history, [0, 3]).why).toContain(period)
+})
+
+test('a phantom value that was sent to another key names that key', () => {
+  const { invocation, completion } = op(1, 'write', 7)
+  const history = [{ invocation: { ...invocation, key: 'other' }, completion }, read(2, 7)]
+  expect(explained('phantom', history, [1]).why).toBe('The value 7 had been sent to another key, other, at 0.999 s.')
+})
+
+test('a write that failed is not said to be acknowledged', () => {
+  const { invocation } = op(1, 'write', 7)
+  const history: Matched[] = [{ invocation, completion: { ...invocation, type: 'fail' } }, read(3, 7)]
+  const events: SystemEvent[] = [{ timeUs: 1.1e6, type: 'node-paused', node: 'n1' }]
+  expect(explained('value of a failed write', history, [0, 1], { events }).why).toBe('The cause is unknown.')
+})
+
+test('a stuck run whose final reads succeeded claims no outage', () => {
+  const origin = originOf({ type: 'recovery', timesUs: [] }, { operations: [read(2, 1)], events: [], faults: [] })
+  expect(explain({ type: 'recovery', origin }).why).toContain('Some other requests still succeeded at 2.000 s.')
+})
+
+test('a stuck run says since when nothing succeeded, and what each node last reported', () => {
+  const { invocation } = read(9, 1)
+  const refused: Matched = { invocation, completion: { ...invocation, type: 'fail', error: 'no leader', timeUs: 9e6 } }
+  const events: SystemEvent[] = [...started, leader(1, 'n2', 1), { timeUs: 4e6, type: 'node-paused', node: 'n2' }]
+  const statuses = [{ node: 'n1', role: 'candidate', term: 8, leader: undefined, commit: 5, applied: 4, counters: {} }]
+  const observed = { operations: [read(2, 1), refused], events, faults: [], statuses }
+  const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
+  const { why = '', circumstances = [] } = explain({ type: 'recovery', origin })
+  expect(circumstances).toHaveLength(3)
+  expect([...why.split(/(?<=\.) /), ...circumstances]).toEqual([
+    'No operation succeeded after 2.000 s, for the last 7 s of the run.',
+    'n1 reported candidate in term 8, with 4 of 5 committed entries applied.',
+    'n2 had been paused since 4.000 s, and last reported leader in term 1 at 1.000 s.',
+    'n3 reported nothing.',
+    'The last operation at n1 ended with "no leader".',
+    'n2 became leader of term 1 at 1.000 s.',
+  ])
+})
+
+function explained(
+  kind: string,
+  operations: readonly Matched[],
+  example: number[],
+  observed: Partial<RunRecords> = {},
+) {
+  const core = operations.filter((_, place) => example.includes(place)).map(shownOperation)
+  const { events = [], faults = [fault('kill', 0, 0.1)] } = observed
+  const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: kind, core } } as const
+  const origin = originOf(symptom, { operations, events: [...started, ...events], faults })
+  return { kind: origin.kind, ...explain({ type: 'anomaly', origin }) }
+}
+
+function op(atS: number, f: string, value?: Json, output: Json = {}): Matched {
+  const common = { index: 0, process: 1, f, key: 'k', node: 'n1' }
+  const invocation: HistoryEvent = {
+    ...common,
+    type: 'invoke',
+    timeUs: atS * 1e6 - 1000,
+    ...(value !== undefined && { value }),
+  }
+  return { invocation, completion: { ...common, type: 'ok', timeUs: atS * 1e6, output } }
+}
+
+function read(atS: number, value: Json): Matched {
+  return op(atS, 'read', undefined, { value })
+}
+
+function leader(atS: number, node: string, term: number): SystemEvent {
+  return { timeUs: atS * 1e6, type: 'trace', node, event: { type: 'role', role: 'leader', term } }
+}
+
+function fault(name: string, beganS: number, endedS: number): FaultEvidence {
+  const planned = { id: name, fault: name, target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 1 }
+  const resolved = { nodes: ['n1'], links: [], text: 'n1' }
+  return { planned, beganUs: beganS * 1e6, endedUs: endedS * 1e6, resolved, effect: 'it took effect' }
+}
+
+function idle({ effect: _effect, ...evidence }: FaultEvidence): FaultEvidence {
+  return evidence
+}
+
+test.each([
+  ['leader', false, { role: 'leader', term: 2, applied: 258 }],
+  ['leader', true, { role: 'leader', term: 0, applied: 258 }],
+  ['follower', true, { role: 'non-leader', term: 0, applied: 258 }],
+])(
+  'the last report of a polled %s has only what it reported; its term is counted: %s',
+  (role, isAmbiguous, reported) => {
+    const node = 'n1'
+    const events = [
+      { type: 'node-started', node, timeUs: 0 },
+      {
+        type: 'trace',
+        node,
+        timeUs: 1,
+        event: { type: 'role', role: 'leader', term: 2, ...(isAmbiguous && { isAmbiguous }) },
+      },
+    ] as const
+    const status = { node, role, term: 2, leader: undefined, commit: 258, applied: 258, counters: {}, isPartial: true }
+    const { facts } = originOf(
+      { type: 'recovery', timesUs: [] },
+      { events, operations: [], faults: [], statuses: [status] },
+    )
+    expect(facts.find((fact) => fact.type === 'last-reports')?.nodes[0]?.status).toEqual(reported)
+  },
+)
+
+test.each([
+  [2, false],
+  [2.001, true],
+])('if a node dies at 2 s and the first fault begins at %d s, it died before the faults: %s', (from, isBefore) => {
+  const death: SystemEvent = { type: 'node-dead', timeUs: 2e6, node: 'n1', wanted: false, how: 'exit 1' }
+  const observed = { events: [...started, death], faults: [fault('restart', from, 3)], operations: [] }
+  const { facts } = originOf({ type: 'crash', timesUs: [2e6] }, observed)
+  expect(facts.some(({ type }) => type === 'no-fault')).toBe(isBefore)
+})

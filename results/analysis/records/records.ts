@@ -1,0 +1,115 @@
+/** What a cause is derived from: the records of a run on one timeline, and the responses that show its failure. */
+import type { Matched } from 'porcupine-ts/formats'
+import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
+import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/interfaces/system.ts'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Sighting } from '../../../cluster/messages/audit/sightings.ts'
+import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
+import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
+import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
+import type { ShownOperation } from '../../store/operations.ts'
+import type { Incident, NodeIncidents, Response } from '../../store/origin.ts'
+import type { Anomaly, Problem } from '../../store/outcome.ts'
+import { endOf } from '../../store/statistics.ts'
+import { lagOf } from '../timeline/reigns.ts'
+import { hasLink, type Timeline, timelineOf } from '../timeline/timeline.ts'
+import { withoutFailed } from './values.ts'
+
+/** Only events within this time before or after a response are related to it. */
+export const nearUs = 1_000_000
+
+/** The fields of a problem that its cause depends on. */
+export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
+  readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned'>
+}
+
+/** What the nodes themselves have sent, printed and executed. A run that will not be stored may lack it. */
+export interface Inside {
+  readonly traffic?: RecordedTraffic | undefined
+  readonly logLines?: (() => Iterable<QuotedLine>) | undefined
+  readonly stacks?: Omit<Stacks, 'ofMessage'> | undefined
+}
+
+/** The records of a run. */
+export interface RunRecords extends Inside {
+  readonly operations: readonly Matched[]
+  readonly events: readonly SystemEvent[]
+  readonly faults: readonly FaultEvidence[]
+  /** The status of the nodes at the end of the run. */
+  readonly statuses?: readonly NodeStatus[]
+  readonly recovery?: Recovery | undefined
+  readonly examinations?: readonly LivenessResult[] | undefined
+  /** The names of the operations that change nothing. Default: `read`. */
+  readonly reads?: readonly string[]
+  /** The isolation level that was set, for transactions. */
+  readonly isolation?: string | undefined
+  /** The simulated network has split or merged the TCP segments between the nodes. */
+  readonly hasCutSegments?: boolean
+  /** The first invariant that broke. */
+  readonly invariant?: BrokenInvariant | undefined
+  /** All of them, if several broke. */
+  readonly invariants?: readonly BrokenInvariant[] | undefined
+  readonly sightings?: readonly Sighting[] | undefined
+  /** The errors that nodes logged only after the first fault. */
+  readonly logErrors?: readonly QuotedLine[] | undefined
+}
+
+export interface Records extends Omit<Symptom, 'anomaly'>, RunRecords, Timeline {
+  /** The class of the anomaly, the operations that its sentence mentions, and their responses. Empty for other failures. */
+  readonly kind: string
+  readonly example: readonly ShownOperation[]
+  readonly responses: readonly Response[]
+  /** The node whose crash is the failure. */
+  readonly crashed: string | undefined
+  /** When the failure was complete. Later events explain nothing. */
+  readonly lastUs: number
+  /** A change of role is recorded up to this much later. */
+  readonly lagUs: number
+}
+
+/** A node, and the moment up to which its incidents are listed. */
+export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
+  /** When its trouble may have begun. Default: at `timeUs`. */
+  readonly sinceUs?: number
+  /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
+  readonly deposedUs?: number
+  /** Only the last incident of this type matters. */
+  readonly only?: Incident['type']
+}
+
+export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunRecords): Records {
+  const { events, faults, operations, reads } = observed
+  const effective = events.filter((event) => !isIdleCut(event, faults))
+  const timeline = timelineOf(effective, faults)
+  const example = anomaly?.core.filter((_, place) => anomaly.mentioned?.includes(place) ?? true) ?? []
+  // A refusal is no response that a node could be blamed for.
+  const responses = responsesOf(withoutFailed(example, operations), reads)
+  const endsUs = type === 'recovery' ? [endOf(operations), events.at(-1)?.timeUs ?? 0] : timesUs.slice(0, 1)
+  const lastUs = Math.max(...(anomaly ? responses.map(({ timeUs }) => timeUs) : endsUs))
+  const crashed = timeline.dead.find((each) => type === 'crash' && each.timeUs === lastUs && !each.wanted)?.node
+  const failure = { type, timesUs, kind: anomaly?.class ?? '', example, responses, crashed, lastUs }
+  return { ...observed, ...timeline, ...failure, lagUs: lagOf(events) }
+}
+
+/** The broken rule that is the failure, or else the first one if it came before the failure. */
+export function brokenBefore({ invariant, invariants = [], lastUs, type }: Records): BrokenInvariant | undefined {
+  if (type === 'rule') return [invariant ?? [], invariants].flat().find(({ timeUs }) => timeUs === lastUs)
+  return invariant !== undefined && invariant.timeUs <= lastUs ? invariant : undefined
+}
+
+export function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {
+  return operations.flatMap(({ f, node, callUs, returnUs, transaction }) => {
+    if (node === undefined || returnUs === undefined) return []
+    const isRead = transaction?.isReadOnly ?? reads.includes(f)
+    return { node, callUs, timeUs: returnUs, f, isRead, ...(transaction && { transaction: transaction.name }) }
+  })
+}
+
+/** Whether this is a cut of a partition that ended without any effect. Every other event is its own proof. */
+function isIdleCut(event: SystemEvent, faults: readonly FaultEvidence[]): boolean {
+  if (event.type !== 'link-cut') return false
+  const holders = faults
+    .filter((fault) => hasLink(fault, event.link))
+    .filter(({ beganUs = Infinity, endedUs = Infinity }) => beganUs <= event.timeUs + nearUs && event.timeUs < endedUs)
+  return holders.length > 0 && holders.every(({ effect, endedUs }) => effect === undefined && endedUs !== undefined)
+}

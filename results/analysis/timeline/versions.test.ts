@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest'
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import { upgradeText } from '../../headline/versions.ts'
+import { explain } from '../../headline/why.ts'
+import { originOf } from '../origin/origin.ts'
+import { upgradeOf, versionPeriods } from './versions.ts'
+
+const events: SystemEvent[] = [
+  ...['n1', 'n2'].map((node) => ({ type: 'node-started', node, timeUs: -1 }) as const),
+  { type: 'node-upgraded', node: 'n2', from: 'v1', to: 'v2', timeUs: 2_000_000 },
+]
+const crashAt = (timeUs: number): SystemEvent => ({
+  type: 'node-dead',
+  node: 'n2',
+  wanted: false,
+  how: 'exit 1',
+  timeUs,
+})
+
+test('the report says which node ran which version, and when', () => {
+  const upgrade = upgradeOf(events)
+  expect(upgrade && upgradeText(upgrade)).toBe('from v1 to v2: n2 at 2.000 s; n1 stayed on v1')
+  expect(versionPeriods(events, 5_000_000).map((each) => [each.node, each.version, each.fromUs, each.toUs])).toEqual([
+    ['n1', 'v1', 0, 5_000_000],
+    ['n2', 'v1', 0, 2_000_000],
+    ['n2', 'v2', 2_000_000, 5_000_000],
+  ])
+})
+
+test('the cause of a crash names only the upgrades before it', () => {
+  const whyAt = (timeUs: number) => whyOf('crash', timeUs, [...events, crashAt(timeUs)])
+  expect(whyAt(2_300_000)).toBe(
+    'When n2 crashed, n1 still ran v1, and the others had been upgraded to v2 (n2 300 ms earlier). The run had no faults.',
+  )
+  expect(whyAt(1_000_000)).toBe('The run had no faults.')
+})
+
+test('the cause of a crash or of a broken invariant names the last change of members', () => {
+  const removal: SystemEvent = { timeUs: 100_000, type: 'member', node: 'n3', state: 'removed', why: '' }
+  const expected = 'n3 had been removed 1.2 s earlier. The run had no faults.'
+  expect(whyOf('crash', 1_300_000, [removal, crashAt(1_300_000)])).toBe(expected)
+  expect(whyOf('rule', 1_300_000, [removal])).toBe(expected)
+})
+
+function whyOf(type: 'crash' | 'rule', timeUs: number, all: readonly SystemEvent[]): string | undefined {
+  const origin = originOf({ type, timesUs: [timeUs] }, { events: all, faults: [], operations: [] })
+  return explain({ type, origin }).why
+}

@@ -1,0 +1,171 @@
+/** Writes what the messages, logs and stacks of the nodes show about a failure. */
+
+import { stackText } from '../../cluster/interfaces/stacks.ts'
+import type { QuotedLine } from '../../cluster/interfaces/system.ts'
+import type { Range } from '../../cluster/messages/record/flows.ts'
+import { count, moment, plural, shortened, timestamp } from '../format/figures.ts'
+import type {
+  Clues,
+  Handling,
+  LastInput,
+  Loop,
+  Replication,
+  Silence,
+  Source,
+  Standstill,
+  Votes,
+} from '../store/clues.ts'
+import { operationName } from './incidents.ts'
+
+const list = new Intl.ListFormat('en-GB')
+
+export function standstillSentence(standstill: Standstill): string {
+  if (standstill.type === 'loop') return loopSentence(standstill)
+  return standstill.type === 'silence' ? silenceSentence(standstill) : replicationSentence(standstill)
+}
+
+/** `In term 5, n1 had a vote from n2, and n3 had votes from n2 and n4` */
+export function votesSentence({ term, leaders }: Votes): string {
+  const parts = leaders.map(({ node, voters, isLate }) => {
+    const votes = `${voters.length > 1 ? 'votes' : 'a vote'}${isLate ? ' of an earlier term' : ''}`
+    return `${node} had ${isLate ? 'only ' : ''}${voters.length === 0 ? 'no recorded vote' : `${votes} from ${list.format(voters)}`}`
+  })
+  return `In term ${term}, ${parts.join(', and ')}`
+}
+
+export function handlingSentence(handling: Handling): string {
+  const start = `${handling.node} crashed while it was handling`
+  if ('request' in handling) return `${start} the request ${handling.request} of a client`
+  const { from, texts } = handling
+  return texts.length === 1
+    ? `${start} “${texts[0]}” from ${from}`
+    : `${start} one of ${texts.length} messages that it had read together from ${from}`
+}
+
+/** A line below the cause. The page links a quoted message to the diagram. */
+export interface ClueLine {
+  readonly text: string
+  readonly messageId?: number | undefined
+}
+
+export function clueLines({ lastInput, quoted = [], logged, sources = [] }: Partial<Clues> = {}): ClueLine[] {
+  return [
+    ...(lastInput ? [{ text: lastInputText(lastInput) }] : []),
+    ...quoted.map((line) => ({ text: quotedText(line), messageId: line.messageId })),
+    ...(logged ? [{ text: loggedText(logged) }] : []),
+    ...sources.map((source) => ({ text: sourceLine(source) })),
+  ]
+}
+
+export function sourceLine(source: Source): string {
+  return `${sourceEvent(source)} ${stackText(source.stack)}`
+}
+
+function lastInputText({ node, act, timeUs }: LastInput): string {
+  const did = { served: 'served the read', acknowledged: 'acknowledged the write', died: 'died' }[act]
+  return `Just before ${node} ${did} at ${moment(timeUs)}, it received:`
+}
+
+function loggedText({ node, count: times, isOfAllNodes, text }: NonNullable<Clues['logged']>): string {
+  return `${isOfAllNodes ? 'All nodes repeated this error, and ' : ''}${node} logged ${isOfAllNodes ? 'it' : 'this'} ${count(times)} times: ${text}`
+}
+
+function quotedText({ timeUs, node, to, text }: QuotedLine): string {
+  return `${timestamp(timeUs)} ${node} → ${to} ${shortened(text, 240)}`
+}
+
+function sourceEvent(source: Source): string {
+  const { node } = source
+  const at = `at ${moment(source.timeUs)}`
+  switch (source.type) {
+    case 'message':
+      return `The message from ${node} to ${source.to} ${at} was sent from`
+    case 'response':
+      return `The response of ${node} to the ${operationName(source.f)} ${at} was sent from`
+    case 'crash':
+      return `${node} crashed in`
+    default:
+      return source.isInterrupted
+        ? `The death of ${node} ${at} interrupted ${diskCalls[source.call]} ${source.file} in`
+        : `The power cut of ${node} ${at} hit an unsynced write to ${source.file}, made in`
+  }
+}
+
+const diskCalls = {
+  open: 'the opening of',
+  write: 'a write to',
+  sync: 'a sync of',
+  rename: 'the rename of',
+  removal: 'the removal of',
+} as const
+
+const requestNames: Readonly<Record<string, string>> = { vote: 'vote request', 'pre-vote': 'pre-vote request' }
+
+/** `From 12.000 s to 42.000 s, n1 sent n3 141 snapshots up to entry 107, and n3 kept refusing them` */
+function loopSentence(loop: Loop): string {
+  const { senders, receivers, name, isRaft, index } = loop
+  const isMutual = senders.length > 1 && String(senders) === String(receivers)
+  const what = plural(loop.count, isRaft ? (requestNames[name] ?? name) : `\`${name}\` message`)
+  const position = index ? ` ${name === 'snapshot' ? 'up to' : 'after'} ${entriesText(index)}` : ''
+  const sent = `${list.format(senders)} sent ${isMutual ? 'each other' : list.format(receivers)} ${what}${position}`
+  return `From ${moment(loop.fromUs)} to ${moment(loop.toUs)}, ${sent}, ${resultText(loop, isMutual)}`
+}
+
+function resultText(loop: Loop, isMutual: boolean): string {
+  const { answer, name, isRaft, oldLeader, passive, receivers, terms, winners } = loop
+  if (terms)
+    return `and no leader lasted: the term rose from ${count(terms[0])} to ${count(terms[1])} in the second half`
+  const isOfVotes = isRaft && name in requestNames
+  if (winners) return `and ${list.format(winners)} won elections, but then sent no append`
+  if (isOfVotes && answer === 'yes')
+    return `which were granted, but no ${name === 'vote' ? 'append' : 'election'} followed`
+  const and = `and ${isMutual ? '' : `${list.format(receivers)} `}kept`
+  const result = {
+    yes: `${and} accepting them`,
+    no: `${and} refusing them`,
+    error: `${and} responding with errors`,
+    other: `${and} responding`,
+    none: 'which got no reply',
+    lost: 'which did not arrive',
+  }[answer]
+  if (oldLeader !== undefined) return `${result}, while ${oldLeader} still got through as leader`
+  return passive ? `${result}, while ${list.format(passive)} asked for no votes` : result
+}
+
+function entriesText([least, most]: Range): string {
+  return least === most ? `entry ${count(least)}` : `entries ${count(least)} to ${count(most)}`
+}
+
+function silenceSentence(silence: Silence): string {
+  const { senders, receivers, fromUs, missing, heartbeats, areRefused, last, behind } = silence
+  const [from, to] = [list.format(senders), list.format(receivers)]
+  const time = moment(fromUs)
+  if (missing === 'elections') return `After ${time}, none of ${from} asked for votes or acted as leader`
+  if (missing === 'new entries')
+    return `${to} had accepted all entries of the leader ${from}, which sent no new one after ${time}`
+  if (missing !== 'entries')
+    return `After ${time}, ${to} got no \`${missing.name}\` message, which had been frequent before`
+  const after = last
+    ? `${last.name === 'append' ? 'an' : 'a'} ${last.name} at ${time}${lastAnswers[last.answer]}`
+    : time
+  const beats = `${plural(heartbeats, 'heartbeat')}${areRefused ? `, which ${to} refused,` : ''} but no entry or snapshot`
+  const acknowledged = behind?.[0] ? `only entry ${count(behind[0])}` : 'none'
+  const lack = behind && !areRefused ? `, although ${to} had acknowledged ${acknowledged} of ${count(behind[1])}` : ''
+  return `After ${after}, the leader ${from} sent ${to} ${heartbeats === 0 ? 'nothing' : beats}${lack}`
+}
+
+const lastAnswers: Readonly<Record<Loop['answer'], string>> = {
+  yes: '',
+  other: '',
+  no: ' that was refused',
+  error: ' that failed',
+  none: ' that got no reply',
+  lost: ' that did not arrive',
+}
+
+function replicationSentence({ senders, receivers, fromUs, accepted, commit, isStuck }: Replication): string {
+  const start = `${list.format(receivers)} accepted the entries of ${list.format(senders)} up to ${count(accepted)}`
+  return isStuck
+    ? `${start}, but the commit index that ${list.format(senders)} sent stayed at ${count(commit)} from ${moment(fromUs)} on`
+    : `${start}, and ${receivers.length > 1 ? 'were' : 'was'} told the commit index ${count(commit)}`
+}

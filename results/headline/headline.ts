@@ -1,0 +1,247 @@
+/**
+ * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
+ * the terminal, the pages and all summaries agree.
+ */
+
+import { count, moment, plural, shortened } from '../format/figures.ts'
+import { isOnlyStale } from '../store/origin.ts'
+import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
+import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
+import { type ClueLine, clueLines } from './clues.ts'
+
+export interface Headline {
+  /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
+  readonly title: string
+  /** What the clients saw, or what else decided the outcome, in whole sentences. May be empty. */
+  readonly example: string
+  /** What had happened to the nodes. Empty if nothing is known. */
+  readonly cause: string
+  /** As in the outcome. */
+  readonly isCircumstantial?: true
+  /** The messages, the log line and the places in the user's code that the cause is about. */
+  readonly clues: readonly ClueLine[]
+  /** Lines that a program printed, such as the end of a crashed node's log. They may be many, so they come last. */
+  readonly output: readonly string[]
+  /** The first line of `output` is a sentence that introduces a log. */
+  readonly hasLogHeading?: true
+}
+
+/** The fields of an outcome that a headline needs. */
+export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
+  Pick<Problem, 'quote'> &
+  Partial<
+    Pick<
+      Outcome,
+      | 'title'
+      | 'why'
+      | 'isCircumstantial'
+      | 'clues'
+      | 'anomaly'
+      | 'invariant'
+      | 'counts'
+      | 'setupError'
+      | 'warnings'
+      | 'problems'
+    >
+  >
+
+export function headlineOf(judged: Judged | undefined): Headline {
+  if (judged === undefined)
+    return {
+      title: 'Unfinished run',
+      example: 'The run ended before its history was checked.',
+      cause: '',
+      clues: [],
+      output: [],
+    }
+  const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
+  const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
+  const text = isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)
+  const { quote } = headlineProblem(judged) ?? judged
+  const [first = '', ...output] = (quote ? `${quote.what}.\n${logHeading(quote.node)}\n${quote.logEnd}` : text).split(
+    '\n',
+  )
+  return {
+    title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
+    example: asSentence(first),
+    cause: why,
+    ...(judged.isCircumstantial && { isCircumstantial: true }),
+    clues: clueLines(judged.clues),
+    output,
+    ...(quote && { hasLogHeading: true }),
+  }
+}
+
+/** An outcome has the cause of the problem that heads it. */
+function headlineProblem({ cause, problems }: Judged): Problem | undefined {
+  return problems?.find((problem) => problem.cause === cause)
+}
+
+const warningTitles: Readonly<Record<Warning['kind'], string>> = {
+  'memory-growth': 'the memory of a node kept growing',
+  'few-successes': 'few operations succeeded',
+  'no-failover': 'no failover was tested',
+  'no-progress': 'a majority made no progress',
+  'needless-election': 'no fault explains an election',
+  'idle-lag': 'an idle node did not catch up',
+}
+
+export function warningText(warning: Warning): string {
+  if ('excuse' in warning) return `${warning.sentence} This is no failure, because ${warning.excuse}.`
+  if (warning.kind === 'few-successes')
+    return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
+  const { elected, longestFaultUs, measuredUs, waited } = warning
+  const seconds = (us: number): string => `${(us / 1e6).toFixed(1)} s`
+  if (waited) {
+    return (
+      `No other node acknowledged a write in the ${seconds(waited.forUs)} without ${waited.absent.join(', ')}. ` +
+      'If the system should fail over, add `promises: { progress: clean-partitions }`, which makes that a failure.'
+    )
+  }
+  const outage = `Faults of up to ${seconds(longestFaultUs)} stopped all writes`
+  if (measuredUs !== undefined)
+    return `${outage}, because a failover takes ${seconds(measuredUs)}. Use longer faults, as with \`--fault-length ${Math.ceil((2 * measuredUs) / 1e6)}\`.`
+  const successor =
+    elected === undefined
+      ? 'and no other node was seen to take over while they lasted'
+      : `although ${elected} became leader during one`
+  return `${outage}, ${successor}. \`check-system\` shows whether the system fails over, and how long that takes.`
+}
+
+/** The lines of a headline below its title. */
+export function linesBelowTitle({ example, cause, clues, output }: Headline): string[] {
+  return [example, cause, ...clues.map(({ text }) => `  ${text}`), ...output].filter((line) => line !== '')
+}
+
+/** The field `example` of a summary. The sentence that introduces a log stays in its first line. */
+export function exampleWithOutput({ example, output, hasLogHeading }: Headline): string {
+  return hasLogHeading ? `${example} ${output.join('\n')}` : [example, ...output].join('\n')
+}
+
+/** A headline as campaigns and findings store it. */
+export interface StoredHeadline {
+  readonly title: string
+  /** The whole headline. Its first line has all sentences. */
+  readonly cause: string
+  /** `cause` without the title at its start. Default: all of `cause`. */
+  readonly details?: string | undefined
+  /** The name of the problem, with the capitals and the punctuation that a signature lacks. */
+  readonly problemName?: string | undefined
+}
+
+export function storedHeadlineOf(judged: Judged): StoredHeadline {
+  const { title, example, cause, clues, output } = headlineOf(judged)
+  const textOf = (...sentences: string[]): string =>
+    [sentences.filter((part) => part !== '').join(' '), ...clues.map(({ text }) => text), ...output]
+      .join('\n')
+      .trimEnd()
+  const problemName = headlineProblem(judged)?.name
+  return { title, cause: textOf(`${title}.`, example, cause), details: textOf(example, cause), problemName }
+}
+
+/** The whole headline. Its first line has all sentences. */
+export function explanationOf(judged: Judged): string {
+  return storedHeadlineOf(judged).cause
+}
+
+/** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
+export function anomalyTitle(anomaly: Anomaly, { counts, problems }: Partial<Judged> = {}): string {
+  const { class: kind = 'anomaly', core, damage, key } = anomaly
+  if (problems?.some(({ name, origin }) => name === kind && isOnlyStale(origin)))
+    return `Stale read or lost write on key ${shortened(key, 40)}`
+  if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
+  const transactions = core.filter(({ transaction }) => transaction !== undefined).length
+  // The key of a transaction is that of its whole store. The core is only one example, and others were not counted.
+  if (transactions > 0) return `${nameOf(kind)} in at least ${plural(transactions, 'transaction')}`
+  // Workloads about one object, such as a bank, give all their operations one key.
+  return key === '' || counts?.keys === 1 ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
+}
+
+/** The sentences of an anomaly without its name, which the title has. */
+export function exampleOf({ description, sentence }: Anomaly): string {
+  return description ?? sentence
+}
+
+/** `Broken Raft invariant: election safety`, `Broken membership invariant: member vanished`. */
+export function ruleTitle(name: string): string {
+  return `${isMembershipRule(name) ? 'Broken membership invariant' : outcomeTitles.invariant}: ${name.replaceAll('-', ' ')}`
+}
+
+/** The name of a kind of anomaly at the start of a title. */
+export function nameOf(kind: string): string {
+  return names.get(kind) ?? `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`
+}
+
+/** Adds a full stop. Only English words get a capital letter, so names such as `n3` and `etcd` stay as they are. */
+export function asSentence(text: string): string {
+  const capital = text.replace(firstWords, (word) => `${word.charAt(0).toUpperCase()}${word.slice(1)}`)
+  return text === '' || /[.?!:…]$/.test(text) ? capital : `${capital}.`
+}
+
+const firstWords =
+  /^(an?|after|all|another|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
+
+/** Kinds whose own name would be a poor title. */
+const names = new Map([
+  ['no order', 'No valid order'],
+  ['lost acknowledged write', 'Lost write'],
+  ['replicas that differ', 'Diverged replicas'],
+  ['value of a failed write', 'Read of a failed write'],
+  ['phantom', 'Phantom value'],
+  ['unavailable', 'Unavailable'],
+])
+
+/** The names of kinds before a number of cases. */
+const plurals = new Map([
+  ['lost acknowledged write', 'Lost writes'],
+  ['lost write', 'Lost writes'],
+  ['lost element', 'Lost elements'],
+  ['lost item', 'Lost items'],
+  ['duplicate id', 'Duplicate ids'],
+  ['wrong total', 'Wrong totals'],
+  ['phantom entry', 'Phantom entries'],
+  ['aborted read', 'Aborted reads'],
+  ['garbage read', 'Garbage reads'],
+  ['intermediate read', 'Intermediate reads'],
+  ['non-repeatable read', 'Non-repeatable reads'],
+  ['internal inconsistency', 'Internal inconsistencies'],
+  ['incompatible order', 'Incompatible orders'],
+  ['duplicate item', 'Duplicate items'],
+  ['wrong echo', 'Wrong echoes'],
+  ['duplicate entry', 'Duplicate entries'],
+  ['skipped entry', 'Skipped entries'],
+])
+
+/** The titles of outcomes about which nothing more is known. */
+export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
+  valid: 'No anomaly found',
+  illegal: 'Anomaly',
+  stuck: 'No recovery',
+  invariant: 'Broken Raft invariant',
+  'node-crash': 'Node crash',
+  runaway: 'Runaway node',
+  unknown: 'No verdict',
+  vacuous: 'Inconclusive',
+  harness: 'The test could not be completed',
+}
+
+/** The title names the part that the user has to fix. */
+const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
+  trial: 'The nodes started, but their operations failed',
+  start: 'The system did not start',
+  definition: 'Error in the system definition',
+  workload: 'Error in the workload',
+  fault: 'Error in a custom fault',
+}
+
+function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): string {
+  if (warnings) return `${outcomeTitles[outcome]}, but ${warnings.map(({ kind }) => warningTitles[kind]).join(' and ')}`
+  if (outcome === 'invariant' && invariant) return ruleTitle(invariant.name)
+  return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
+}
+
+function reasonOf({ outcome, cause, invariant, setupError }: Judged): string {
+  if (outcome === 'invariant' && invariant)
+    return `${asSentence(cause)} The invariant broke at ${moment(invariant.timeUs)}.`
+  return setupError?.message ?? cause
+}

@@ -1,0 +1,60 @@
+/** The program of a report page: unpacks the run's data, and draws the messages, the nodes, the logs and the explorer into the page. */
+import { render } from 'preact'
+import type { PageData } from '../run/data.ts'
+import { followMoments } from './cursor.ts'
+import { Explorer } from './explorer.tsx'
+import { Logs } from './logs.tsx'
+import { Messages } from './messages.tsx'
+import { ChosenTime, Nodes } from './nodes.tsx'
+import './page.css'
+import './messages.css'
+import './raft-logs.css'
+
+copyButtons()
+start().catch((error: unknown) => {
+  const place = document.getElementById('explorer')
+  if (place !== null) place.textContent = `The explorer could not start: ${String(error)}`
+  throw error
+})
+
+async function start(): Promise<void> {
+  const text = document.getElementById('run')?.textContent
+  if (!text) return
+  const data = await unpackData(text)
+  followMoments(data, (props) => {
+    if (data.diagram) draw('diagram', <Messages {...props} diagram={data.diagram} />)
+    draw('chosen-time', <ChosenTime {...props} />)
+    draw('moment', <Nodes {...props} />)
+    draw('logs', <Logs {...props} />)
+    draw('explorer', <Explorer {...props} />)
+  })
+  document.documentElement.dataset.drawn = 'yes'
+}
+
+/** The first drawing replaces the markup for readers without scripts. */
+function draw(id: string, view: preact.ComponentChild): void {
+  const place = document.getElementById(id)
+  if (place === null) return
+  if (place.dataset.panel === undefined) place.replaceChildren()
+  place.dataset.panel = ''
+  render(view, place)
+}
+
+/** Unpacks the page's data element: JSON, compressed with raw deflate, as base64. See `packData`. */
+async function unpackData(base64: string): Promise<PageData> {
+  const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))
+  const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'))
+  return await new Response(stream).json()
+}
+
+/** Buttons that copy a text of the page. `navigator.clipboard` is forbidden over plain HTTP and on sandboxed pages. */
+function copyButtons(): void {
+  for (const button of document.querySelectorAll<HTMLButtonElement>('button[data-copies]')) {
+    button.hidden = false
+    button.addEventListener('click', () => {
+      const source = document.getElementById(button.dataset.copies ?? '')
+      if (source !== null) getSelection()?.selectAllChildren(source)
+      button.textContent = document.execCommand('copy') ? 'Copied' : 'Press Ctrl+C'
+    })
+  }
+}

@@ -1,0 +1,126 @@
+/** The list of findings. Each card says what broke, whether it is new, and what to run. */
+import { join } from 'node:path'
+import { findingTitle, nextSteps } from '../../findings/advice.ts'
+import type { Confirmation, Sighting } from '../../findings/finding.ts'
+import { anchorOf } from '../../findings/resolve.ts'
+import { revisionsText } from '../../findings/revisions.ts'
+import {
+  backText,
+  cluesOf,
+  confirmationText,
+  detailsOf,
+  exampleText,
+  type FindingRow,
+  isOpen,
+  issueText,
+  retestText,
+  statusWord,
+} from '../../findings/rows.ts'
+import { count, plural } from '../../format/figures.ts'
+import { type Html, html, type Part } from '../../format/html.ts'
+import { sourceLine } from '../../headline/clues.ts'
+import { lookOf } from '../../store/outcome.ts'
+import { timeText } from '../../text/campaign/of-campaign.ts'
+import { commandBox, definitions, type Links, linked, type Place } from './frame.ts'
+import { hasDirectory, isNew, lastSeen, runName, type ShownFinding } from './shown.ts'
+
+export const sightingsAtMost = 14
+
+export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
+  const { row } = finding
+  const steps = nextSteps(row, root).slice(0, row.status === 'not seen' ? undefined : 1)
+  const [source] =
+    (hasDirectory(root, runName(row)) && cluesOf({ ...row, dir: join(root, runName(row)) })?.sources) || []
+  const facts = definitions({
+    seen: [seenSince(finding, links), issueText(row)],
+    back: backText(row),
+    revision: revisionsText(row),
+    reproducer: reproducerText(row, links),
+    retest: retestText(row),
+    next: steps.length === 0 ? undefined : steps.map(({ command, purpose }) => [`${purpose}:`, commandBox(command)]),
+  })
+  return card(
+    finding,
+    links,
+    html`<p class="story">${withoutOutput(row)}</p>${source && html`<p class="output clues">${sourceLine(source)}</p>`}${facts}`,
+  )
+}
+
+/** Leaves out clues and quoted logs. The error of a setup goes on in its further lines, so that cut is marked. */
+function withoutOutput(row: FindingRow): string {
+  const [sentences = '', ...output] = detailsOf(row).split('\n')
+  return row.outcome === 'harness' && output.length > 0 ? `${sentences} …` : sentences
+}
+
+/** The card of a finding that needs no attention. */
+export function briefCard(finding: ShownFinding, links: Links): Html {
+  const { row } = finding
+  return card(
+    finding,
+    links,
+    html`<p class="note">${row.signature}: seen ${seenSince(finding, links)}${issueText(row)}</p>`,
+  )
+}
+
+function card({ row, sightings }: ShownFinding, links: Links, content: Html): Html {
+  const marks = sightings.slice(-sightingsAtMost).map(mark)
+  return html`<article class="panel finding tone-${toneOf(row)}">
+<header>${statusBadge(row)}<h3><a href="${links.finding(row.signature)}">${findingTitle(row)}</a></h3>
+${marks.length < 2 ? undefined : html`<span class="nights"><small>history</small>${marks}</span>`}</header>
+${content}
+</article>`
+}
+
+export function toneOf(row: FindingRow): string {
+  if (isOpen(row)) return lookOf(row.outcome).tone
+  return row.status === 'gone' ? 'good' : 'quiet'
+}
+
+export function statusBadge(row: FindingRow): Html {
+  if (row.hits > 0 && !isOpen(row)) return html`<span class="badge">known issue</span>`
+  return html`<span class="badge${isNew(row) ? ' is-new' : ''}">${statusWord(row.status)}</span>`
+}
+
+/** `3 of 40 runs`. */
+export function frequencyText({ hits, runs }: Sighting): string {
+  return `${count(hits)} of ${plural(runs, 'run')}`
+}
+
+/** `in 3 of 40 runs of night-2, first in night-1 (2026-01-31 22:00 UTC)`. */
+export function seenSince(finding: ShownFinding, links: Links): Html {
+  const { row, sightings } = finding
+  const last = lastSeen(finding) ?? row
+  const { startedAt } = sightings.find(({ campaign }) => campaign === row.since) ?? {}
+  const first =
+    last.campaign === row.since ? 'for the first time' : ['first in ', linked(links.campaign(row.since), row.since)]
+  return html`in ${frequencyText(last)} of ${last.campaign}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
+}
+
+/** The report of the reproducer, which opens with this finding even if the run has a worse one. */
+export function reportOfFinding(row: FindingRow, links: Links): string | undefined {
+  const report = links.report(runName(row))
+  return report && `${report}#${anchorOf(row.signature)}`
+}
+
+export function reproducerText(row: FindingRow, links: Links): Part {
+  const { confirmation, dir, isShrunk } = row
+  if (dir === undefined) return 'none is stored'
+  const href = reportOfFinding(row, links)
+  const size = exampleText(row)
+  return [
+    href === undefined ? 'no report' : linked(href, 'report'),
+    size && ` · ${isShrunk ? 'shrunk to ' : ''}${size}`,
+    confirmation && html` · found in simulation, ${confirmationLink(confirmation, links)}`,
+  ]
+}
+
+function confirmationLink({ run = '', ...unnamed }: Confirmation, links: Links): Part {
+  return linked(links.report(run), confirmationText(unnamed))
+}
+
+function mark(sighting: Sighting): Html {
+  const { campaign, hits, status } = sighting
+  const text = `${campaign}: ${hits > 0 ? frequencyText(sighting) : status}`
+  const look = hits > 0 ? 'bad' : status === 'gone' ? 'good' : 'none'
+  return html`<span class="${look}" role="img" title="${text}" aria-label="${text}"></span>`
+}

@@ -1,0 +1,106 @@
+/** The first screens of a campaign's page and of a finding's report, in Chromium. */
+import { mkdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { freshRoot, makeRun } from '../../catalog/runs.fixture.ts'
+import { illegalRun } from '../../store/examples.fixture.ts'
+import { type CampaignFacts, campaignSummary } from '../../text/campaign/of-campaign.ts'
+import { browserPath, launchBrowser, watchedPage } from '../browser/browser.fixture.ts'
+import { writeReport } from '../write-report.ts'
+import { SiteWriter } from './write.ts'
+
+const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''
+
+describe.skipIf(browserPath === undefined)(`the first screen${missing}`, { tags: ['slow'] }, () => {
+  const top = freshRoot()
+  const root = join(top, 'runs')
+  let browser: Browser
+  beforeAll(async () => {
+    browser = await launchBrowser()
+  })
+  afterAll(async () => {
+    await browser.close()
+    rmSync(top, { recursive: true })
+  })
+
+  function pageOf(name: string, facts: Partial<CampaignFacts>): string {
+    const dir = join(top, 'campaigns', name)
+    mkdirSync(dir, { recursive: true })
+    const kinds = ['partition', 'kill', 'pause', 'weather', 'clock', 'disk', 'hold', 'restart']
+    const rows = [...kinds, 'power'].map((name, at) => ({ kind: 'fault', name, times: 80 - 10 * at }) as const)
+    const sim = { runs: 40, operations: 9000, faults: 360, seconds: 600, faultsPerMinute: 36 }
+    const earlier = [9000, 1000, 9500].map((operations, at) => ({ name: `n${at}`, exitCode: 0, runs: 40, operations }))
+    const coverage = { operations: 9000, sim, rows, checkedRules: [] }
+    const all = { name, system: 'kv.yaml', exitCode: 0, planned: 40, onlyCounted: 40, runs: [], coverage, earlier }
+    new SiteWriter({ dir, root }).write(campaignSummary({ ...all, ...facts }), [], 'ended')
+    return pathToFileURL(join(dir, 'index.html')).href
+  }
+
+  test.each([
+    [1280, 800, 'light'],
+    [390, 844, 'dark'],
+  ] as const)(
+    'of a pass has the four answers and a passed run, at %i by %i in %s',
+    async (width, height, colorScheme) => {
+      const { dir } = makeRun(root, { name: `passed-${width}`, outcome: 'valid' })
+      writeReport(dir)
+      const { page, complaints } = await watchedPage(browser, {
+        viewport: { width, height },
+        colorScheme,
+        offline: true,
+      })
+      await page.goto(pageOf(`at-${width}`, { passedRuns: [{ id: 'seed 1', mode: 'sim', dir }] }))
+      const answers = {
+        '#tested': /kv\.yaml: 40 simulated runs with 9,000 successful operations/,
+        '#faults-met': /Survived 360 faults.*network partitions/s,
+        '#gaps': /audit of messages checked no rule.*No power cuts.*--faults power/s,
+        '#earlier .columns': /▾/,
+      }
+      for (const [part, text] of Object.entries(answers)) {
+        const box = await page.locator(part).boundingBox()
+        expect([await page.textContent(part), box!.y + box!.height <= height], part).toEqual([
+          expect.stringMatching(text),
+          true,
+        ])
+      }
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
+      await page.click('text=Open a passed simulated run')
+      expect(await page.textContent('#outcome h1')).toBe('No anomaly found')
+      expect(complaints).toEqual([])
+    },
+  )
+
+  test('of a report shows the finding whose link was followed, and not a worse failure of its run', async () => {
+    const illegal = illegalRun({ ops: 10 }).outcome!
+    const crash = {
+      type: 'crash',
+      outcome: 'node-crash',
+      name: 'boom',
+      title: 'Node crash: n1',
+      cause: 'n1 exited',
+    } as const
+    const stored = makeRun(root, { name: 'both', outcome: 'illegal' })
+    stored.writeOutcome({ ...illegal, problems: [...illegal.problems, { ...crash, count: 1, timesUs: [9e6] }] })
+    writeReport(stored.dir)
+    const seen = {
+      campaign: 'b',
+      since: 'b',
+      status: 'new',
+      hits: 1,
+      runs: 40,
+      groups: {},
+      workloads: [],
+      bugs: {},
+    } as const
+    const row = { ...seen, ...crash, signature: 'raft-kv/node-crash/boom', dir: stored.dir }
+    const { page } = await watchedPage(browser, { offline: true })
+    await page.goto(pageOf('failed', { exitCode: 1, findings: [row] }))
+    await page.click('.finding >> text=report')
+    await page.waitForURL(/#failure-boom$/)
+    expect(await page.locator('h1:visible').allTextContents()).toEqual(['Node crash: n1'])
+    await page.click('.other-failure > .note:last-child a')
+    await page.waitForSelector('#outcome h1:has-text("Stale read")')
+  })
+})

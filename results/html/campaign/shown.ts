@@ -1,0 +1,104 @@
+/** Gathers what the pages show of a finding, from a campaign's summary, the stored findings and the reproducer. */
+import { lstatSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { causeOf, findingNamed, isAmong } from '../../findings/causes.ts'
+import type { CampaignRun, Finding, FindingName, Sighting } from '../../findings/finding.ts'
+import { headedBy } from '../../findings/resolve.ts'
+import type { FindingRow } from '../../findings/rows.ts'
+import type { Html } from '../../format/html.ts'
+import { type Headline, headlineOf } from '../../headline/headline.ts'
+import { readRun } from '../../store/load.ts'
+import { endOfRun, files } from '../../store/run.ts'
+import type { CampaignSummary } from '../../text/campaign/of-campaign.ts'
+import { reproducerLines } from '../../text/run/experiments.ts'
+import { failurePicture } from '../run/panels/anomaly.ts'
+
+export interface ShownFinding {
+  readonly row: FindingRow
+  readonly name: FindingName
+  /** Oldest first. The last one is that of `row`. */
+  readonly sightings: readonly Sighting[]
+  /** Its runs in the last campaign that saw it. */
+  readonly runs: readonly CampaignRun[]
+}
+
+/** The findings as a campaign saw them: those that are new or back first, and otherwise by importance. */
+export function shownFindings(summary: CampaignSummary, stored: readonly Finding[]): ShownFinding[] {
+  return (summary.findings ?? []).toSorted(newFirst).map((row) => {
+    // Without the stored finding, the name may stand for a cause or a symptom.
+    const { sightings: all, isBySymptom = false } = findingNamed(stored, row.signature) ?? {
+      sightings: [],
+      isBySymptom: true,
+    }
+    const name = { signature: row.signature, isBySymptom }
+    const at = all.findIndex(({ campaign }) => campaign === row.campaign)
+    return { row, name, sightings: [...all.slice(0, Math.max(at, 0)), row], runs: runsOf(row.signature, summary) }
+  })
+}
+
+export function isNew({ status }: Sighting): boolean {
+  return status === 'new' || status === 'back'
+}
+
+export function newFirst(a: Sighting, b: Sighting): number {
+  return Number(isNew(b)) - Number(isNew(a))
+}
+
+export function lastSeen({ sightings }: Pick<Finding, 'sightings'>): Sighting | undefined {
+  return sightings.findLast(({ hits }) => hits > 0)
+}
+
+/** A run with several failures gets the headline of this finding's failure. */
+export function runsOf(signature: string, { runs, findings = [] }: CampaignSummary): CampaignRun[] {
+  // The finding may have had a milder outcome in its name then.
+  const names = findings.map((row) => row.signature).filter((name) => causeOf(name) === causeOf(signature))
+  return runs.flatMap((run) => {
+    if (names.includes(run.signature ?? '')) return run
+    if (!run.findings?.some((name) => names.includes(name))) return []
+    const own = run.failures.find((failure) => isAmong(failure.signature, [signature]))
+    return own === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
+  })
+}
+
+export function runsWithoutResult({ runs }: CampaignSummary): CampaignRun[] {
+  return runs.filter(({ outcome, signature }) => outcome !== 'valid' && signature === undefined)
+}
+
+/** Runs are looked up by name, because an archive may be unpacked in another layout. Empty if the run was not stored. */
+export function runName({ dir = '' }: { readonly dir?: string }): string {
+  return basename(dir)
+}
+
+/** Stored names may come from elsewhere, so neither a path nor a symbolic link counts. */
+export function hasDirectory(parent: string, name: string): boolean {
+  if (!/^[^./\0][^/\0]{0,254}$/.test(name)) return false
+  return lstatSync(join(parent, name), { throwIfNoEntry: false })?.isDirectory() === true
+}
+
+/** The top of the reproducer's report, with the failure of one finding as its headline. */
+export interface Excerpt extends Headline {
+  readonly picture: Html | undefined
+  readonly experiments: readonly string[]
+}
+
+/** Loading a larger file would stall a campaign for seconds. */
+const maxFileBytes = 32e6
+
+/** Returns `undefined` if the reproducer is removed, damaged or very long. The page then has only its stored sentences. */
+export function readExcerpt({ row, name }: ShownFinding, root: string): Excerpt | undefined {
+  if (!hasDirectory(root, runName(row))) return undefined
+  const dir = join(root, runName(row))
+  try {
+    const found = Object.values(files).flatMap((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) ?? [])
+    if (found.some((file) => !file.isFile() || file.size > maxFileBytes)) return undefined
+    const run = headedBy(name, readRun(dir))
+    if (run.outcome === undefined) return undefined
+    return {
+      ...headlineOf(run.outcome),
+      picture: failurePicture(run, endOfRun(run)),
+      experiments: reproducerLines(run.outcome.reproducer),
+    }
+  } catch {
+    return undefined // Loading checks only the main fields, so damage can cause any error.
+  }
+}

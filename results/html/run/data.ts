@@ -1,0 +1,180 @@
+/** The data that the page's program draws, as compressed JSON in the page. */
+
+import { deflateRawSync } from 'node:zlib'
+import type { Matched } from 'porcupine-ts/formats'
+import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
+import { nodeNames } from '../../../nemesis/plan/plan.ts'
+import { type Logs, readLogs } from '../../analysis/logs/logs.ts'
+import { brokenRules, type RaftData, raftData } from '../../analysis/raft/sources.ts'
+import { isolationsOf } from '../../analysis/timeline/isolations.ts'
+import { endedAt, type Timeline, timelineOf } from '../../analysis/timeline/timeline.ts'
+import { type VersionPeriod, versionPeriods } from '../../analysis/timeline/versions.ts'
+import { problemTitle } from '../../headline/problems.ts'
+import { nodeOf } from '../../store/describe-event.ts'
+import { brokeAt, type Failure } from '../../store/messages.ts'
+import type { ShownOperation } from '../../store/operations.ts'
+import { outcomeOf, shownOperation } from '../../store/operations.ts'
+import type { Problem } from '../../store/problems.ts'
+import type { LoadedRun } from '../../store/run.ts'
+import type { Diagram } from './messages/message-rows.ts'
+import { diagramOf } from './messages/messages.ts'
+import { type Band, bandsOf } from './panels/bands.ts'
+import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './panels/lane-states.ts'
+import { type MemberHistory, memberHistory } from './panels/members.ts'
+
+/** Times are µs on the history's clock. */
+export interface PageData {
+  readonly endUs: number
+  readonly nodes: readonly string[]
+  /** In order of call. Of a long run, only a part. */
+  readonly ops: readonly Op[]
+  /** The ids of the anomaly's ops, in order of call. */
+  readonly core: readonly number[]
+  readonly bands: readonly Band[]
+  readonly throughput: Throughput
+  readonly marks: readonly Marks[]
+  readonly states: readonly State[]
+  /** The periods in which a node reached no majority. */
+  readonly isolations: readonly Omit<State, 'state'>[]
+  readonly members: MemberHistory
+  readonly versions: readonly VersionPeriod[]
+  readonly events: readonly NodeEvent[]
+  readonly logs: Logs
+  /** When the run first went wrong. */
+  readonly broke: Failure
+  /** Absent if the run has no messages. */
+  readonly diagram?: Diagram
+  readonly rules: readonly BrokenRule[]
+  /** Absent if the messages do not show the state of Raft. */
+  readonly raft?: RaftData
+}
+
+export interface BrokenRule extends Pick<BrokenInvariant, 'name' | 'node' | 'timeUs' | 'index' | 'sentence'> {
+  /** The messages that prove it. */
+  readonly messageIds: readonly number[]
+}
+
+export interface Op extends ShownOperation {
+  /** The index of its invocation in the history. */
+  readonly id: number
+  readonly outcome: 'ok' | 'fail' | 'info'
+  /** When the client got a response or gave up. */
+  readonly endUs: number
+}
+
+/** The successful ops per second in each step of time. It counts all ops, also those that the page leaves out. */
+export interface Throughput {
+  readonly stepUs: number
+  /** `null` where no op was open, such as while the clients waited for the recovery. */
+  readonly perSecond: readonly (number | null)[]
+}
+
+/** When one kind of failure occurred. */
+export interface Marks extends Pick<Problem, 'count' | 'timesUs'> {
+  readonly title: string
+}
+
+const stepsAtMost = 150
+/** With fewer ops in a step on average, the throughput would mostly show chance. */
+const leastOpsPerStep = 15
+const eventsAtMost = 20_000
+/** With more ops, a browser would need too much time and memory. Those of the anomaly come on top. */
+export const opsAtMost = 200_000
+
+/** The data before it is packed. Reads the nodes' logs from `run.dir`; everything else comes from `run`. */
+export function pageData(run: LoadedRun, endUs: number): PageData {
+  const { outcome, operations } = run
+  // The pauses of `--fail-fast` only preserve the state that the page is to show.
+  const frozenAtUs = outcome?.frozenAtUs ?? Number.POSITIVE_INFINITY
+  const events = withKnownTerms(run.events).filter(({ type, timeUs }) => type !== 'node-paused' || timeUs < frozenAtUs)
+  const timeline = { ...timelineOf(events, run.evidence), nodes: nodesOf(run) }
+  const broke = brokeAt(outcome, events, endUs)
+  // A process has only one op open at a time, so process and call time identify it.
+  const isInCore = ({ invocation }: Matched): boolean =>
+    outcome?.anomaly?.core.some(
+      ({ process, callUs }) => process === invocation.process && callUs === invocation.timeUs,
+    ) === true
+  const shown = sampled(operations, broke.timeUs, isInCore)
+  const ops = shown.map((operation): Op => {
+    const { invocation, completion } = operation
+    const more = { id: invocation.index, outcome: outcomeOf(operation), endUs: completion?.timeUs ?? endUs }
+    return { ...shownOperation(operation), ...more }
+  })
+  const data = {
+    endUs,
+    nodes: timeline.nodes,
+    ops,
+    core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
+    bands: bandsOf(run, endUs),
+    throughput: throughputOf(operations, endUs),
+    marks: (outcome === undefined ? [] : outcome.problems)
+      .filter(({ timesUs }) => timesUs.length > 0)
+      .map((problem) => ({ title: problemTitle(problem), count: problem.count, timesUs: problem.timesUs })),
+    states: statesOf(timeline, endUs),
+    isolations: isolationStates(timeline, endUs),
+    members: memberHistory(timeline, endUs),
+    versions: versionPeriods(events, endUs),
+    events: nodeEvents(events).slice(0, eventsAtMost),
+    logs: readLogs(run, broke.timeUs, broke.period?.toUs),
+    broke,
+    rules: brokenRules(outcome).map(({ lines = [], ...rule }) => ({
+      ...rule,
+      messageIds: lines.flatMap(({ messageId }) => messageId ?? []),
+    })),
+  }
+  const diagram = diagramOf({ ...run, events }, data)
+  const raft = raftData(run)
+  return { ...data, ...(diagram && { diagram }), ...(raft && { raft }) }
+}
+
+function isolationStates(timeline: Timeline, endUs: number): PageData['isolations'] {
+  return timeline.nodes.flatMap((node) => {
+    const parts = isolationsOf(timeline, node).flatMap((isolation) => isolation.parts)
+    return endedAt(parts, endUs).map(({ fromUs, toUs, isIsolated, peers }) => {
+      const text = isIsolated ? 'isolated' : `reaches no majority, cut off from ${peers.join(', ')}`
+      return { node, fromUs, toUs, text }
+    })
+  })
+}
+
+function throughputOf(operations: readonly Matched[], endUs: number): Throughput {
+  const steps = Math.max(2, Math.min(stepsAtMost, Math.floor(operations.length / leastOpsPerStep)))
+  const stepUs = endUs / steps
+  const stepOf = (timeUs: number) => Math.max(0, Math.min(steps - 1, Math.floor(timeUs / stepUs)))
+  const oks = new Array<number | null>(steps).fill(null)
+  for (const { invocation, completion } of operations) {
+    const last = stepOf(completion?.timeUs ?? endUs)
+    for (let step = stepOf(invocation.timeUs); step <= last; step++) oks[step] ??= 0
+    if (completion?.type === 'ok') oks[last] = (oks[last] ?? 0) + 1
+  }
+  return { stepUs, perSecond: oks.map((each) => each && (each * 1e6) / stepUs) }
+}
+
+/** Of a long run, keeps all ops near a moment, those that are needed, and an even sample of the others. */
+function sampled(
+  operations: readonly Matched[],
+  timeUs: number,
+  isNeeded: (operation: Matched) => boolean,
+): readonly Matched[] {
+  const { length } = operations
+  if (length <= opsAtMost) return operations
+  const near = opsAtMost / 2
+  const middle = operations.findLastIndex(({ invocation }) => invocation.timeUs <= timeUs)
+  const first = Math.max(0, Math.min(middle - near / 2, length - near))
+  const step = Math.ceil(length / near)
+  return operations.filter((each, at) => (at >= first && at < first + near) || at % step === 0 || isNeeded(each))
+}
+
+/**
+ * Compresses the data with raw deflate (RFC 1951), which adds no timestamp, so that the same run gives the same bytes.
+ * Base64 contains no `<`, so the data cannot close its HTML element.
+ */
+export function packData(data: PageData): string {
+  return deflateRawSync(JSON.stringify(data), { level: 4 }).toString('base64')
+}
+
+/** The planned nodes, followed by others that occur in the events. */
+function nodesOf({ plan, events }: LoadedRun): string[] {
+  const seen = new Set([...nodeNames(plan.system), ...events.flatMap((event) => nodeOf(event) ?? [])])
+  return [...seen].filter((node) => node !== 'clients')
+}

@@ -1,0 +1,19 @@
+/** What follows the title on the page of a run or a finding. */
+
+import { type Html, html } from '../../format/html.ts'
+import type { Headline } from '../../headline/headline.ts'
+
+/** `report` is the address of the page with the diagram. Without it, the quoted messages have no links. */
+export function leadOf(headline: Omit<Headline, 'title'>, report: string | undefined): Html {
+  const { example, cause, clues, isCircumstantial, output } = headline
+  const label = isCircumstantial ? 'Clues, but no proven cause.' : 'Cause.'
+  const items = clues.map(({ text, messageId }) =>
+    messageId === undefined || report === undefined
+      ? html`<li>${text}</li>`
+      : html`<li><a href="${report}#message-${messageId}">${text}</a></li>`,
+  )
+  return html`<p class="lead">${example}</p>
+${cause === '' ? undefined : html`<p class="lead" id="cause"><b>${label}</b> ${cause}</p>`}
+${items.length === 0 ? undefined : html`<ul class="output clues" id="clues">${items}</ul>`}
+${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}`
+}

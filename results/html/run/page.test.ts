@@ -1,0 +1,186 @@
+import { describe, expect, test } from 'vitest'
+import { headlineOf } from '../../headline/headline.ts'
+import { illegalRun, stuckRun, validRun, withMessages } from '../../store/examples.fixture.ts'
+import type { LoadedRun } from '../../store/run.ts'
+import { reportText } from '../../text/run/text.ts'
+import { reportHtml } from './page.ts'
+
+/** The page's text, without markup, style and script. */
+function textOf(page: string): string {
+  return page
+    .replace(/<(style|script)[\s\S]*?<\/\1>/g, '')
+    .replace(/<[^>]*>/g, ' ')
+    .replace(/\s+/g, ' ')
+}
+
+const empty: LoadedRun = (({ outcome: _, ...run }) => ({
+  ...run,
+  history: [],
+  operations: [],
+  events: [],
+  evidence: [],
+  files: [],
+}))(validRun({ ops: 10 }))
+
+const runs: [title: string, run: LoadedRun][] = [
+  ['valid', validRun()],
+  ['illegal', illegalRun()],
+  ['illegal, with its messages', withMessages(illegalRun())],
+  ['stuck', stuckRun()],
+  ['interrupted before it began', empty],
+]
+
+describe.each(runs)('the page of a run that is %s', (_title, run) => {
+  const page = reportHtml(run)
+
+  test('has the same bytes each time', () => {
+    expect(reportHtml(structuredClone(run))).toBe(page)
+  })
+
+  test('loads nothing: no address, no image, no other script', () => {
+    expect(withoutProgram(page)).not.toMatch(/https?:|src=|@import|<link/)
+    expect(page).toContain('default-src &#39;none&#39;')
+  })
+
+  test('is well-formed: tags close in order, coordinates are numbers', () => {
+    expect(withoutProgram(page)).not.toMatch(/NaN|Infinity|undefined|\[object/)
+    expect(unclosed(page)).toEqual([])
+  })
+
+  test('contains everything that is needed to repeat the run', () => {
+    const text = textOf(page)
+    for (const part of [
+      run.environment.repeat,
+      run.plan.seed,
+      run.environment.faultline,
+      'd1cb5b80c0ff',
+      'electionMs=150',
+    ]) {
+      expect(text).toContain(part)
+    }
+  })
+})
+
+/** The page without its program and the packed data. */
+function withoutProgram(page: string): string {
+  return page.replace(/<script[\s\S]*?<\/script>/g, '')
+}
+
+/** Tags that are not closed, or closed in the wrong order. */
+function unclosed(page: string): string[] {
+  const open: string[] = []
+  const body = page.replace(/<(style|script)[^>]*>[\s\S]*?<\/\1>/g, '').replace(/<!doctype html>/, '')
+  for (const [tag, slash, name = ''] of body.matchAll(/<(\/?)([a-zA-Z1-6]+)(?:\s[^<>]*)?>/g)) {
+    if (tag.endsWith('/>') || ['meta', 'br'].includes(name)) continue
+    if (slash === '') open.push(name)
+    else if (open.at(-1) === name) open.pop()
+    else return [`</${name}> in ${open.join(' ')}`]
+  }
+  return open
+}
+
+test('the page of a valid run says what was proved and shows no anomaly', () => {
+  const text = textOf(reportHtml(validRun()))
+  expect(text).toContain('✓ valid')
+  expect(text).toContain(headlineOf(validRun().outcome).title)
+  expect(text).toContain('4 took effect')
+  expect(text).not.toContain('spans from request to response')
+})
+
+test('the page of an illegal run shows the ops of its anomaly and the explanation', () => {
+  const run = illegalRun()
+  const text = textOf(reportHtml(run))
+  const { anomaly } = run.outcome!
+  const { title, example, cause } = headlineOf(run.outcome)
+  expect(text).toContain(`${title} ${example} ${cause}`)
+  for (const [at, { text: says, client }] of anomaly!.core.entries())
+    expect(text).toContain(`${at + 1} c${client} ${says}`)
+  expect(text).toContain('9.246 s')
+})
+
+test('the explanation of an anomaly is not repeated if it is the cause of the run', () => {
+  const run = illegalRun()
+  const cause = run.outcome!.anomaly!.sentence
+  expect(
+    textOf(reportHtml({ ...run, outcome: { ...run.outcome!, cause } })).split(headlineOf(run.outcome).example),
+  ).toHaveLength(2)
+})
+
+test('an op of the core that never returned fades out with a question mark', () => {
+  const run = illegalRun()
+  const anomaly = run.outcome!.anomaly!
+  const core = anomaly.core.map(({ returnUs, ...op }, at) =>
+    at === 0 || returnUs === undefined ? op : { ...op, returnUs },
+  )
+  const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly: { ...anomaly, core } } })
+  expect(page.match(/class="bar open"[^>]*>\?</g)).toHaveLength(1)
+  expect(textOf(page)).toContain('on n3, may take effect at any later time')
+})
+
+test('an anomaly without a core is still explained', () => {
+  const run = illegalRun({ ops: 100 })
+  const anomaly = { ...run.outcome!.anomaly!, core: [] }
+  const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly } })
+  expect(withoutProgram(page)).not.toMatch(/NaN|Infinity/)
+  expect(textOf(page)).toContain('nothing wrote 9001 again.')
+})
+
+test('the page of a stuck run says that the system did not recover after the last heal', () => {
+  const text = textOf(reportHtml(stuckRun()))
+  expect(text).toContain('■ stuck')
+  expect(text).toContain('After the last heal, the system did not recover within 10 s.')
+  expect(text).toContain('No operation succeeded after the end of f6 pause.')
+})
+
+test('the table of faults distinguishes those that took effect, had none, or were skipped', () => {
+  const text = textOf(reportHtml(validRun()))
+  expect(text).toContain('✓ yes: 212 frames held back')
+  expect(text).toContain('✕ no effect observed')
+  expect(text).toContain('– skipped: raft-kv has no control over the delay of links')
+})
+
+test('planned faults without evidence are distinguished from no planned faults', () => {
+  expect(textOf(reportHtml(empty))).toContain('1 fault was planned, but the run recorded no evidence of faults.')
+  const calm = { ...empty, plan: { ...empty.plan, faults: [] } }
+  expect(textOf(reportHtml(calm))).toContain('No faults were planned')
+})
+
+test('the page of a run with 50,000 ops is smaller than 3 MB', { tags: ['slow'] }, () => {
+  const page = reportHtml(validRun({ ops: 50_000, clients: 20, meanGapUs: 4_000 }))
+  expect(Buffer.byteLength(page)).toBeLessThan(3_000_000)
+})
+
+test('no text of a run becomes markup', () => {
+  const attack = `"><script>alert('pwned')</script><img src=x onerror=alert(1)>\u202e\u0000`
+  const page = reportHtml(poisoned(withMessages(illegalRun({ ops: 400 })), attack))
+  expect(page.split('</script>')).toHaveLength(3)
+  expect(withoutProgram(page)).not.toContain('alert(1)>')
+  expect(page).not.toContain('<img')
+  expect(page).not.toContain('\u202e')
+  expect(page).not.toContain('\u0000')
+  expect(page.split('&lt;script&gt;').length).toBeGreaterThan(100)
+  expect(unclosed(page)).toEqual([])
+})
+
+test('no text of a run can control the terminal', () => {
+  const text = reportText(poisoned(illegalRun({ ops: 400 }), '\u001b[2J\rok\u009b31m'))
+  expect(text.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)
+  expect(text).toContain('␛[2J␍ok')
+})
+
+/** Appends `attack` to every text of a run, except for fields with a fixed set of values. */
+function poisoned(run: LoadedRun, attack: string): LoadedRun {
+  const fixed = new Set(['type', 'outcome', 'verdict', 'role', 'mode', 'dir'])
+  const poison = (value: unknown, name: string): unknown => {
+    if (typeof value === 'string') return fixed.has(name) ? value : value + attack
+    if (Array.isArray(value)) return value.map((one) => poison(one, name))
+    if (typeof value !== 'object' || value === null) return value
+    return Object.fromEntries(
+      Object.entries(value).map(([key, one]) => [
+        name === 'counters' || name === 'options' ? key + attack : key,
+        poison(one, key),
+      ]),
+    )
+  }
+  return poison(run, '') as LoadedRun
+}

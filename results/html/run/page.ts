@@ -1,0 +1,274 @@
+/**
+ * The report as one HTML file that opens offline. Outcome, anomaly, proof, messages and tables are static markup and work
+ * without JavaScript. The explorer and the charts are drawn by the page's program.
+ */
+
+import { systems } from '../../../cluster/systems/index.ts'
+import { effectsText } from '../../../nemesis/faults/node-faults.ts'
+import { type FaultEvidence, faultsOf } from '../../../nemesis/plan/plan.ts'
+import { workloads } from '../../../workloads/index.ts'
+import { count, duration, moment, plural, shortened } from '../../format/figures.ts'
+import { type Html, html, trusted } from '../../format/html.ts'
+import { withWholeFlags } from '../../format/shell.ts'
+import { anomalyTitle, asSentence, exampleOf, headlineOf } from '../../headline/headline.ts'
+import { listedProblems, problemEntries, problemsHeading } from '../../headline/problems.ts'
+import { brokeAt } from '../../store/messages.ts'
+import { lookOf } from '../../store/outcome.ts'
+import { endOfRun, installText, type LoadedRun } from '../../store/run.ts'
+import { type FaultRecovery, recoveries } from '../../store/statistics.ts'
+import { experimentsHeading, reproducerLines } from '../../text/run/experiments.ts'
+import { notesOf } from '../../text/run/notes.ts'
+import { factsOf, hasFailed } from '../../text/run/text.ts'
+import { opsAtMost, type PageData, packData, pageData } from './data.ts'
+import { leadOf } from './lead.ts'
+import { messagesPanel } from './messages/messages.ts'
+import { failurePicture } from './panels/anomaly.ts'
+import { auditPanel } from './panels/audit.ts'
+import { pageProgram, policyFor } from './program.ts'
+import { style } from './style.ts'
+
+/** The run with another of its failures as the headline. */
+interface OtherFailure {
+  readonly anchor: string
+  readonly run: LoadedRun
+}
+
+/** The whole page. The same run and program always give the same bytes. */
+export function reportHtml(
+  run: LoadedRun,
+  program: string = pageProgram(),
+  others: readonly OtherFailure[] = [],
+): string {
+  const { outcome, events } = run
+  const endUs = endOfRun(run)
+  const broke = brokeAt(outcome, events, endUs)
+  // Only the built program may run, so no text of a run can be executed.
+  const policy = `default-src 'none'; style-src 'unsafe-inline'; script-src ${policyFor(program)}`
+  const shown = pageData(run, endUs)
+  const audit = auditPanel(outcome ?? {})
+  const data = html`<script type="application/octet-stream" id="run">${program === '' ? '' : packData(shown)}</script>`
+  return html`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="${policy}">
+<title>${headlineOf(outcome).title} · ${run.name}</title>
+<style>${trusted(style)}</style>
+</head>
+<body>
+<main class="tone-${lookOf(outcome?.outcome).tone}">
+${contents(shown, audit !== undefined)}
+${verdictPanel(run, endUs)}
+${others.map((other) => otherFailurePanel(other, run, endUs))}
+${audit}
+${messagesPanel(shown.diagram)}
+${programPanel(program, 'moment', 'State of the nodes', 'Choose a message, a log line or an operation to move all panels to its moment.')}
+${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', logsHint(shown))}
+${programPanel(program, 'explorer', 'History', `Each dot is the latency of an operation. Small rings failed, large rings are indeterminate, and shaded areas are faults. The line counts successful operations per second. Failures are marked below the chart. Drag to choose a time range.${sampleHint(run)}`)}
+${faultsPanel(run, broke.timeUs)}
+${runPanel(run)}
+</main>
+${program === '' ? undefined : data}
+${trusted(program)}
+</body>
+</html>
+`.markup
+}
+
+/** Links to the panels. The page's program adds the chosen moment. */
+function contents({ diagram, logs }: PageData, hasAudit: boolean): Html {
+  const panels = {
+    outcome: 'Outcome',
+    ...(hasAudit && { audit: 'Audit' }),
+    ...(diagram && { messages: 'Messages' }),
+    'moment-panel': 'Nodes',
+    ...(logs.lines.length > 0 && { 'logs-panel': 'Logs' }),
+    'explorer-panel': 'History',
+    faults: 'Faults',
+    'run-facts': 'Run',
+  }
+  const links = Object.entries(panels).map(([id, title]) => html`<a href="#${id}">${title}</a> `)
+  return html`<nav class="contents" aria-label="Contents"><div>${links}</div><span id="chosen-time"></span></nav>`
+}
+
+function verdictPanel(run: LoadedRun, endUs: number): Html {
+  const { outcome, environment } = run
+  const { sign, tone } = lookOf(outcome?.outcome)
+  const headline = headlineOf(outcome)
+  const notes = notesOf(run)
+  // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
+  const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
+  return html`<section class="panel verdict tone-${tone}" id="outcome">
+<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${settingsText(run)}</span></p>
+<h1>${headline.title}</h1>
+${leadOf(headline, '')}
+${circumstanceList(run)}
+${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`}
+${failurePicture(run, endUs)}
+${experimentList(run)}${problemList(run)}
+<h2>Repeat this run</h2>
+<div class="repeat"><pre id="repeat">${withWholeFlags(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
+<p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
+${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${outcome?.setupWarnings?.includes(note) ? html`<b>Warning:</b> ${note}` : asSentence(note)}</li>`)}</ul>`}
+</section>`
+}
+
+/** It takes the place of the verdict if the address has its anchor, so that the link of a finding opens with that finding. */
+function otherFailurePanel({ anchor, run }: OtherFailure, whole: LoadedRun, endUs: number): Html {
+  const { sign, tone } = lookOf(run.outcome?.outcome)
+  const headline = headlineOf(run.outcome)
+  return html`<section class="panel verdict other-failure tone-${tone}" id="${anchor}">
+<p><span class="badge"><span aria-hidden="true">${sign}</span>${run.outcome?.outcome}</span> <span class="class">${settingsText(run)}</span></p>
+<h1>${headline.title}</h1>
+${leadOf(headline, '')}
+${failurePicture(run, endUs)}
+<p class="note">This run has a further failure, at which the panels below open: <a href="">${headlineOf(whole.outcome).title}</a>.</p>
+</section>`
+}
+
+function settingsText({ plan: { seed, system, workload } }: LoadedRun): string {
+  return `${system.name}${system.bug ? ` with the bug ${system.bug}` : ''} · workload ${workload.name} · seed ${seed}`
+}
+
+function circumstanceList({ outcome }: LoadedRun): Html | undefined {
+  const items = (outcome?.circumstances ?? []).map((sentence) => html`<li>${sentence}</li>`)
+  return items.length === 0
+    ? undefined
+    : html`<details id="circumstances"><summary>What else happened (${items.length})</summary><ul>${items}</ul></details>`
+}
+
+function experimentList({ outcome }: LoadedRun): Html | undefined {
+  const items = reproducerLines(outcome?.reproducer).map((line) => html`<li>${line}</li>`)
+  return items.length === 0 ? undefined : html`<h2>${experimentsHeading}</h2><ul id="experiments">${items}</ul>`
+}
+
+function problemList({ outcome }: LoadedRun): Html | undefined {
+  const items = problemEntries(listedProblems(outcome), outcome?.outcome).map(({ title, when, lines }) => {
+    const [example, ...output] = lines
+    const printed =
+      output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`
+    return html`<li><b>${title}</b> <span class="note">${when}</span>${example && html`<br>${example}`}${printed}</li>`
+  })
+  return items.length === 0 ? undefined : html`<h2>${problemsHeading}</h2><ol id="problems">${items}</ol>`
+}
+
+function logsHint({ logs }: PageData): Html {
+  const cut = logs.files.filter(({ isCut }) => isCut)
+  const links = cut.map(({ node }) => html` <a href="logs/${encodeURIComponent(node)}.log">logs/${node}.log</a>`)
+  const part = html` Of long logs, this page has only the part around the failure. All lines are in${links}.`
+  return html`The logs of all nodes, merged by their timestamps. Times count from the start of the workload.${cut.length === 0 ? undefined : part}`
+}
+
+function sampleHint({ operations: { length } }: LoadedRun): string {
+  if (length <= opsAtMost) return ''
+  return ` This run has ${count(length)} operations. The page has the ${count(opsAtMost / 2)} around the failure or at the end, and an even sample of the others. history.jsonl has all of them.`
+}
+
+/** A panel that the page's program fills. */
+function programPanel(program: string, id: string, title: string, hint: string | Html): Html {
+  return html`<section class="panel" id="${id}-panel"><h2>${title}</h2><p class="note">${hint}</p><div id="${id}">${
+    program !== ''
+      ? html`<p class="note">This part needs JavaScript. The other parts of the page do not.</p>`
+      : html`<p class="note">This part is missing because the page's script had not been built. Run <code>npm run build:page</code>, then write the report again with <code>npx faultline report</code>.</p>`
+  }</div></section>`
+}
+
+/** A run with at most this many faults shows them all at once. */
+const fewFaults = 6
+const faultColumns = ['target', 'began', 'ended', 'took effect?', 'next success after']
+
+/** The faults by kind: when each was active, and the evidence that it took effect. `timeUs` is the moment of the failure. */
+function faultsPanel({ plan, evidence, operations, outcome }: LoadedRun, timeUs: number): Html {
+  const planned = faultsOf(plan).length
+  if (evidence.length === 0) {
+    const missing = `${plural(planned, 'fault')} ${planned === 1 ? 'was' : 'were'} planned, but the run recorded no evidence of faults.`
+    return html`<section class="panel" id="faults"><h2>Faults</h2><p class="note">${planned === 0 ? 'No faults were planned.' : missing}</p></section>`
+  }
+  const active = evidence.filter(({ beganUs = timeUs + 1, endedUs = timeUs }) => beganUs <= timeUs && endedUs >= timeUs)
+  const names = active.map(({ planned: { id, fault }, resolved }) => `${id}, ${fault} ${resolved?.text ?? ''}`.trim())
+  const served = new Map(recoveries(operations, evidence, outcome?.examinations).map((one) => [one.id, one]))
+  const kinds = Map.groupBy(evidence, ({ planned }) => planned.fault)
+  return html`<section class="panel" id="faults">
+<h2>Faults</h2>
+${names.length === 0 ? undefined : html`<p>Active at ${moment(timeUs)}: ${names.join('; ')}.</p>`}
+${[...kinds].map(([kind, own]) => {
+  const effects = effectsText(own, (proven) => `${proven} took effect`)
+  const rows = own.map((one) => faultRow(one, served.get(one.planned.id)))
+  const summary = html`<summary>${kind}: ${own.length}, of which ${effects}</summary>`
+  const table = html`<div class="wide"><table><thead><tr><th></th>${faultColumns.map((name) => html`<th>${name}</th>`)}</tr></thead><tbody>${rows}</tbody></table></div>`
+  return evidence.length <= fewFaults
+    ? html`<details open>${summary}${table}</details>`
+    : html`<details>${summary}${table}</details>`
+})}
+</section>`
+}
+
+function faultRow(
+  { planned, beganUs, endedUs, resolved, effect, skipped, refuted, unconfirmed }: FaultEvidence,
+  recovery?: FaultRecovery,
+): Html {
+  const unobserved = endedUs === undefined ? '? still active at the end' : '✕ no effect observed'
+  const doubt = unconfirmed === undefined ? unobserved : `? unconfirmed: ${unconfirmed}`
+  const noEffect = refuted === undefined ? doubt : `✕ refuted: ${refuted}`
+  const took =
+    skipped !== undefined
+      ? `– skipped: ${skipped}`
+      : beganUs === undefined
+        ? '– never began'
+        : effect === undefined
+          ? noEffect
+          : `✓ yes: ${effect}`
+  const next = recovery?.nextOkUs === undefined ? 'never' : duration(recovery.nextOkUs - recovery.endedUs)
+  const cells = [
+    resolved?.text ?? planned.target.pick,
+    beganUs === undefined ? '–' : moment(beganUs),
+    endedUs === undefined ? '–' : moment(endedUs),
+    took,
+    recovery === undefined ? '–' : next,
+  ]
+  return html`<tr><th>${planned.id}</th>${cells.map((cell, at) => html`<td data-name="${faultColumns[at]}">${cell}</td>`)}</tr>`
+}
+
+/** Figures, settings and files of the run. Options that were not changed are folded. */
+function runPanel(run: LoadedRun): Html {
+  const { plan, environment, files } = run
+  const { system, workload } = plan
+  const { git, mode, startedAt, faultline, node, platform, command } = environment
+  const known: Readonly<Record<string, OptionDefaults>> = { ...systems, ...workloads }
+  const options = [system, workload].flatMap(({ name, options: given }) =>
+    Object.entries(given).map(([option, value]) => {
+      const defaults = Object.hasOwn(known, name) ? known[name]?.options : undefined
+      return { text: `${option}=${String(value)}`, isChanged: defaults?.[option]?.default !== value }
+    }),
+  )
+  const listed = (isChanged: boolean) =>
+    options
+      .filter((option) => option.isChanged === isChanged)
+      .map(({ text }) => html`<code class="option">${text}</code> `)
+  const retries = plan.sessionTtl ? `; they retry, in sessions that expire after ${plan.sessionTtl} log entries` : ''
+  const facts: [string, string | Html][] = [
+    ...factsOf(run),
+    [
+      'clients',
+      `${plan.clients}, for ${duration(plan.durationMs * 1000)}, ${mode === 'sim' ? 'in simulation' : 'on real processes'}${retries}`,
+    ],
+    [
+      'options',
+      html`${listed(true)}<details><summary>${listed(false).length} with their defaults</summary>${listed(false)}</details>`,
+    ],
+    ['started', `${startedAt}, by ${command}`],
+    [
+      'versions',
+      `faultline ${faultline}${git === undefined ? '' : `, commit ${shortened(git.commit, 13)}${git.dirty ? ' with changes' : ''}`}, Node ${node}, ${platform}`,
+    ],
+  ]
+  const link = (file: string) => html`<a href="${file.split('/').map(encodeURIComponent).join('/')}">${file}</a> `
+  return html`<section class="panel" id="run-facts"><h2>The run</h2>
+<dl>${facts.map(([name, text]) => html`<dt>${name}</dt><dd>${text}</dd>`)}<dt>files</dt><dd>${['report.txt', ...files].map(link)}</dd></dl>
+</section>`
+}
+
+interface OptionDefaults {
+  readonly options: Readonly<Record<string, { readonly default: unknown }>>
+}

@@ -1,0 +1,164 @@
+/** The web interface in Chromium. */
+// @module-tag slow
+
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { freshRoot, makeRun } from '../../catalog/runs.fixture.ts'
+import { withFailures } from '../../findings/older-releases.ts'
+import { illegalRun } from '../../store/examples.fixture.ts'
+import { writeCampaignSummaries } from '../../text/campaign/campaign-files.ts'
+import { junitXml } from '../../text/formats/junit.ts'
+import { browserPath, launchBrowser, reportReady, type WatchedPage, watchedPage } from '../browser/browser.fixture.ts'
+import { reportHtml } from '../run/page.ts'
+import { type Site, serving } from './serving.fixture.ts'
+
+const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''
+const script = '<script>document.title="taken"</script>'
+
+describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
+  let root = ''
+  let campaigns = ''
+  let site: Site
+  let browser: Browser
+  let withScript: WatchedPage
+  let withoutScript: WatchedPage
+  beforeAll(async () => {
+    root = freshRoot()
+    campaigns = freshRoot()
+    makeRun(root, { name: 'calm', outcome: 'valid', startedAt: '2026-02-01T10:00:00.000Z' })
+    const { dir } = makeRun(root, { name: 'broken', outcome: 'illegal', cause: script, seed: script, bug: script })
+    writeFileSync(join(dir, 'report.html'), reportHtml(illegalRun({ ops: 400 })))
+    const campaign = join(campaigns, 'night')
+    mkdirSync(campaign)
+    const run = {
+      id: 'register none 1',
+      group: 'register none',
+      outcome: 'illegal',
+      title: script,
+      cause: script,
+      seconds: 3,
+    } as const
+    const runs = [{ ...run, dir: join(root, 'broken') }]
+    writeCampaignSummaries(campaign, {
+      name: 'night',
+      mode: 'real',
+      exitCode: 1,
+      findings: [],
+      runs: runs.map(withFailures),
+      planned: 1,
+    })
+    site = await serving(root, campaigns)
+    browser = await launchBrowser()
+    withScript = await watchedPage(browser)
+    withoutScript = await watchedPage(browser, { javaScriptEnabled: false })
+  })
+  afterAll(async () => {
+    await browser.close()
+    await site.close()
+    rmSync(root, { recursive: true })
+    rmSync(campaigns, { recursive: true })
+  })
+  afterEach(() => {
+    for (const { complaints } of [withScript, withoutScript]) expect(complaints.splice(0)).toEqual([])
+    expect(site.problems).toEqual([])
+  })
+
+  async function open(path: string, { hasScript = true } = {}): Promise<Page> {
+    const { page } = hasScript ? withScript : withoutScript
+    await page.goto(site.serving.url + path)
+    return page
+  }
+
+  const names = (page: Page): Promise<string[]> => page.locator('td:first-child').allInnerTexts()
+
+  test('runs are searched, filtered by outcome and sorted by clicks', async () => {
+    const page = await open('')
+    await expect.poll(() => names(page)).toEqual(['calm', 'broken'])
+    await page.getByLabel('search').fill('illegal')
+    await page.getByText('Search', { exact: true }).click()
+    await expect.poll(() => names(page)).toEqual(['broken'])
+    await open('')
+    await page.locator('.chips').getByText('valid').click()
+    await expect.poll(() => names(page)).toEqual(['calm'])
+    await open('')
+    await page.locator('th').getByText('name').click()
+    await expect.poll(() => names(page)).toEqual(['calm', 'broken'])
+    await page.locator('th').getByText('name').click()
+    await expect.poll(() => names(page)).toEqual(['broken', 'calm'])
+  })
+
+  test('a report works although it is sandboxed in a separate origin', async () => {
+    const page = await open('runs/broken/')
+    await reportReady(page)
+    expect(await page.evaluate('origin')).toBe('null')
+    await page.locator('.op-number[href]').first().click()
+    await page.waitForURL(/#op=\d+/)
+  })
+
+  const withoutClipboard = "Object.defineProperty(navigator, 'clipboard', { value: undefined })"
+  const withoutCommand = 'document.execCommand = () => false'
+  test.each([
+    ['', 'Copied'],
+    [withoutClipboard, 'Copied'],
+    [`${withoutClipboard}; ${withoutCommand}`, 'Press Ctrl+C'],
+  ])(
+    'the copy button of a report copies the command, or selects it if the browser forbids that (%j)',
+    async (before, label) => {
+      const page = await open('runs/broken/report.html')
+      await reportReady(page)
+      await page.evaluate(before)
+      const command = await page.locator('#repeat').innerText()
+      await page.locator('[data-copies]').click()
+      await expect.poll(() => page.locator('[data-copies]').innerText()).toBe(label)
+      if (label !== 'Copied') await page.keyboard.press('Control+C')
+      const search = page.getByLabel('search operations')
+      await search.focus()
+      await page.keyboard.press('Control+V')
+      await expect.poll(() => search.inputValue()).toBe(command)
+      // Changes the clipboard, so that the next case cannot pass with this one's content.
+      await search.fill('another text')
+      await page.keyboard.press('Control+A')
+      await page.keyboard.press('Control+C')
+    },
+  )
+
+  test('the list links to the campaigns, and a campaign to its runs, without JavaScript', async () => {
+    const page = await open('', { hasScript: false })
+    await page.getByText('campaigns', { exact: true }).click()
+    await expect.poll(() => page.locator('h1').innerText()).toBe('1 campaign')
+    await page.locator('td').getByText('night', { exact: true }).click()
+    await expect.poll(() => page.locator('.verdict').innerText()).toMatch(/✕ FAILED\s+campaign night/)
+    await expect.poll(() => page.locator('td .badge').allInnerTexts()).toEqual(['✕\nILLEGAL'])
+    await expect.poll(() => page.locator('td summary').getByText(script).count()).toBe(1)
+    await page.getByText('register none 1').click()
+    await expect.poll(() => page.url()).toMatch(/\/runs\/broken\/$/)
+  })
+
+  test('each outcome has a word and a symbol in light and in dark mode', async () => {
+    const grounds: string[] = []
+    const page = await open('')
+    for (const colorScheme of ['dark', 'light'] as const) {
+      await page.emulateMedia({ colorScheme })
+      grounds.push(await page.evaluate<string>('getComputedStyle(document.body).backgroundColor'))
+      const outcomes = await page.locator('td .badge').allInnerTexts()
+      expect(outcomes.map((text) => text.replace(/\s+/g, ' '))).toEqual(['✓ VALID', '✕ ILLEGAL'])
+    }
+    expect(grounds[0]).not.toBe(grounds[1])
+  })
+
+  test('a JUnit file with markup and control characters in its texts is well-formed XML', async () => {
+    const page = await open('')
+    const unsafe = `${script}]]>&"'\0\u001b\ud800\ufffe é`
+    const cases = [{ name: unsafe, group: unsafe, outcome: 'illegal', title: unsafe, details: [unsafe] }] as const
+    const xml = junitXml(unsafe, [{ name: unsafe, cases }])
+    const found = await page.evaluate(`(() => {
+      const parsed = new DOMParser().parseFromString(${JSON.stringify(xml)}, 'text/xml')
+      const failure = parsed.querySelector('failure')
+      return [parsed.querySelectorAll('parsererror, script').length, failure?.getAttribute('message'), failure?.textContent]
+    })()`)
+    const shown = `${script}]]>&"'␀␛�� é`
+    expect(found).toEqual([0, shown, `${shown}\n${shown}`])
+  })
+})

@@ -1,0 +1,134 @@
+/** The pages of the campaigns: their list, and one page for each. */
+
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { statusWord } from '../../findings/rows.ts'
+import { readFindingsIfWhole } from '../../findings/store.ts'
+import { count, plural } from '../../format/figures.ts'
+import { type Html, html, type Part } from '../../format/html.ts'
+import { isLocked } from '../../store/disk.ts'
+import { lcovFile } from '../../text/campaign/functions.ts'
+import { type CampaignSummary, readCampaign, timeText } from '../../text/campaign/of-campaign.ts'
+import { summaryFiles } from '../../text/run/of-run.ts'
+import { campaignPage } from '../campaign/campaign-page.ts'
+import { findingFile } from '../campaign/files.ts'
+import { badge, linked, tableOf } from '../campaign/frame.ts'
+import { shownFindings } from '../campaign/shown.ts'
+import { servedFindingPage } from './findings.ts'
+import { framed, type Served, servedLinks } from './frame.ts'
+
+interface Campaign {
+  /** Name of the campaign's directory. */
+  readonly name: string
+  readonly isRunning: boolean
+  /** Absent if the campaign has just started, or its summary is damaged. */
+  readonly summary: CampaignSummary | undefined
+}
+
+/** The newest comes first. The oldest summaries have no time, but a campaign's default name is its time. */
+export function campaignsPage(campaigns: string): string {
+  const entries = existsSync(campaigns) ? readdirSync(campaigns, { withFileTypes: true }) : []
+  const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
+  const all = names
+    .sort()
+    .reverse()
+    .map((name) => campaignIn(campaigns, name))
+    .sort((a, b) => (b.summary?.startedAt ?? '').localeCompare(a.summary?.startedAt ?? ''))
+  const title = plural(all.length, 'campaign')
+  const body = html`<section class="panel"><h1>${title}</h1>
+${
+  all.length === 0
+    ? html`<p>There are no campaigns yet. <code>npx faultline campaign</code> runs one.</p>`
+    : tableOf(
+        ['campaign', 'result', 'findings', 'runs', 'hours tested', 'outcomes', 'started'],
+        all.map((each) => rendered(each, cellsOf)),
+      )
+}
+</section>`
+  return framed(
+    title,
+    body,
+    all.some(({ isRunning }) => isRunning),
+  )
+}
+
+/** The pages of a campaign's site are made anew, so they also exist for older releases, and link to all stored runs. */
+export function servedCampaignPage(served: Served, name: string): string {
+  const { root, campaigns } = served
+  return rendered(campaignIn(campaigns, name), (campaign) => {
+    const { summary, isRunning } = campaign
+    if (summary === undefined)
+      return framed(
+        name,
+        html`<section class="panel"><h1>Campaign ${name}: ${resultOf(campaign)}</h1></section>`,
+        isRunning,
+      )
+    const findings = shownFindings(summary, readFindingsIfWhole(root))
+    const links = { ...servedLinks(served), finding: findingFile }
+    const { incomplete } = summary
+    const ended = incomplete === 'interrupted' || incomplete === 'unfinished' ? incomplete : 'ended'
+    const { title, body } = campaignPage({ summary, findings, state: isRunning ? 'running' : ended }, { root, links })
+    const files = [...Object.values(summaryFiles), ...(summary.functions ? [lcovFile] : [])].map((file) =>
+      linked(`/campaigns/${encodeURIComponent(name)}/${file}`, file),
+    )
+    return framed(title, html`${body}<p class="chips spaced">${files}</p>`, isRunning)
+  })
+}
+
+/** A finding as this campaign saw it. Returns `undefined` if its site has no such file. */
+export function campaignFindingPage(
+  served: Served,
+  { name, file }: { name: string; file: string },
+): string | undefined {
+  return rendered(campaignIn(served.campaigns, name), ({ summary }) => {
+    const findings = summary ? shownFindings(summary, readFindingsIfWhole(served.root)) : []
+    const finding = findings.find(({ row }) => findingFile(row.signature) === file)
+    return finding && servedFindingPage(served, finding, linked('..', `campaign ${name}`))
+  })
+}
+
+/** A summary with damaged fields is shown like one that cannot be read. */
+function rendered<T>(campaign: Campaign, render: (campaign: Campaign) => T): T {
+  try {
+    return render(campaign)
+  } catch {
+    return render({ ...campaign, summary: undefined })
+  }
+}
+
+function campaignIn(campaigns: string, name: string): Campaign {
+  const dir = join(campaigns, name)
+  const summary = readCampaign(dir)
+  return { name, isRunning: isLocked(dir), summary: summary && hasResult(summary) ? summary : undefined }
+}
+
+function hasResult({ passed, planned, finished }: CampaignSummary): boolean {
+  return typeof passed === 'boolean' && typeof planned === 'number' && typeof finished === 'number'
+}
+
+function cellsOf(campaign: Campaign): Part[] {
+  const { name, summary } = campaign
+  const link = html`<a href="/campaigns/${encodeURIComponent(name)}/">${name}</a>`
+  if (summary === undefined) return [link, resultOf(campaign)]
+  const { planned, finished, seconds, outcomes, findings = [], startedAt } = summary
+  const statuses = [...Map.groupBy(findings, ({ status }) => statusWord(status))]
+  return [
+    link,
+    resultOf(campaign),
+    statuses.map(([status, same]) => `${count(same.length)} ${status}`).join(', '),
+    finished === planned ? count(finished) : `${count(finished)} of ${count(planned)}`,
+    seconds === undefined ? undefined : (seconds / 3600).toFixed(2),
+    Object.entries(outcomes)
+      .map(([outcome, times]) => `${count(times)} ${outcome}`)
+      .join(', '),
+    timeText(startedAt),
+  ]
+}
+
+function resultOf({ isRunning, summary }: Campaign): Html {
+  if (isRunning) return badge('running')
+  if (summary === undefined) return html`no readable summary`
+  if (summary.passed && summary.stillOpen)
+    return html`<b class="warn">✓ passed, ${plural(summary.stillOpen.length, 'finding')} still open</b>`
+  return summary.passed ? html`<b class="good">✓ passed</b>` : html`<b class="bad">✕ failed</b>`
+}

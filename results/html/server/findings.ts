@@ -1,0 +1,90 @@
+/** The findings of all campaigns as they stand now: the list that the web interface opens on, and the page of each. */
+import { join } from 'node:path'
+import { readRow } from '../../catalog/run-list.ts'
+import { findingTitle } from '../../findings/advice.ts'
+import type { Finding } from '../../findings/finding.ts'
+import { byImportance, findingCalled } from '../../findings/findings.ts'
+import { rowOf } from '../../findings/rows.ts'
+import { readFindings, readFindingsIfWhole } from '../../findings/store.ts'
+import { plural } from '../../format/figures.ts'
+import { type Html, html, type Part } from '../../format/html.ts'
+import { type CampaignSummary, readCampaign } from '../../text/campaign/of-campaign.ts'
+import { briefCard, findingCard } from '../campaign/finding-cards.ts'
+import { findingPage } from '../campaign/finding-page.ts'
+import { standalone } from '../campaign/frame.ts'
+import { hasDirectory, lastSeen, newFirst, readExcerpt, runsOf, type ShownFinding } from '../campaign/shown.ts'
+import type { ReportLink } from '../run/links.ts'
+import { navigation, type Served, servedLinks } from './frame.ts'
+
+/** Findings that are gone, or that a known issue explains, are folded. `undefined` if no campaign found anything. */
+export function findingsPanel(served: Served): Html | undefined {
+  const { root } = served
+  const summaryOf = summariesIn(served)
+  const timeOf = (finding: ShownFinding): string => lastSeen(finding)?.startedAt ?? ''
+  const findings = readFindings(root)
+    .toSorted(byImportance)
+    .map((finding) => shownNow(finding, root, summaryOf))
+    .sort((a, b) => timeOf(b).localeCompare(timeOf(a)) || newFirst(a.row, b.row))
+  if (findings.length === 0) return undefined
+  const isUnsolved = ({ row: { issue, unexplained = [], status } }: ShownFinding): boolean =>
+    status !== 'gone' && (issue === undefined || unexplained.length > 0)
+  const [open, others] = [findings.filter(isUnsolved), findings.filter((finding) => !isUnsolved(finding))]
+  const place = { root, links: servedLinks(served) }
+  return html`<h1 class="spaced">${open.length === 0 ? 'No open findings' : plural(open.length, 'open finding')}</h1>
+${open.map((finding) => findingCard(finding, place))}
+${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} gone, or explained by a known issue</summary>${others.map((finding) => briefCard(finding, place.links))}</details>`}`
+}
+
+/** Takes the same names as the commands do. Returns `undefined` if there is no such finding. */
+export function currentFindingPage(served: Served, name: string): string | undefined {
+  const finding = findingCalled(readFindings(served.root), name)
+  if (finding === undefined) return undefined
+  const summaryOf = summariesIn(served)
+  const shown = shownNow(finding, served.root, summaryOf)
+  const summary = summaryOf(lastSeen(shown)?.campaign ?? '')
+  return servedFindingPage(served, { ...shown, runs: summary ? runsOf(finding.signature, summary) : [] })
+}
+
+export function servedFindingPage(served: Served, finding: ShownFinding, back?: Part): string {
+  const { root } = served
+  const page = findingPage(finding, readExcerpt(finding, root), { root, links: servedLinks(served) })
+  const runs = html`<a href="/?q=${encodeURIComponent(finding.row.signature)}">stored runs of this finding</a>`
+  return standalone(page, [navigation, back, runs])
+}
+
+/** The links at the top of a served report. */
+export function reportLinks(served: Served, run: string): ReportLink[] {
+  const { root } = served
+  const all = readFindingsIfWhole(root)
+  const { findings: names = [] } = readRow(root, run, all)
+  return [
+    { href: '/', text: 'findings and runs' },
+    ...all
+      .filter(({ signature, example }) => example.run === run || names.includes(signature))
+      .map((finding) => ({
+        href: servedLinks(served).finding(finding.signature),
+        text: `Finding: ${findingTitle(rowOf(finding, root))}`,
+      })),
+  ]
+}
+
+type SummaryOf = (campaign: string) => CampaignSummary | undefined
+
+/** Older releases stored the time of a sighting only in the summary of its campaign. */
+function shownNow(finding: Finding, root: string, summaryOf: SummaryOf): ShownFinding {
+  const dated = [finding.sightings[0], lastSeen(finding)]
+  const sightings = finding.sightings.map((each) => {
+    const startedAt = each.startedAt ?? (dated.includes(each) ? summaryOf(each.campaign)?.startedAt : undefined)
+    return startedAt === undefined ? each : { ...each, startedAt }
+  })
+  return { row: rowOf(finding, root), name: finding, sightings, runs: [] }
+}
+
+/** Reads each summary once, because that of a nightly campaign is large. */
+function summariesIn({ campaigns }: Served): SummaryOf {
+  const read = new Map<string, CampaignSummary | undefined>()
+  return (name) => {
+    if (!read.has(name) && hasDirectory(campaigns, name)) read.set(name, readCampaign(join(campaigns, name)))
+    return read.get(name)
+  }
+}

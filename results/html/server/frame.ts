@@ -1,0 +1,38 @@
+/** The frame and the addresses of served pages. */
+import { type Html, html } from '../../format/html.ts'
+import { linkTarget } from '../../text/formats/markdown.ts'
+import { documentOf, type Links } from '../campaign/frame.ts'
+import { hasDirectory } from '../campaign/shown.ts'
+
+/** The directories of all runs and of all campaigns. */
+export interface Served {
+  readonly root: string
+  readonly campaigns: string
+}
+
+export const navigation = html`<a href="/">findings and runs</a> <a href="/campaigns/">campaigns</a>`
+
+/** A whole page. `isRunning` makes the browser load it again every few seconds. */
+export function framed(title: string, body: Html, isRunning = false): string {
+  const head = html`<link rel="icon" href="/assets/icon.svg">
+<link rel="stylesheet" href="/assets/style.css">
+${isRunning ? html`<meta http-equiv="refresh" content="5">` : undefined}`
+  return documentOf({ title, body }, { head, navigation })
+}
+
+export function servedLinks({ root, campaigns }: Served): Links {
+  return {
+    finding: (signature) => `/findings/${linkTarget(signature)}`,
+    report: (run) => (hasDirectory(root, run) ? `/runs/${encodeURIComponent(run)}/` : undefined),
+    campaign: (name) => (hasDirectory(campaigns, name) ? `/campaigns/${encodeURIComponent(name)}/` : undefined),
+  }
+}
+
+export function problemPage(text: string): string {
+  return framed('error', html`<section class="panel"><h1>${text}</h1><p><a href="/">All runs</a></p></section>`)
+}
+
+/** A link to a run, or to a file in its directory. */
+export function runLink(run: string, file: string, text: string): Html {
+  return html`<a href="/runs/${encodeURIComponent(run)}/${file}">${text}</a>`
+}

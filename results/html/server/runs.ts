@@ -1,0 +1,92 @@
+/** The list of the runs, with search and sorting in the address. */
+import { join } from 'node:path'
+import { columns, listed, type RunFilter, type RunRow, type SortName, sorts } from '../../catalog/run-list.ts'
+import { count, plural } from '../../format/figures.ts'
+import { type Html, html, type Part } from '../../format/html.ts'
+import { isLocked } from '../../store/disk.ts'
+import { badge, type Status, tableOf } from '../campaign/frame.ts'
+import { framed, runLink } from './frame.ts'
+
+const pageSize = 100
+
+/** The filters in an address, which are those of `faultline runs`. Invalid ones are ignored. */
+export function filterOf(query: URLSearchParams): RunFilter {
+  const since = new Date(query.get('since') ?? '')
+  const sort = Object.keys(sorts).find((name): name is SortName => name === query.get('sort'))
+  const chosen = chosenOutcomes(query)
+  const equal = ['workload', 'system', 'bug', 'fault', 'mode'].filter((name) => query.get(name))
+  return {
+    ...Object.fromEntries(equal.map((name) => [name, query.get(name)])),
+    ...(chosen.length === 0 ? {} : { outcomes: chosen }),
+    ...(Number.isNaN(since.getTime()) ? {} : { since: since.toISOString() }),
+    ...(sort === undefined ? {} : { sort }),
+    text: query.get('q') ?? '',
+    isAscending: query.get('way') === 'up',
+  }
+}
+
+/** The runs that match the query, below `first`. `run=NAME&run=NAME` shows only these runs. */
+export function listPage(root: string, all: readonly RunRow[], query: URLSearchParams, first?: Html): string {
+  const named = query.getAll('run')
+  const among = named.length === 0 ? all : all.filter(({ name }) => named.includes(name))
+  const page = Math.max(1, Math.trunc(Number(query.get('page'))) || 1)
+  const { rows, total } = listed(among, { ...filterOf(query), limit: pageSize, offset: (page - 1) * pageSize })
+  const last = Math.ceil(total / pageSize)
+  const pageLink = (to: number, text: string): Part =>
+    to < 1 || to > last ? undefined : html`<a href="${changed(query, { page: to })}">${text}</a>`
+  const kept = [...query].filter(([name]) => name !== 'q' && name !== 'page')
+  const body = html`${first}<section class="panel">
+<h1>${plural(total, 'run')}</h1>
+<p class="chips">${outcomeLinks(all, query)}</p>
+<form class="search" action="/"><input type="search" name="q" value="${query.get('q') ?? ''}" placeholder="finding, outcome, workload, fault, system, bug, seed …" aria-label="search">
+${kept.map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`)}<button>Search</button></form>
+${total === 0 ? html`<p>No run matches. <code>npx faultline run</code> starts one.</p>` : table(root, rows, query)}
+${last <= 1 ? undefined : html`<p class="chips">${pageLink(page - 1, 'previous')} page ${page} of ${last} ${pageLink(page + 1, 'next')}</p>`}
+</section>`
+  return framed(plural(total, 'run'), body)
+}
+
+function chosenOutcomes(query: URLSearchParams): string[] {
+  return query.getAll('outcome').flatMap((names) => names.split(',').filter((name) => name !== ''))
+}
+
+/** The address of the list with some parameters changed. */
+function changed(query: URLSearchParams, change: Readonly<Record<string, string | number>>): string {
+  const next = new URLSearchParams(query)
+  next.delete('page')
+  for (const [name, value] of Object.entries(change)) next.set(name, String(value))
+  return `/?${next}`
+}
+
+function outcomeLinks(all: readonly RunRow[], query: URLSearchParams): Html[] {
+  const chosen = chosenOutcomes(query)
+  return [...Map.groupBy(all, ({ outcome, state }) => outcome ?? state)].map(([name, { length }]) => {
+    const isOn = chosen.includes(name)
+    const outcome = isOn ? chosen.filter((other) => other !== name) : [...chosen, name]
+    return html`<a href="${changed(query, { outcome: outcome.join() })}"${isOn ? html` aria-current="true"` : undefined}>${name} <b>${count(length)}</b></a>`
+  })
+}
+
+function table(root: string, rows: readonly RunRow[], query: URLSearchParams): Html {
+  const heads = ['name', 'outcome', ...Object.keys(columns)].map((sort) => {
+    const isDown = (query.get('sort') ?? 'started') === sort && query.get('way') !== 'up'
+    return html`<a href="${changed(query, { sort, way: isDown ? 'up' : 'down' })}">${sort}</a>`
+  })
+  const lines = rows.map((row) => [
+    row.isRemoved ? `${row.name} (removed)` : runLink(row.name, '', row.name),
+    html`${badge(statusOf(root, row))} <div>${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}</div>`,
+    ...Object.entries(columns).map(([name, textOf]) =>
+      name === 'started' ? html`<time>${textOf(row)}</time>` : textOf(row),
+    ),
+    row.isRemoved ? undefined : runLink(row.name, 'archive.tar.gz', 'download'),
+    row.isRemoved
+      ? undefined
+      : html`<input type="checkbox" name="run" value="${row.name}" aria-label="compare ${row.name}">`,
+  ])
+  return html`<form action="/compare"><p class="compare"><button>Compare two</button></p>${tableOf([...heads, '', ''], lines)}</form>`
+}
+
+function statusOf(root: string, { name, state, outcome }: RunRow): Status {
+  if (state === 'damaged') return 'damaged'
+  return outcome ?? (isLocked(join(root, name)) ? 'running' : 'no outcome')
+}

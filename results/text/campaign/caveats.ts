@@ -1,0 +1,45 @@
+/** What a reader must know before the counts of a campaign. The terminal, the summaries and the site all begin with it. */
+
+import { plural } from '../../format/figures.ts'
+import type { CampaignSummary } from './of-campaign.ts'
+
+export interface Caveat {
+  readonly kind: NonNullable<CampaignSummary['incomplete']> | 'unrepeated' | 'dropped' | 'still-open'
+  /** A clause for headings. */
+  readonly title: string
+  readonly text: string
+}
+
+const ofIncomplete: readonly Caveat[] = [
+  { kind: 'disk-full', title: 'the disk was full', text: 'The disk was full, so results could not be stored.' },
+  { kind: 'interrupted', title: 'interrupted', text: 'The campaign was interrupted.' },
+  { kind: 'unfinished', title: 'still running, or killed', text: 'The campaign is still running, or was killed.' },
+  { kind: 'error', title: 'an error occurred', text: 'The campaign had an error. Its output has the details.' },
+]
+
+/** The most important first. */
+export function caveatsOf(summary: CampaignSummary): Caveat[] {
+  const { incomplete, unrepeatedFailure, hasDroppedSimulation, notSimulated } = summary
+  const caveats = ofIncomplete.filter(({ kind }) => kind === incomplete)
+  if (unrepeatedFailure !== undefined)
+    caveats.push({
+      kind: 'unrepeated',
+      title: 'a simulated run failed but did not repeat',
+      text: `A simulated run failed but did not repeat, so the campaign has not passed. The run of ${unrepeatedFailure}`,
+    })
+  if (hasDroppedSimulation)
+    caveats.push({
+      kind: 'dropped',
+      title: 'the simulation was dropped',
+      text: `The simulation was dropped. The system cannot be simulated: ${notSimulated?.replaceAll(/\s*\n\s*/g, ' ')}`,
+    })
+  return [...caveats, ...ofStillOpen(summary)]
+}
+
+function ofStillOpen({ stillOpen = [] }: CampaignSummary): Caveat[] {
+  if (stillOpen.length === 0) return []
+  const code = stillOpen.every(({ hasSameCode }) => hasSameCode) ? ' on unchanged code' : ''
+  const title = `${plural(stillOpen.length, 'earlier finding is', 'earlier findings are')} still open${code}`
+  const names = stillOpen.map(({ signature }) => signature).join(', ')
+  return [{ kind: 'still-open', title, text: `${title}. This campaign has not seen ${names}.` }]
+}

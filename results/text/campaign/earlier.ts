@@ -1,0 +1,113 @@
+/** Compares a campaign with the earlier ones of its system and command. Each summary carries them on, so they outlast their files. */
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { basename, dirname, join, normalize } from 'node:path'
+import { faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
+import { count, plural } from '../../format/figures.ts'
+import { isLocked } from '../../store/disk.ts'
+import { summaryFiles } from '../run/of-run.ts'
+import { type BriefCampaign, type CampaignOrigin, type CampaignSummary, readCampaign, systemOf } from './of-campaign.ts'
+
+/** With the campaign itself, these are two weeks of nights. */
+const mostEarlier = 13
+/** A summary can have many megabytes. */
+const mostRead = 40
+
+/** The campaigns beside the one in `dir`, the oldest first. */
+export function earlierCampaigns(dir: string, own: CampaignOrigin): BriefCampaign[] {
+  const found: BriefCampaign[] = []
+  for (const other of newestBeside(dir).slice(0, mostRead)) {
+    const summary = isLocked(other) ? undefined : readCampaign(other)
+    if (!summary?.finished || !hasSameSystem(summary, own) || commandIn(summary) !== commandIn(own)) continue
+    found.unshift(...(summary.earlier ?? []), ...briefIfWhole(summary))
+    if (summary.earlier !== undefined || found.length >= mostEarlier) break
+  }
+  return found.slice(-mostEarlier)
+}
+
+function hasSameSystem(other: CampaignOrigin, own: CampaignOrigin): boolean {
+  if (other.label !== undefined && own.label !== undefined) return other.label === own.label
+  return normalize(systemOf(other) ?? '') === normalize(own.system ?? '')
+}
+
+function newestBeside(dir: string): string[] {
+  const parent = dirname(dir)
+  return (existsSync(parent) ? readdirSync(parent, { withFileTypes: true }) : [])
+    .filter((entry) => entry.isDirectory() && entry.name !== basename(dir))
+    .map(({ name }) => join(parent, name))
+    .map((other) => ({ other, ms: statSync(join(other, summaryFiles.json), { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .sort((a, b) => b.ms - a.ms || (a.other < b.other ? 1 : -1))
+    .map(({ other }) => other)
+}
+
+/** A store with a planted bug is another system. */
+function commandIn(origin: CampaignOrigin): string | undefined {
+  const command = origin.firstCommand ?? origin.command
+  if (typeof command !== 'string') return undefined
+  const [name, bug] = [/ (nightly|campaign|simulate)\b/, / --bug[= ](\S+)/].map((part) => part.exec(command)?.[1])
+  return bug === undefined ? name : `${name} ${bug}`
+}
+
+/** A damaged summary of another campaign must not end this one. */
+function briefIfWhole(summary: CampaignSummary): BriefCampaign[] {
+  try {
+    return [briefOf(summary)]
+  } catch {
+    return []
+  }
+}
+
+function briefOf({ name, startedAt, exitCode, finished, coverage, stillOpen }: CampaignSummary): BriefCampaign {
+  const amounts = coverage && { operations: coverage.operations, faults: faultTotalsOf(coverage).outsideChecks }
+  return {
+    name,
+    ...(startedAt && { startedAt }),
+    exitCode,
+    runs: finished,
+    ...(stillOpen && { stillOpen: stillOpen.length }),
+    ...amounts,
+  }
+}
+
+export interface Compared extends BriefCampaign {
+  /** It has less than half of the usual operations or faults. */
+  readonly isThin: boolean
+}
+
+/** The earlier campaigns, and then this one. */
+export function comparedCampaigns(summary: CampaignSummary): Compared[] {
+  const { earlier = [] } = summary
+  return [...earlier, briefOf(summary)].map((each) => ({ ...each, isThin: thinAmount(each, earlier) !== undefined }))
+}
+
+type Amount = 'operations' | 'faults'
+
+function thinAmount(own: BriefCampaign, earlier: readonly BriefCampaign[]): Amount | undefined {
+  return (['operations', 'faults'] as const).find((amount) => 2 * (own[amount] ?? Infinity) < usual(amount, earlier))
+}
+
+/** The median. One campaign alone shows nothing usual. */
+function usual(amount: Amount, earlier: readonly BriefCampaign[]): number {
+  const all = earlier.flatMap((each) => each[amount] ?? []).sort((a, b) => a - b)
+  const [below = 0, above = 0] = [all[(all.length - 1) >> 1], all[all.length >> 1]]
+  return all.length < 2 ? 0 : Math.round((below + above) / 2)
+}
+
+/** `3,999 operations (usually 3,764). 11 of the 13 campaigns before passed. The last one failed.` Empty for a first one. */
+export function comparisonText(summary: CampaignSummary, { isOver = true } = {}): string {
+  const { earlier = [] } = summary
+  const last = earlier.at(-1)
+  if (last === undefined) return ''
+  const passed = earlier.filter(({ exitCode }) => exitCode === 0).length
+  const ofLast = last.exitCode === 0 ? 'passed' : last.exitCode === 1 ? 'failed' : 'was inconclusive'
+  const ofLatest = last.exitCode === 0 ? ', including the last one' : `. The last one ${ofLast}`
+  const results =
+    earlier.length === 1
+      ? `The campaign before ${ofLast}.`
+      : `${passed === 0 ? 'None' : count(passed)} of the ${plural(earlier.length, 'campaign')} before passed${passed === earlier.length ? '' : ofLatest}.`
+  const own = briefOf(summary)
+  const thin = thinAmount(own, earlier)
+  const amount = thin ?? 'operations'
+  const usually = usual(amount, earlier)
+  if (!isOver || own[amount] === undefined || usually === 0) return results
+  return `${thin ? 'Tested much less than usual: ' : ''}${count(own[amount])} ${amount} (usually ${count(usually)}). ${results}`
+}

@@ -1,0 +1,212 @@
+/** What the result of a campaign does not cover, the most important first. Each gap says how to close it. */
+import { messageRules } from '../../../cluster/interfaces/audit-settings.ts'
+import { isDefinitionFile } from '../../../cluster/systems/load.ts'
+import { nameIn, traitsOf } from '../../../nemesis/registry.ts'
+import { type CoveragePointName, isOfRaft } from '../../analysis/coverage/count.ts'
+import type { CoverageRow } from '../../analysis/coverage/coverage.ts'
+import { faultTitle, faultTotalsOf } from '../../analysis/coverage/fault-kinds.ts'
+import { count, plural } from '../../format/figures.ts'
+import { quoted } from '../../format/shell.ts'
+import { neverRanTexts } from './functions.ts'
+import { type CampaignSummary, systemOf } from './of-campaign.ts'
+
+export interface Gap {
+  /** One sentence. */
+  readonly text: string
+  /** One line. Backticks enclose a command, or a line of the definition. */
+  readonly fix: string
+}
+
+type Finder = (summary: CampaignSummary) => Gap | undefined
+
+const finders: readonly Finder[] = [
+  noFaults,
+  openWait,
+  noRuleChecked,
+  (summary) => rulesUnchecked(summary, (share) => share < 0.5),
+  (summary) => missedFaults(summary, (row) => isBasic(row) && !isUnavailable(row)),
+  (summary) => unavailableFault(summary, (row) => isBasic(row) && !isExcluded(row)),
+  (summary) => unavailableFault(summary, (row) => isKill(row) && isExcluded(row)),
+  (summary) => missedCoveragePoint(summary, 'leader-change', 'change of leader'),
+  noRealRuns,
+  noAudit,
+  (summary) => missedFaults(summary, (row) => !isBasic(row) && !row.isLeftOut),
+  (summary) => missedCoveragePoint(summary, 'snapshot-installed', 'snapshot transfer to a follower'),
+  (summary) => rulesUnchecked(summary, (share) => share >= 0.5),
+  unplayedScenarios,
+  uncalledFunctions,
+  lackingFields,
+  (summary) => unavailableFault(summary, (row) => isBasic(row) && !isKill(row) && isExcluded(row)),
+]
+
+/** Returns no gaps for a summary without coverage: no run has finished, or an older release wrote it. */
+export function gapsOf(summary: CampaignSummary): Gap[] {
+  return summary.coverage === undefined ? [] : finders.flatMap((find) => find(summary) ?? [])
+}
+
+const list = new Intl.ListFormat('en-GB')
+const alternatives = new Intl.ListFormat('en-GB', { type: 'disjunction' })
+
+function noFaults(summary: CampaignSummary): Gap | undefined {
+  const { coverage } = summary
+  if (coverage === undefined || faultTotalsOf(coverage).outsideChecks > 0) return undefined
+  const text = coverage.checkFaults ? 'Faults took effect only in liveness checks.' : 'No planned fault took effect.'
+  return { text, fix: fixOr(summary, runLine(summary, '--for 10m')) }
+}
+
+function openWait({ openWaits = [] }: CampaignSummary): Gap | undefined {
+  const [longest] = openWaits.toSorted((a, b) => b.seconds - a.seconds)
+  if (longest === undefined) return undefined
+  return {
+    text: `The campaign ended while ${plural(openWaits.length, 'run')} had waited for up to ${longest.seconds} s for the system, which may be a stall.`,
+    fix: `Run \`${longest.repeat}\``,
+  }
+}
+
+function noRuleChecked(summary: CampaignSummary): Gap | undefined {
+  return summary.coverage?.checkedRules?.length === 0 ? auditGap(summary, 'no rule of Raft') : undefined
+}
+
+function rulesUnchecked(summary: CampaignSummary, isMeant: (checkedShare: number) => boolean): Gap | undefined {
+  const { length = 0 } = summary.coverage?.checkedRules ?? {}
+  const isPartial = length > 0 && length < messageRules.length && isMeant(length / messageRules.length)
+  return isPartial ? auditGap(summary, `only ${length} of its ${messageRules.length} rules of Raft`) : undefined
+}
+
+/** The most frequent blind spot that lasted for whole runs has the reason and the remedy. */
+function auditGap({ blindSpots = [] }: CampaignSummary, checked: string): Gap {
+  const { why, advice } = blindSpots.find((each) => each.why !== undefined) ?? {}
+  return {
+    text: `The audit of messages checked ${checked}${why ? `, because ${why}` : ''}.`,
+    fix: advice ?? 'Name the fields of your messages, as in `audit: { fields: { term: FIELD } }`',
+  }
+}
+
+function noAudit(summary: CampaignSummary): Gap | undefined {
+  const { coverage, situations = [] } = summary
+  const isAudited = coverage?.checkedRules !== undefined || situations.some(({ name }) => isOfRaft(name))
+  if (isAudited || !isDefinitionFile(systemOf(summary) ?? '')) return undefined
+  return {
+    text: 'Only the clients were checked, not the messages between the nodes.',
+    fix: 'If the store uses Raft, add `protocol: raft`',
+  }
+}
+
+function missedFaults(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
+  const rows = neverEffective(summary).filter(isMeant)
+  if (rows.length === 0 || noFaults(summary)) return undefined
+  const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
+  const where = rows.some(({ isInExaminations }) => isInExaminations) ? ' outside of liveness checks' : ''
+  const effect = rows.some(({ isCutOff }) => isCutOff) ? 'full effect' : 'effect'
+  return { text: `No ${titlesOf(rows)} took ${effect}${where}.`, fix: fixOr(summary, command) }
+}
+
+function unavailableFault(summary: CampaignSummary, isMeant: (row: CoverageRow) => boolean): Gap | undefined {
+  const rows = neverEffective(summary).filter((row) => isUnavailable(row) && isMeant(row))
+  const { advice = '' } = rows[0] ?? {}
+  const same = rows.filter((row) => row.advice === advice)
+  if (same.length === 0) return undefined
+  const names = same.map(({ name }) => name).join(',')
+  const fix = same.some(isExcluded)
+    ? `The definition excludes them. ${runLine(summary, `--faults ${names} --for 10m`)}`
+    : advice
+  return { text: `No ${titlesOf(same)} were tried.`, fix }
+}
+
+function lackingFields(summary: CampaignSummary): Gap | undefined {
+  const rows = neverEffective(summary).filter(({ field }) => field !== undefined)
+  if (rows.length === 0) return undefined
+  const fields = list.format(rows.map(({ field }) => `\`${field}\``))
+  return {
+    text: `No ${titlesOf(rows)} were tried.`,
+    fix: `If the store supports them, add ${fields} to the definition`,
+  }
+}
+
+function missedCoveragePoint(
+  { situations = [] }: CampaignSummary,
+  name: CoveragePointName,
+  noun: string,
+): Gap | undefined {
+  const { advice, hasNoRemedy, times } = situations.find((row) => row.name === name) ?? {}
+  // Nothing can close the gap of a system that lacks the ability.
+  if (advice === undefined || hasNoRemedy) return undefined
+  return {
+    text: times === undefined ? `It is not known whether any ${noun} occurred.` : `No ${noun} occurred.`,
+    fix: advice,
+  }
+}
+
+function noRealRuns(summary: CampaignSummary): Gap | undefined {
+  if (summary.coverage?.real !== undefined || summary.coverage?.sim === undefined) return undefined
+  return {
+    text: 'No run used real processes, sockets and disks.',
+    fix: summary.onlySimulated ?? runLine({ ...summary, mode: 'real' }, '--for 10m'),
+  }
+}
+
+function unplayedScenarios(summary: CampaignSummary): Gap | undefined {
+  const drawn = (summary.coverage?.rows ?? []).filter(({ kind, isLeftOut }) => kind === 'scenario' && !isLeftOut)
+  const missed = drawn.filter(({ times }) => times === 0)
+  if (missed.length === 0) return undefined
+  const { startedAt = '', endedAt = '' } = summary
+  const minutes = Math.max(10, 4 * Math.ceil((Date.parse(endedAt) - Date.parse(startedAt)) / 60_000) || 0)
+  const longer = minutes < 120 ? `${minutes}m` : `${Math.ceil(minutes / 60)}h`
+  return {
+    text: `${count(missed.length)} of ${plural(drawn.length, 'scripted fault scenario')} never ran to the end.`,
+    fix: fixOr(summary, runLine(summary, `--for ${longer}`)),
+  }
+}
+
+function uncalledFunctions({ functions }: CampaignSummary): Gap | undefined {
+  if (!functions?.neverRanCount) return undefined
+  const share = `${count(functions.neverRanCount)} of ${plural(functions.total, 'function')}`
+  return {
+    text: `${share} of the store never ran, such as ${neverRanTexts(functions, 1)[0]}.`,
+    fix: 'If it waits for a threshold, lower that, as in `vary: { options: { NAME: [10, 100] } }`',
+  }
+}
+
+function neverEffective({ coverage }: CampaignSummary): CoverageRow[] {
+  const faults = (coverage?.rows ?? []).filter(({ kind }) => kind === 'fault')
+  const effective = faults.flatMap(({ name, times }) => (times > 0 ? nameIn(name) : []))
+  return faults.filter(({ name }) => !effective.includes(nameIn(name)))
+}
+
+/** Outages find most bugs, and every replicated store meets them. */
+function isBasic({ name }: CoverageRow): boolean {
+  return traitsOf(nameIn(name)).isOutage === true
+}
+
+/** Every process dies some day, so this gap matters even if the definition has asked for it. */
+function isKill(row: CoverageRow): boolean {
+  return isBasic(row) && traitsOf(nameIn(row.name)).harm === 'death'
+}
+
+/** A flag can bring back every other fault that was left out. */
+function isUnavailable(row: CoverageRow): boolean {
+  return row.unavailable !== undefined
+}
+
+/** The store does not claim to survive it. */
+function isExcluded(row: CoverageRow): boolean {
+  return row.unavailable === 'excluded'
+}
+
+function titlesOf(rows: readonly CoverageRow[]): string {
+  return alternatives.format(new Set(rows.map(faultTitle)))
+}
+
+/** More time does not help while failures end the runs. */
+function fixOr({ exitCode }: CampaignSummary, fix: string): string {
+  return exitCode === 1 ? `After the fixes, ${fix.charAt(0).toLowerCase()}${fix.slice(1)}` : fix
+}
+
+/** A campaign of the same system with the same options. Only `simulate` and `campaign` take `--faults`. */
+function runLine(summary: CampaignSummary, flags: string): string {
+  const { command = '', firstCommand = command, mode } = summary
+  const system = systemOf(summary)
+  const options = String(firstCommand).match(/--(set|bug|root)[= ]('[^']*'|\S)+|--audit\b/g) ?? []
+  const name = mode === 'sim' ? 'simulate' : mode === 'real' || flags.includes('--faults') ? 'campaign' : 'nightly'
+  return `Run \`${['npx faultline', name, ...(system ? [`--system ${quoted(system)}`] : []), ...options, flags].join(' ')}\``
+}

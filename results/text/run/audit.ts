@@ -1,0 +1,82 @@
+/** Writes what the audits of traces and of messages found: proven violations first, then hints. */
+
+import type { AuditResult, QuotedLine } from '../../../cluster/interfaces/system.ts'
+import { ruleNamed } from '../../../cluster/messages/audit/rules/rules.ts'
+import { moment, plural, timestamp } from '../../format/figures.ts'
+import type { LogError, Outcome } from '../../store/outcome.ts'
+
+export type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
+
+const inMemory =
+  'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition, or `durable: false` to the `audit` that it has.'
+
+interface Entry {
+  /** Absent if the headline of the report has the sentence. */
+  readonly sentence: string | undefined
+  readonly lines: readonly QuotedLine[]
+  readonly advice: readonly string[]
+}
+
+/** The earliest violation that messages prove. The list of all failures has the later ones, which may be its consequences. */
+export function violationLines(audited: Audited): string[] {
+  return violations(audited).slice(0, 1).flatMap(linesOf)
+}
+
+/** Each hint begins with an empty line. */
+export function hintLines(audited: Audited): string[] {
+  return hints(audited).flatMap(linesOf)
+}
+
+/** `n2 at 3.120 s, 4 times in all: TypeError: …` */
+export function logErrorText({ count, node, text, timeUs }: LogError): string {
+  return `${node} at ${moment(timeUs)}${count > 1 ? `, ${plural(count, 'time')} in all` : ''}: ${text}`
+}
+
+export function violations({ cause, invariant, invariants = invariant ? [invariant] : [] }: Audited): Entry[] {
+  return invariants.flatMap(({ guessed = {}, lines, rule: name, sentence, timeUs }) => {
+    const rule = ruleNamed(name)
+    if (rule === undefined || lines === undefined) return []
+    return {
+      sentence: sentence === cause ? undefined : `At ${moment(timeUs)}, ${sentence}.`,
+      lines,
+      advice: [
+        `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,
+        `Look at ${rule.lookAt}`,
+        ...(name === 'term-went-back' ? [inMemory] : []),
+        ...guessText(guessed),
+      ],
+    }
+  })
+}
+
+function guessText(guessed: Readonly<Record<string, string>>): string[] {
+  const fields = Object.entries(guessed).map(([role, path]) => (role === path ? role : `${role}: ${path}`))
+  if (fields.length === 0) return []
+  return [
+    `This rests on guessed fields (${fields.join(', ')}). If one means something else, correct it in \`audit.fields\`.`,
+  ]
+}
+
+export function hints({ logErrors = [], readings = [] }: Audited): Entry[] {
+  const patterns = readings.map(({ sentence, lookAt, lines }) => ({
+    sentence: `${lines.some(({ to }) => to !== undefined) ? 'Hint: ' : ''}${sentence}.`,
+    lines,
+    advice: [`Look at ${lookAt}`],
+  }))
+  if (logErrors.length === 0) return patterns
+  const lines = logErrors.map((error) => ({ ...error, text: logErrorText(error) }))
+  return [...patterns, { sentence: 'Hint: no node logged these errors before the first fault.', lines, advice: [] }]
+}
+
+function linesOf({ sentence, lines, advice }: Entry): string[] {
+  return ['', ...(sentence === undefined ? [] : [sentence]), ...lines.map((line) => `  ${textOf(line)}`), ...advice]
+}
+
+/** A line of a log has its own time. */
+export function textOf(line: QuotedLine): string {
+  return line.to !== undefined || line.text.startsWith('{"type"') ? `${originOf(line)} ${line.text}` : line.text
+}
+
+export function originOf({ timeUs, node, to }: QuotedLine): string {
+  return `${timestamp(timeUs)} ${node}${to === undefined ? '' : ` → ${to}`}`
+}

@@ -1,0 +1,294 @@
+/** The report as plain text for a terminal. */
+
+import { join } from 'node:path'
+import { lostAppends } from 'porcupine-ts'
+import { effectsText } from '../../../nemesis/faults/node-faults.ts'
+import type { Recovery } from '../../../nemesis/plan/plan.ts'
+import { isStillActive } from '../../../nemesis/plan/plan.ts'
+import { upgradeOf } from '../../analysis/timeline/versions.ts'
+import { count, duration, moment, momentsOf, plural, share, shortened } from '../../format/figures.ts'
+import { escapeWorkflowCommands, visible } from '../../format/html.ts'
+import { quoted } from '../../format/shell.ts'
+import { stillServedText } from '../../headline/facts.ts'
+import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from '../../headline/headline.ts'
+import { listedProblems, problemLines } from '../../headline/problems.ts'
+import { upgradeText } from '../../headline/versions.ts'
+import { countsOf } from '../../store/counts.ts'
+import { actorOf, type ShownOperation } from '../../store/operations.ts'
+import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../../store/outcome.ts'
+import { type LoadedRun, revisionText } from '../../store/run.ts'
+import { longestOutage, recoveries } from '../../store/statistics.ts'
+import { hintLines, violationLines } from './audit.ts'
+import { experimentsHeading, reproducerLines } from './experiments.ts'
+import { livenessText } from './liveness-checks.ts'
+import { noteLine, notesOf } from './notes.ts'
+import { responseLines } from './responses.ts'
+
+const barWidth = 40
+const textWidth = 34
+
+export interface Paragraph {
+  readonly role: 'headline' | 'evidence' | 'statistics' | 'commands'
+  /** `warning` is the warning of the setup that a line repeats. */
+  readonly lines: readonly { readonly text: string; readonly warning?: string }[]
+}
+
+export interface TextReport {
+  readonly text: string
+  /** The same text, for a terminal that arranges it. */
+  readonly paragraphs: readonly Paragraph[]
+}
+
+export function reportText(run: LoadedRun): string {
+  return textReportOf(run).text
+}
+
+/** The whole report. Control characters and workflow commands are escaped, so that a terminal or a build ignores them. */
+export function textReportOf(run: LoadedRun): TextReport {
+  const { outcome } = run
+  const headline = headlineOf(outcome)
+  const line = (text: string) => ({ text: escapeWorkflowCommands(visible(text)) })
+  const paragraph = (role: Paragraph['role'], texts: readonly string[]): Paragraph => ({ role, lines: texts.map(line) })
+  const evidence = [
+    violationLines(outcome ?? {}).slice(1),
+    ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
+    experimentLines(outcome),
+    problemLines(listedProblems(outcome), outcome?.outcome),
+    hintLines(outcome ?? {}).slice(1),
+  ]
+  const { setupWarnings = [] } = outcome ?? {}
+  const notes = notesOf(run).map((note) => ({
+    ...line(noteLine(note, setupWarnings)),
+    ...(setupWarnings.includes(note) && { warning: note }),
+  }))
+  const all: Paragraph[] = [
+    paragraph('headline', [
+      `${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`,
+      ...linesBelowTitle(headline),
+    ]),
+    ...evidence.map((texts) => paragraph('evidence', texts)),
+    paragraph(
+      'statistics',
+      factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
+    ),
+    { role: 'statistics', lines: notes },
+    paragraph('commands', [
+      `report  ${join(run.dir, 'report.html')}`,
+      `repeat  ${run.environment.repeat}`,
+      ...(hasFailed(run) && !run.plan.inline ? shrinkLines(run) : []),
+    ]),
+  ]
+  const paragraphs = all.filter(({ lines }) => lines.length > 0)
+  return { text: `${paragraphs.map(paragraphText).join('\n\n')}\n`, paragraphs }
+}
+
+export function paragraphText({ lines }: Paragraph): string {
+  return lines.map(({ text }) => text).join('\n')
+}
+
+function shrinkLines({ dir, environment, outcome }: LoadedRun): string[] {
+  const isNeeded = !environment.keepsCode && outcome?.reproducer === undefined
+  return [
+    `shrink  npx faultline shrink ${quoted(dir)}`,
+    ...(isNeeded
+      ? ['        Run it before you fix the bug. It measures how often the bug shows, which a proof needs.']
+      : []),
+  ]
+}
+
+/** Whether the system has failed, so that a smaller plan may show the same failure. */
+export function hasFailed({ outcome }: LoadedRun): boolean {
+  return outcome !== undefined && outcomes[outcome.outcome].exitCode === 1
+}
+
+function experimentLines(outcome: Outcome | undefined): string[] {
+  const lines = reproducerLines(outcome?.reproducer)
+  return lines.length === 0 ? [] : [`${experimentsHeading}:`, ...lines.map((line) => `  ${line}`)]
+}
+
+/** The operations of the anomaly, what confirms it, and which weaker guarantees still hold. */
+function anomalyParagraphs(anomaly: Anomaly, outcome: Outcome): string[][] {
+  const { confirmed, core, weaker } = anomaly
+  const remarks = [confirmed ? 'An exhaustive search of all orders confirms the anomaly.' : '', weaker?.text ?? '']
+  // After an error of the setup, the headline is not about the anomaly.
+  const own = outcome.outcome === 'illegal' ? [] : [anomalyTitle(anomaly, outcome), asSentence(exampleOf(anomaly))]
+  return [
+    own,
+    coreLanes(core),
+    responseLines(core),
+    [...proofLines(anomaly), ...remarks.filter((remark) => remark !== '')],
+  ]
+}
+
+/** The steps of the proof, as on the page. */
+function proofLines({ core, proof }: Anomaly): string[] {
+  if (proof === undefined) return []
+  const names = core.toSorted((a, b) => a.callUs - b.callUs).map((op) => `${actorOf(op)} ${op.text}: `)
+  const steps = proof.map(({ depth, kind, op, text }) => {
+    const sign = kind === 'placed' ? '·' : kind === 'seen' ? '…' : '✕'
+    return `  ${'  '.repeat(depth)}${sign} ${kind === 'seen' ? '' : (names[op] ?? '')}${text}`
+  })
+  return ['Why no order is valid:', ...steps]
+}
+
+/** One line for each op on a time axis: `├──┤` from call to answer, `├──…?` for an op without an answer. */
+export function coreLanes(core: readonly ShownOperation[]): string[] {
+  if (core.length === 0) return []
+  const inOrder = core.toSorted((a, b) => a.callUs - b.callUs)
+  const from = Math.min(...inOrder.map(({ callUs }) => callUs))
+  const to = Math.max(from + 1, ...inOrder.map(({ callUs, returnUs }) => returnUs ?? callUs))
+  const column = (us: number) => Math.round(((us - from) / (to - from)) * (barWidth - 1))
+  const at = momentsOf(core)
+  const names = inOrder.map((op) => (op.node === undefined ? actorOf(op) : `${actorOf(op)} → ${op.node}`))
+  const nameWidth = Math.max(...names.map((name) => name.length))
+  const lines = inOrder.map((operation, place) => {
+    const name = (names[place] ?? '').padEnd(nameWidth)
+    const text = laneText(visible(operation.text)).padEnd(textWidth)
+    return `  ${name}  ${text} │${bar(operation, column)}│ ${timesOf(operation, at)}`
+  })
+  const start = at(from)
+  const end = at(to)
+  const indent = ' '.repeat(nameWidth + textWidth + 6)
+  return [...lines, `${indent}${start}${' '.repeat(Math.max(1, barWidth - start.length - end.length))}${end}`]
+}
+
+/** If the request has an object as its value, that is cut, so that a short result stays visible. */
+function laneText(text: string): string {
+  const [, request = text, result = ''] = /^(\S+ \{.*\})(: .{1,14})$/.exec(text) ?? []
+  return shortened(request, textWidth - result.length) + result
+}
+
+function bar({ callUs, returnUs }: ShownOperation, column: (us: number) => number): string {
+  const left = column(callUs)
+  if (returnUs === undefined) {
+    const room = barWidth - left
+    if (room < 3) return `${' '.repeat(barWidth - 1)}?`
+    return `${' '.repeat(left)}├${'─'.repeat(Math.floor((room - 2) / 2))}${'┄'.repeat(Math.ceil((room - 2) / 2))}?`
+  }
+  const right = column(returnUs)
+  const drawn = right === left ? '│' : `├${'─'.repeat(right - left - 1)}┤`
+  return `${' '.repeat(left)}${drawn}`.padEnd(barWidth)
+}
+
+function timesOf({ callUs, returnUs }: ShownOperation, at: (us: number) => string): string {
+  return returnUs === undefined ? `${at(callUs)}, no result` : `${at(callUs)}, took ${duration(returnUs - callUs)}`
+}
+
+/** The figures of a run, each with its name. */
+export function factsOf(run: LoadedRun): [name: string, text: string][] {
+  const { environment, operations, outcome, plan } = run
+  const counts = outcome?.counts ?? countsOf(operations)
+  const bug = plan.system.bug === undefined ? '' : ` with the bug ${plan.system.bug}`
+  const version = environment.systemVersion === undefined ? '' : ` (${environment.systemVersion})`
+  const facts: [string, string][] = [
+    [
+      'system',
+      `${plan.system.name}${version}${bug}, ${plural(plan.system.nodes, 'node')}, workload ${plan.workload.name}, seed ${plan.seed}`,
+    ],
+    ...(environment.network === undefined ? [] : [['network', environment.network] satisfies [string, string]]),
+  ]
+  if (environment.revision) facts.push(['revision', revisionText(environment.revision)])
+  if (hasNotBegun(outcome)) return facts
+  facts.push([
+    'ops',
+    `${count(counts.ok)} ok, ${count(counts.fail)} failed, ${count(counts.info)} indeterminate${counts.keys > 1 ? `, on ${plural(counts.keys, 'key')}` : ''}`,
+  ])
+  if (outcome?.messages !== undefined) facts.push(['messages', trafficText(outcome.messages)])
+  for (const each of outcome?.durations ?? []) facts.push(['measured', durationsText(each)])
+  const upgrade = upgradeOf(run.events)
+  if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
+  const { lost, acknowledged } = lostAppends(operations)
+  const isInTitle = outcome?.outcome === 'illegal' && outcome.anomaly?.damage !== undefined
+  if (lost > 0 && !isInTitle) {
+    const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`
+    facts.push(['lost', `${all} are missing in the final reads`])
+  }
+  const gap = longestOutage(operations, plan, outcome)
+  if (gap !== undefined && gap.toUs > gap.fromUs) {
+    const long = duration(gap.toUs - gap.fromUs)
+    facts.push(['outage', `at most ${long} without a successful operation, starting at ${moment(gap.fromUs)}`])
+  }
+  if (outcome === undefined) return facts
+  const recovery = recoveryText(run)
+  return [
+    ...facts,
+    ['faults', faultLine(run, outcome.faults)],
+    // Programs for 0.4.0 look for this label.
+    ...(outcome.examinations ? [['examined', livenessText(outcome.examinations)] satisfies [string, string]] : []),
+    ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
+    ...(outcome.audited?.messages
+      ? [
+          [
+            'audit',
+            `${count(outcome.audited.understood)} of ${plural(outcome.audited.messages, 'message')} between the nodes were read as Raft`,
+          ] satisfies [string, string],
+        ]
+      : []),
+    [
+      'checker',
+      outcome.verdict === 'unchecked'
+        ? 'did not check the history'
+        : `${outcome.verdict}, in ${duration(outcome.checker.ms * 1000)}`,
+    ],
+  ]
+}
+
+function trafficText({ betweenNodes, withServices, ops, perOp }: Traffic): string {
+  const services = withServices === 0 ? '' : ` and ${count(withServices)} with services`
+  return `${perOp.toFixed(2)} per operation: ${count(betweenNodes)} between nodes${services}, for ${plural(ops, 'operation')} before the recovery`
+}
+
+function durationsText({ name, count: all, medianMs, p99Ms, maxMs }: Durations): string {
+  const [median, p99, max] = [medianMs, p99Ms, maxMs].map((ms) => duration(ms * 1000))
+  return `${name}: median ${median}, 99th percentile ${p99}, maximum ${max}, of ${plural(all, 'value')}`
+}
+
+function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: number; tookEffect: number }): string {
+  if (faults.planned === 0) return 'none planned'
+  if (evidence.length === 0) return `${count(faults.planned)} planned; it is not known which of them took effect`
+  const ineffective = evidence.filter(({ effect, skipped }) => effect === undefined && skipped === undefined)
+  const skipped = evidence.flatMap(({ planned, skipped: why }) => (why === undefined ? [] : [`${planned.id} (${why})`]))
+  const groups = Map.groupBy(ineffective, (fault) => {
+    if (fault.refuted) return 'refuted'
+    if (fault.unconfirmed) return 'unconfirmed'
+    return isStillActive(fault) ? 'still active at the end' : 'had no effect'
+  })
+  const withoutEffect = [...groups]
+    .map(([label, group]) => `; ${label}: ${group.map(({ planned }) => `${planned.id} ${planned.fault}`).join(', ')}`)
+    .join('')
+  const notTried = skipped.length === 0 ? '' : `; skipped: ${skipped.join(', ')}`
+  return `${count(faults.planned)} planned, ${count(faults.begun)} begun, ${effectsText(evidence, (effects) => `${count(effects)} took effect`)}${withoutEffect}${notTried}`
+}
+
+function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
+  const all = recoveries(operations, evidence, outcome?.examinations)
+  const never = all.filter(({ nextOkUs }) => nextOkUs === undefined).map(({ id, fault }) => `${id} ${fault}`)
+  const times = all.flatMap(({ endedUs, nextOkUs }) => (nextOkUs === undefined ? [] : [nextOkUs - endedUs]))
+  return [
+    outcome?.recovery === undefined ? [] : recoverySentence(outcome.recovery, outcome.nodes),
+    times.length === 0
+      ? []
+      : `After the end of a fault, the next operation succeeded within ${duration(Math.max(...times))}.`,
+    never.length === 0 ? [] : `No operation succeeded after the end of ${never.join(', ')}.`,
+  ]
+    .flat()
+    .join(' ')
+}
+
+/** How soon the system recovered after the last heal. */
+function recoverySentence(recovery: Recovery, statuses: Outcome['nodes'] = []): string {
+  const { servedMs, caughtUpMs, behind, boundMs, hung, stillServed } = recovery
+  const bound = duration(boundMs * 1000)
+  if (servedMs === undefined) {
+    const others = stillServed ? ` ${stillServedText(stillServed)}.` : ''
+    return `After the last heal, the system did not recover within ${bound}.${others}`
+  }
+  const served = `After the last heal, requests were served within ${duration(servedMs * 1000)}`
+  if (hung && behind.length === 0)
+    return `${served}, but ${hung.nodes.join(', ')} no longer ${hung.refusals ? 'served any' : 'responded'}.`
+  if (caughtUpMs !== undefined && statuses.length > 0 && statuses.every(({ applied }) => applied <= 0))
+    return `${served}, but no node reported any applied entry.`
+  if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
+  if (behind.length === 0) return `${served}.`
+  return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`
+}
