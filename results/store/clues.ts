@@ -3,8 +3,11 @@
 import type { DiskWrite, Stack } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
+import type { Trail } from './trail.ts'
 
 export interface Clues {
+  /** Absent in runs of older releases. */
+  readonly trail?: Trail
   readonly standstill?: Standstill
   readonly votes?: Votes
   readonly handling?: Handling

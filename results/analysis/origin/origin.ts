@@ -2,6 +2,7 @@
  * Finds the cause of a failure. It joins recorded facts about the nodes that gave the responses, and never guesses. The
  * facts name the finding and point to the suspects, whose incidents complete the explanation.
  */
+
 import type { Matched } from 'porcupine-ts/formats'
 import { isKind, type KnownKind, lostWrites } from '../../store/anomaly-kinds.ts'
 import { shownOperation } from '../../store/operations.ts'
@@ -11,6 +12,7 @@ import { type Records, type RunRecords, recordsOf, responsesOf, type Symptom } f
 import { fateOf, otherKeyOf } from '../records/values.ts'
 import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
 import { upgradeOf } from '../timeline/versions.ts'
+import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
 import { lastInputOf } from './clues/last-input.ts'
 import { sourcesOf } from './clues/sources.ts'
@@ -42,7 +44,8 @@ export function originOf(symptom: Symptom, observed: RunRecords): Origin {
     ...seen,
     ...(seen.messages.length === 0 && !seen.standstill && lastInputOf({ facts, stories }, records)),
   }
-  const { messages, ...found } = shown
+  const trail = trailOf(records)
+  const { messages, ...found } = { ...shown, ...(trail.length > 0 && { trail }) }
   const clues = { ...found, quoted: quotesOf(shown), sources: sourcesOf({ facts, suspects, stories, seen }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
   return { kind, facts, ...(stories.length > 0 && { stories }), ...(hasClues && { clues }) }

@@ -1,8 +1,10 @@
 /** What a cause is derived from: the records of a run on one timeline, and the responses that show its failure. */
+
 import type { Matched } from 'porcupine-ts/formats'
 import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { Tape } from '../../../cluster/interfaces/tape.ts'
 import type { Sighting } from '../../../cluster/messages/audit/sightings.ts'
 import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
 import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
@@ -20,12 +22,14 @@ export const nearUs = 1_000_000
 
 /** The fields of a problem that its cause depends on. */
 export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
-  readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned'>
+  readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned' | 'focus'>
 }
 
 /** What the nodes themselves have sent, printed and executed. A run that will not be stored may lack it. */
 export interface Inside {
   readonly traffic?: RecordedTraffic | undefined
+  /** Only a failure asks for it, so it may be costly to assemble. */
+  readonly tape?: (() => Tape) | undefined
   readonly logLines?: (() => Iterable<QuotedLine>) | undefined
   readonly stacks?: Omit<Stacks, 'ofMessage'> | undefined
 }
@@ -59,6 +63,9 @@ export interface Records extends Omit<Symptom, 'anomaly'>, RunRecords, Timeline 
   readonly kind: string
   readonly example: readonly ShownOperation[]
   readonly responses: readonly Response[]
+  /** As in the anomaly. */
+  readonly core: Anomaly['core']
+  readonly focus: Anomaly['focus']
   /** The node whose crash is the failure. */
   readonly crashed: string | undefined
   /** When the failure was complete. Later events explain nothing. */
@@ -87,7 +94,17 @@ export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunReco
   const endsUs = type === 'recovery' ? [endOf(operations), events.at(-1)?.timeUs ?? 0] : timesUs.slice(0, 1)
   const lastUs = Math.max(...(anomaly ? responses.map(({ timeUs }) => timeUs) : endsUs))
   const crashed = timeline.dead.find((each) => type === 'crash' && each.timeUs === lastUs && !each.wanted)?.node
-  const failure = { type, timesUs, kind: anomaly?.class ?? '', example, responses, crashed, lastUs }
+  const failure = {
+    type,
+    timesUs,
+    kind: anomaly?.class ?? '',
+    example,
+    responses,
+    core: anomaly?.core ?? [],
+    focus: anomaly?.focus,
+    crashed,
+    lastUs,
+  }
   return { ...observed, ...timeline, ...failure, lagUs: lagOf(events) }
 }
 

@@ -86,6 +86,11 @@ export function withoutFailed(example: readonly ShownOperation[], history: reado
   return example.filter((each) => recordedOf([each], failed).length === 0)
 }
 
+/** The values that an operation tried to write or to add, each with its key. */
+export function writtenBy(operation: Matched): { readonly key: string; readonly value: Json }[] {
+  return sentBy(operation).map(({ part, value }) => ({ key: part || (operation.invocation.key ?? ''), value }))
+}
+
 interface Pair {
   readonly earlier: Matched
   readonly later: Matched
@@ -198,7 +203,7 @@ function contains(collection: Json, element: Json): boolean {
   return element.endsWith(' ') ? ` ${collection}`.includes(` ${element}`) : collection.includes(element)
 }
 
-function recordedOf(example: readonly ShownOperation[], history: readonly Matched[]): Matched[] {
+export function recordedOf(example: readonly ShownOperation[], history: readonly Matched[]): Matched[] {
   return history.filter(({ invocation }) =>
     example.some(({ process, callUs }) => process === invocation.process && callUs === invocation.timeUs),
   )

@@ -1,0 +1,91 @@
+/**
+ * The tape of a failed run: its whole messages and, in a simulation, the requests and disk calls of each node. The trail of
+ * a report is read from it. A tape is unmasked and never stored. Its times are on the history's clock.
+ */
+import type { NodeId } from './operation.ts'
+import type { RaftFacts } from './raft-facts.ts'
+import type { Stack } from './stacks.ts'
+
+export interface Tape {
+  /** In the order of their ids. */
+  readonly messages: readonly TapedMessage[]
+  /** Whether `messages` has every message that was sent in this period, each with its whole body. */
+  isComplete(fromUs: number, toUs: number): boolean
+  /** The JSON of each entry of an append. Empty if they are unknown. */
+  entriesOf(message: TapedMessage): readonly string[]
+  /** Stores this message with the run, so that the report can open it. */
+  keep(message: TapedMessage): void
+  /** The node's side of the client's operation with these times. `undefined` unless the runtime has seen exactly that one. */
+  exchangeOf(operation: {
+    readonly node: NodeId
+    readonly callUs: number
+    readonly returnUs: number
+  }): ClientExchange | undefined
+  /** In order. Absent unless the runtime has seen every call on the files of the nodes. */
+  readonly disk?: readonly DiskStep[] | undefined
+}
+
+/** When a node did something. */
+export interface Instant {
+  readonly timeUs: number
+  /** Counts all instants of a tape, so it orders those with the same time. */
+  readonly order: number
+}
+
+export interface TapedMessage {
+  readonly id: number
+  readonly from: NodeId
+  readonly to: NodeId
+  readonly sent: Instant
+  /** When the receiving process first read it. On real processes: when it reached the node's socket. */
+  readonly received?: Instant | undefined
+  /** These are as in `NodeMessage`. */
+  readonly type: string
+  readonly term?: number | undefined
+  readonly raft?: RaftFacts | undefined
+  readonly isHeartbeat: boolean
+  readonly requestId?: number | undefined
+  readonly path?: string | undefined
+  readonly status?: number | undefined
+  readonly stack?: Stack | undefined
+  /** Its body. */
+  readonly json?: string | undefined
+}
+
+export interface ClientExchange {
+  readonly received: Instant
+  readonly responded: Instant
+  /** The user's code that sent the response. */
+  readonly stack?: Stack | undefined
+}
+
+export type DiskStep = FileCall | DiskState
+
+/** A call on a file of a node, at the instant at which it took effect. */
+export type FileCall = {
+  readonly node: NodeId
+  readonly at: Instant
+  /** The file's present name, relative to the node's directory if it is in there. */
+  readonly path: string
+  /** Identifies the file on its node, also after a rename. 0 for a call that found no file. */
+  readonly inode: number
+  readonly stack?: Stack | undefined
+} & (
+  | { readonly type: 'create' | 'remove' | 'read' }
+  | { readonly type: 'write'; readonly offset: number; readonly bytes: Uint8Array }
+  | { readonly type: 'truncate'; readonly size: number }
+  | { readonly type: 'rename'; readonly to: string }
+  /** It covers the writes before `began`. */
+  | { readonly type: 'sync'; readonly began: Instant }
+  /** A call that failed with a code such as `EIO`, `ENOSPC` or `ENOENT`. */
+  | { readonly type: 'error'; readonly call: string; readonly code: string }
+)
+
+/** All files of a node at its start, and after each change that no `FileCall` describes. */
+export interface DiskState {
+  readonly type: 'state'
+  readonly node: NodeId
+  readonly at: Instant
+  readonly cause: 'start' | 'power-cut' | 'wipe' | 'corruption' | 'other'
+  readonly files: readonly { readonly path: string; readonly inode: number; readonly bytes: Uint8Array }[]
+}

@@ -1,0 +1,87 @@
+/** The view of a crash. At a start, it follows the file that the node read last. Later, it shows the node's last inputs. */
+import type { Instant } from '../../../cluster/interfaces/tape.ts'
+import { changeRow, changesOf, changesOfFile, lastStartOf, startRow, stepsOf } from './files.ts'
+import { after, before, compare, isWithin, lastOfEach, sortOf, type Window } from './messages.ts'
+import { quoteBodies } from './quote.ts'
+import { callRow, type Draft, type Evidence, eventRows, isDeath, receivedRow, sentRow } from './rows.ts'
+
+export function crashView(node: string, evidence: Evidence): Draft {
+  const { lastUs, messages, stacks, starting } = evidence
+  const start = starting.findLast((each) => each.node === node && each.timeUs <= lastUs)
+  const life = { from: before(start?.timeUs ?? -Infinity), to: after(lastUs) }
+  const isAtStart =
+    start?.end?.type !== 'node-ready' && (!messages.tape.disk || messages.inputsOf(node, life).length === 0)
+  const death = eventRows(evidence, node, life).find(isDeath)
+  const stack = stacks?.ofDeath(node, lastUs)?.crash
+  const rows = [
+    death && { ...death, row: { ...death.row, ...(stack && { stack }) } },
+    ...(isAtStart ? startRows(node, life, evidence) : inputRows(node, life, evidence)),
+  ]
+  return { subject: { type: 'crash', node, isAtStart }, rows }
+}
+
+function startRows(node: string, life: { from: Instant; to: Instant }, evidence: Evidence): Draft['rows'] {
+  const earlier = eventRows(evidence, node, { to: life.from })
+  const deaths = earlier.filter(isDeath)
+  const start = lastStartOf(evidence, node, life.to)
+  if (start === undefined)
+    return [...earlier.slice(0, 3), ...(deaths[0] ? messageRows(node, { to: deaths[0].at }, evidence).slice(0, 5) : [])]
+  const last = stepsOf(evidence, node, life.to).at(-1)
+  const failed = last?.type === 'error' ? last : undefined
+  const file = failed ?? start.read.at(-1)
+  const changes = changesOf(evidence, node, life.to)
+  const own = file ? changesOfFile(changes, file) : []
+  // Writes and syncs are the routine of a file. Each other change is shown with the write that followed it.
+  const unusual = own
+    .filter(({ type }) => type !== 'write' && type !== 'sync')
+    .slice(-3)
+    .reverse()
+  const shown = [
+    ...own.slice(-3).reverse(),
+    ...unusual.flatMap((change) => [
+      change,
+      own.slice(own.indexOf(change)).find(({ type }) => type === 'write') ?? change,
+    ]),
+  ]
+  const lastWork = changes
+    .filter(({ at }) => compare(at, start.at) < 0)
+    .slice(-4)
+    .reverse()
+  return [
+    startRow(start),
+    failed && callRow(failed),
+    deaths[0],
+    ...[...shown, ...lastWork].map((each) => changeRow(each)),
+    deaths[0] &&
+      receivedRow(
+        evidence,
+        evidence.messages.inputsOf(node, { to: deaths[0].at }).findLast(({ isHeartbeat }) => !isHeartbeat),
+      ),
+  ]
+}
+
+function inputRows(node: string, life: Window, evidence: Evidence): Draft['rows'] {
+  const changes = changesOf(evidence, node, life.to).filter(({ at }) => isWithin(at, life))
+  const start = lastStartOf(evidence, node, life.to)
+  return [
+    ...messageRows(node, life, evidence),
+    ...changes.slice(-3).map((each) => changeRow(each)),
+    start?.read[0] && startRow(start),
+    ...eventRows(evidence, node, life).slice(1, 2),
+  ]
+}
+
+/** The last input with its body, the earlier ones of its sort, and the last of the other sorts in both directions. */
+function messageRows(node: string, window: Window, evidence: Evidence): Draft['rows'] {
+  const { messages } = evidence
+  const inputs = messages.inputsOf(node, window)
+  const last = inputs.at(-1)
+  const alike = inputs.filter((each) => last && sortOf(each) === sortOf(last))
+  return [
+    last && receivedRow(evidence, last, { text: quoteBodies([last]) }),
+    ...[...alike.slice(-3), ...lastOfEach(inputs, sortOf).slice(-4)].map((each) => receivedRow(evidence, each)),
+    ...lastOfEach(messages.sentBy(node, window), ({ type }) => type)
+      .slice(-3)
+      .map((each) => sentRow(evidence, each)),
+  ]
+}

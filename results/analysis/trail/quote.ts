@@ -1,0 +1,82 @@
+/** Quotes messages and the bytes of files in one masked line. A secret is masked before any cut, which would hide it. */
+import { isObject } from '../../../cluster/base/schema.ts'
+import { isSecretName, masked } from '../../../cluster/base/secrets.ts'
+import type { TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import { raftText } from '../../../cluster/messages/raft/describe.ts'
+import { bodyMasker } from '../../../cluster/messages/record/bodies.ts'
+import { shortened } from '../../format/figures.ts'
+import { isKind } from './messages.ts'
+
+const bodyLength = 130
+const fieldLength = 60
+const bytesLength = 60
+
+/** In the words of Raft, unless those omit fields that matter: the hint of a refusal, or the offset of a snapshot's chunk. */
+export function quoteMessage(message: TapedMessage): string {
+  const isRefusal = isKind(message, 'append-reply') && message.raft?.isYes !== true
+  return isRefusal || isKind(message, 'snapshot', 'snapshot-reply') ? quoteBodies([message]) : quoteBriefly(message)
+}
+
+export function quoteBriefly(message: TapedMessage): string {
+  const { raft, term } = message
+  return raft ? `${raftText(raft)}${term === undefined ? '' : `, term ${term}`}` : quoteBodies([message])
+}
+
+/** Quotes what messages of one sort have in common. A field in which they differ is an ellipsis. */
+export function quoteBodies(messages: readonly [TapedMessage, ...TapedMessage[]]): string {
+  const [{ from, to, path, raft, status }] = messages
+  const bodies = [...new Set(messages.map(({ json }) => json))].map((json): unknown => json && JSON.parse(json))
+  const body = bodyMasker()(bodies.reduce(commonPart))
+  const isSamePath = messages.every((each) => each.path === path)
+  const name = raft?.kind.replace('-reply', ' reply') ?? status ?? (isSamePath ? path?.split('?', 1)[0] : undefined)
+  const fields = body === undefined ? '' : compact(body, [from, to])
+  return printable(`${name ?? ''} ${fields}`.trim(), bodyLength)
+}
+
+export function quoteBytes(bytes: Uint8Array): string {
+  const text = masked(Buffer.from(bytes.subarray(0, 8192)).toString())
+  const field = /([\w.-]{1,64})(\\?"?\s*[:=]\s*\\?"?)((?<=")[^"\\]+|[^\s"\\,;&{[]+)/g
+  const hidden = text.replace(field, (all, name: string, sign: string) =>
+    isSecretName(name) ? `${name}${sign}PASSWORD` : all,
+  )
+  return printable(hidden.trimEnd(), bytesLength)
+}
+
+/** Masks a string, and replaces the characters that a terminal would interpret. */
+export function printable(text: string, length: number): string {
+  return shortened(
+    masked(text)
+      .replaceAll('\n', '⏎')
+      .replace(/[\p{C}\u2028\u2029\ufffd]/gu, '·'),
+    length,
+  )
+}
+
+function commonPart(a: unknown, b: unknown): unknown {
+  if (!isObject(a) || !isObject(b)) return JSON.stringify(a) === JSON.stringify(b) ? a : '…'
+  return Object.fromEntries(Object.entries(a).map(([name, value]) => [name, commonPart(value, b[name])]))
+}
+
+/** JSON without quotes. The row names both ends of the message, so fields that only repeat them are left out. */
+function compact(value: unknown, ends: readonly string[], depth = 0): string {
+  if (typeof value === 'string') return value === '' ? '""' : endsOf(value)
+  if (typeof value !== 'object' || value === null) return String(value)
+  if (depth > 4) return '…'
+  if (Array.isArray(value)) {
+    const items = value
+      .slice(0, fieldLength)
+      .map((item) => compact(item, [], depth + 1))
+      .join()
+    return items.length <= fieldLength ? `[${items}]` : `[${value.length} ${value.length === 1 ? 'item' : 'items'}]`
+  }
+  const fields = Object.entries(value)
+    .filter(([name, item]) => !(name === 'from' && item === ends[0]) && !(name === 'to' && item === ends[1]))
+    .map(([name, item]) => `${name}:${compact(item, [], depth + 1)}`)
+  // Long fields come last, so that a cut keeps the numbers.
+  return `{${fields.toSorted((a, b) => Number(a.length > 30) - Number(b.length > 30)).join()}}`
+}
+
+/** Appended strings start alike and differ at the end. */
+function endsOf(text: string): string {
+  return text.length <= fieldLength ? text : `${text.slice(0, 12)}…${text.slice(13 - fieldLength)}`.toWellFormed()
+}

@@ -1,0 +1,129 @@
+/** Turns what the tape and the events have recorded into the rows of a trail. */
+import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
+import type { FileCall, Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import type { CallRow, MessageRow, NodeEvent, Row, Subject } from '../../store/trail.ts'
+import type { Records } from '../records/records.ts'
+import { after, before, type Messages, type Window } from './messages.ts'
+import { printable, quoteBriefly, quoteBytes, quoteMessage } from './quote.ts'
+
+/** All that a view may read. */
+export interface Evidence extends Records {
+  readonly messages: Messages
+}
+
+/** A view before it is cut to the screen. */
+export interface Draft {
+  readonly subject: Subject
+  /** The most direct facts about the subject come first, and the last ones are cut first. */
+  readonly rows: readonly (Placed | undefined)[]
+}
+
+export interface Placed {
+  readonly at: Instant
+  readonly row: Row
+}
+
+type Extras = Partial<Pick<MessageRow, 'remark' | 'text'>>
+
+export function sentRow(
+  { messages }: Evidence,
+  message: TapedMessage | undefined,
+  extras: Extras = {},
+): Placed | undefined {
+  if (message === undefined) return undefined
+  const { from: node, to: peer, sent: at, received, stack } = message
+  const content = { ...contentOf(message, messages), ...(received && { peerUs: received.timeUs }), ...extras }
+  return { at, row: { type: 'sent', timeUs: at.timeUs, node, peer, ...content, ...(stack && { stack }) } }
+}
+
+export function receivedRow(
+  { messages }: Evidence,
+  message: TapedMessage | undefined,
+  extras: Extras = {},
+): Placed | undefined {
+  if (message?.received === undefined) return undefined
+  const { from: peer, to: node, sent, received: at } = message
+  const content = { ...contentOf(message, messages), peerUs: sent.timeUs, ...extras }
+  return { at, row: { type: 'received', timeUs: at.timeUs, node, peer, ...content } }
+}
+
+/** The message is called the first of its term only if no earlier one can be missing. */
+export function leaderRow(evidence: Evidence, first: TapedMessage | undefined): Placed | undefined {
+  const isFirst = first?.term !== undefined && evidence.messages.tape.isComplete(-Infinity, first.sent.timeUs)
+  return sentRow(
+    evidence,
+    first && { ...first, stack: undefined },
+    isFirst ? { remark: { type: 'first-of-term' } } : {},
+  )
+}
+
+export function callRow(call: FileCall, extras: Pick<CallRow, 'removesValue'> = {}): Placed {
+  const { at, node, path, stack, type } = call
+  const content = { call: type, path: pathText(path), ...detailsOf(call), ...extras }
+  return { at, row: { type: 'call', timeUs: at.timeUs, node, ...content, ...(stack && { stack }) } }
+}
+
+export function pathText(path: string): string {
+  return printable(path, 200).split('/').slice(-2).join('/')
+}
+
+/** What the tester did to a node or saw of its process, the latest first. */
+export function eventRows({ events }: Pick<Records, 'events'>, node: string, { from, to }: Window): Placed[] {
+  const fromUs = from?.timeUs ?? -Infinity
+  return events
+    .filter((each) => 'node' in each && each.node === node && fromUs <= each.timeUs && each.timeUs <= to.timeUs)
+    .flatMap((each): Placed[] => {
+      const { timeUs, type } = each
+      const event = nodeEventOf(each)
+      // Events have no order on the tape. A node works before it stops, and after it starts.
+      const at = type === 'node-dead' || type === 'node-paused' ? after(timeUs) : before(timeUs)
+      return event ? [{ at, row: { type: 'event', timeUs, node, event } }] : []
+    })
+    .reverse()
+}
+
+export function isDeath({ row }: Placed): boolean {
+  return row.type === 'event' && row.event.type === 'node-dead'
+}
+
+function contentOf(message: TapedMessage, messages: Messages): Pick<MessageRow, 'messageId' | 'text' | 'answers'> {
+  const request = messages.requestOf(message)
+  const answers = request && { text: printable(quoteBriefly(request), 60), sentUs: request.sent.timeUs }
+  return { messageId: message.id, text: quoteMessage(message), ...(answers && { answers }) }
+}
+
+function detailsOf(call: FileCall): Pick<CallRow, 'offset' | 'size' | 'text'> {
+  switch (call.type) {
+    case 'write':
+      return { offset: call.offset, size: call.bytes.length, text: quoteBytes(call.bytes) }
+    case 'truncate':
+      return { size: call.size }
+    case 'rename':
+      return { text: pathText(call.to) }
+    case 'error':
+      return { text: `${call.code} from ${call.call}` }
+    default:
+      return {}
+  }
+}
+
+function nodeEventOf(event: SystemEvent): NodeEvent | undefined {
+  switch (event.type) {
+    case 'node-dead': {
+      const { type, how, wanted, lostBytes } = event
+      return { type, how: printable(how, 80), wanted, ...(lostBytes !== undefined && { lostBytes }) }
+    }
+    case 'member':
+      return { ...event, why: '' }
+    case 'node-started':
+    case 'node-wiped':
+    case 'node-paused':
+    case 'node-resumed':
+    case 'clock-set':
+    case 'clock-reset':
+    case 'leadership-transferred':
+      return event
+    default:
+      return undefined
+  }
+}

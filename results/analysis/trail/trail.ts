@@ -1,0 +1,144 @@
+/**
+ * Builds the trail of a failure. Each view chooses its rows by identity: this value, this request, this file. A fault
+ * appears only if it touched one of those, and never because it was near in time.
+ */
+import type { Matched } from 'porcupine-ts/formats'
+import { type Row, type Subject, type Trail, trailLinesAtMost, type ValueSubject } from '../../store/trail.ts'
+import { brokenBefore, type Records } from '../records/records.ts'
+import { stallOf } from '../records/stalls.ts'
+import { recordedOf } from '../records/values.ts'
+import { crashView } from './crash.ts'
+import { after, compare, lastOfEach, Messages } from './messages.ts'
+import { printable } from './quote.ts'
+import { requestView } from './request.ts'
+import { type Draft, type Evidence, eventRows, type Placed } from './rows.ts'
+import { ruleView } from './rule.ts'
+import { serviceOf } from './service.ts'
+import { stallView } from './stall.ts'
+import { wordOf, writesOf } from './value/finder.ts'
+import { timeOf, valueView } from './value/value.ts'
+
+/** Empty for a run that will not be stored, which has no tape. */
+export function trailOf(records: Records): Trail {
+  const tape = records.tape?.()
+  if (tape === undefined) return []
+  const evidence = { ...records, messages: new Messages(tape) }
+  const isRecorded = tape.messages.length > 0 || tape.disk !== undefined
+  const trail = fitted(isRecorded ? viewsOf(evidence) : [unrecordedView(records)])
+  const cells = trail.flatMap((view) =>
+    view.type === 'value' ? view.copies.flatMap((copy) => [copy.received, copy.confirmed, copy.sawCommit]) : [],
+  )
+  for (const each of [...cells, ...trail.flatMap(({ rows }) => rows)]) {
+    const message = typeof each === 'object' && 'messageId' in each && evidence.messages.withId(each.messageId)
+    if (message) tape.keep(message)
+  }
+  return trail
+}
+
+function viewsOf(evidence: Evidence): Draft[] {
+  const { crashed } = evidence
+  const [broken, stall] = [brokenBefore(evidence), stallOf(evidence)]
+  const own =
+    crashed !== undefined
+      ? [crashView(crashed, evidence)]
+      : stall
+        ? [stallView(stall, evidence)]
+        : anomalyViews(evidence)
+  return broken ? [ruleView(broken, evidence), ...own] : own
+}
+
+function anomalyViews(evidence: Evidence): Draft[] {
+  const { core, focus, operations } = evidence
+  const operationAt = (place = -1): Matched | undefined => recordedOf(core.slice(place, place + 1), operations)[0]
+  const [wrong, source] = [operationAt(focus?.wrong), operationAt(focus?.source)]
+  const service = wrong && serviceOf(wrong, evidence)
+  if (focus === undefined || wrong === undefined || service === undefined) return []
+  const { key = wrong.invocation.key, value = null } = focus
+  const writes = writesOf(operations).filter((each) => each.key === key && wordOf(each.value) === wordOf(value))
+  const written =
+    writes.length === 1 && focus.value !== undefined ? writes[0] : writes.find(({ operation }) => operation === source)
+  const ofValue = written && valueView(written, service, evidence)
+  const hasResponse =
+    written !== undefined && written.operation !== wrong && written.operation.completion?.type !== 'info'
+  const write =
+    hasResponse && !(ofValue && wasReplicated(ofValue.subject)) ? serviceOf(written.operation, evidence) : undefined
+  return [ofValue, write && requestView(write, evidence), requestView(service, evidence)].filter(
+    (each) => each !== undefined,
+  )
+}
+
+/** Whether a majority had the value when its write was acknowledged. That response then needs no view. */
+function wasReplicated({ copies, leader, write }: ValueSubject): boolean {
+  const holders = copies.filter(
+    ({ node, confirmed, received }) =>
+      node === (leader ?? write.node) ||
+      timeOf(confirmed === 'unknown' ? received : (confirmed ?? received)) <= write.timeUs,
+  )
+  return write.result === 'ok' && holders.length > copies.length / 2
+}
+
+/** Without messages, only the operations, the lives of their nodes and the logs are known. */
+function unrecordedView(records: Records): Draft {
+  const { crashed, example, lastUs, logErrors = [], nodes } = records
+  const placed = (
+    type: 'operation' | 'log',
+    { node, text, timeUs }: { node: string; text: string; timeUs: number },
+  ): Placed => ({
+    at: after(timeUs),
+    row: { type, node, timeUs, text: printable(text, 130) },
+  })
+  const operations = example.flatMap(({ node, text, callUs, returnUs = callUs }) =>
+    node ? placed('operation', { node, text, timeUs: returnUs }) : [],
+  )
+  const window = { from: operations[0]?.at, to: after(lastUs) }
+  const involved = new Set(
+    [crashed ?? [], stallOf(records)?.lagging ?? [], operations.map(({ row }) => row.node)].flat(),
+  )
+  const errors = lastOfEach(
+    logErrors.filter(({ timeUs }) => timeUs <= lastUs),
+    ({ node }) => node,
+  )
+  const rows = [
+    ...operations.slice(-6),
+    ...errors.map((line) => placed('log', line)),
+    ...[...involved].flatMap((node) => eventRows(records, node, window).slice(0, 3)),
+  ]
+  return { subject: { type: 'unrecorded', hasPeers: nodes.length > 1 }, rows }
+}
+
+/** The views take turns to add their next row, until the screen is full. No fact is shown twice. */
+function fitted(drafts: readonly Draft[]): Trail {
+  const views = drafts.map(({ subject, rows }) => ({
+    subject,
+    left: rows.filter((each) => each !== undefined),
+    shown: [] as Placed[],
+  }))
+  const room = trailLinesAtMost - drafts.reduce((sum, { subject }) => sum + linesOf(subject), 0)
+  const seen = new Set<string>()
+  for (let size = -1; size < seen.size; ) {
+    size = seen.size
+    for (const { left, shown } of views) {
+      const next = left.find(({ row }) => !seen.has(identityOf(row)))
+      if (next === undefined || seen.size >= room) continue
+      seen.add(identityOf(next.row))
+      shown.push(next)
+    }
+  }
+  const isDamage = ({ row }: Placed): number => Number(row.type === 'damage')
+  return views
+    .map(({ subject, shown }) => ({
+      ...subject,
+      rows: shown.sort((a, b) => compare(a.at, b.at) || isDamage(a) - isDamage(b)).map(({ row }) => row),
+    }))
+    .filter(({ type, rows }) => rows.length > 0 || type === 'value' || type === 'request' || type === 'unrecorded')
+}
+
+function linesOf(subject: Subject): number {
+  return subject.type === 'value' ? 2 + subject.copies.length : 1
+}
+
+function identityOf(row: Row): string {
+  if ('messageId' in row) return String(row.messageId)
+  const isStart = row.type === 'start' || (row.type === 'event' && row.event.type === 'node-started')
+  return isStart ? `${row.node} ${row.timeUs}` : JSON.stringify({ ...row, stack: undefined, removesValue: undefined })
+}

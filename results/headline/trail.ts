@@ -1,0 +1,255 @@
+/** Writes the trail of a failure, line by line, for the terminal and the pages. */
+import type { Stack } from '../../cluster/interfaces/stacks.ts'
+import { count, duration, plural } from '../format/figures.ts'
+import type {
+  CallRow,
+  Copy,
+  MessageRow,
+  NodeEvent,
+  Position,
+  Remark,
+  RequestSubject,
+  Row,
+  Trail,
+  ValueSubject,
+  View,
+} from '../store/trail.ts'
+
+/** A piece of a line. The page links it to its message. */
+export interface TrailPart {
+  readonly text: string
+  readonly messageId?: number | undefined
+}
+
+export interface ShownView {
+  readonly heading: string
+  /** Its first line has the names of the columns. Empty unless the view is that of a value. */
+  readonly table: readonly (readonly TrailPart[])[]
+  /** `source` has the user's lines, or is empty. */
+  readonly rows: readonly (TrailPart & { readonly time: string; readonly source: string })[]
+}
+
+export function shownTrail(trail: Trail): ShownView[] {
+  return trail.map((view) => ({
+    heading: headingOf(view),
+    table: view.type === 'value' ? tableOf(view) : [],
+    rows: view.rows.map((row) => ({
+      time: time(row.timeUs),
+      text: `${row.node} ${rowText(row)}`,
+      source: sourceOf(row.stack),
+      ...('messageId' in row && { messageId: row.messageId }),
+    })),
+  }))
+}
+
+export function trailLines(trail: Trail): string[] {
+  return shownTrail(trail).flatMap(({ heading, table, rows }) => {
+    const widthOf = (column: number): number => Math.max(...table.map((cells) => cells[column]?.text.length ?? 0))
+    const timeWidth = Math.max(...rows.map((row) => row.time.length))
+    return [
+      heading,
+      ...table.map((cells) => `  ${cells.map(({ text }, at) => text.padEnd(widthOf(at))).join('  ')}`.trimEnd()),
+      ...rows.map((row) => `  ${row.time.padStart(timeWidth)}  ${row.text}${row.source && `  [${row.source}]`}`),
+    ]
+  })
+}
+
+/** A message that took longer shows the time of its other end too. */
+const promptUs = 20_000
+
+function time(us: number): string {
+  return (us / 1e6).toFixed(4)
+}
+
+function headingOf(view: View): string {
+  switch (view.type) {
+    case 'value':
+      return valueHeading(view)
+    case 'request':
+      return requestHeading(view)
+    case 'rule':
+      return `The broken rule, with the last inputs of ${view.node}:`
+    case 'crash':
+      return view.isAtStart
+        ? `${view.node} crashed during its start:`
+        : `The last work of ${view.node} before its crash:`
+    case 'stall':
+      return `The last work of the nodes until ${time(view.toUs)}:`
+    default:
+      return view.hasPeers
+        ? 'No messages between the nodes were recorded. To follow a value through them, see docs/reading-a-report.md#without-messages.'
+        : 'A single node sends no messages. To follow a value through its files, see docs/reading-a-report.md#without-messages.'
+  }
+}
+
+function valueHeading({ entries, toUs, value, write }: ValueSubject): string {
+  const at = `${write.node} at ${time(write.timeUs)}`
+  const result = {
+    ok: `acknowledged by ${at}`,
+    fail: `refused by ${at}`,
+    info: `sent to ${at}, with an unknown result`,
+  }
+  const names = `${entries.slice(0, 4).map(positionText).join(', ')}${entries.length > 4 ? ' …' : ''}`
+  const travel = entries.length === 0 ? '' : ` It travelled as ${entries.length > 1 ? 'entries' : 'entry'} ${names}.`
+  return `The value ${value}: ${result[write.result]}.${travel} Until ${time(toUs)}:`
+}
+
+function requestHeading({ f, node, forwarder, fromUs, toUs, isOfClient, traffic }: RequestSubject): string {
+  const period = `from ${time(fromUs)} to ${time(toUs)}`
+  const via = forwarder === undefined ? '' : `, which ${forwarder} passed on,`
+  const open = isOfClient
+    ? `The client waited for the ${f} at ${node} ${period}.`
+    : `The ${f}${via} was open at ${node} ${period}.`
+  return traffic
+    ? `${open} Meanwhile ${node} sent ${plural(traffic.sent, 'message')} and received ${count(traffic.received)}.`
+    : open
+}
+
+const columns = [
+  ['received', 'received'],
+  ['written', 'written'],
+  ['synced', 'synced'],
+  ['confirmed', 'confirmed'],
+  ['sawCommit', 'saw commit'],
+  ['died', 'then died'],
+  ['files', 'still in'],
+] as const
+
+function tableOf({ copies, leader }: ValueSubject): TrailPart[][] {
+  const shown = columns.filter(([field]) => copies.some((copy) => copy[field] !== undefined))
+  return [
+    [{ text: '' }, ...shown.map(([, text]) => ({ text }))],
+    ...copies.map((copy) => [
+      { text: copy.node === leader ? `${copy.node} (leader)` : copy.node },
+      ...shown.map(([field]) => cellOf(copy[field])),
+    ]),
+  ]
+}
+
+function cellOf(cell: Copy['received' | 'files'] = 'unknown'): TrailPart {
+  if (typeof cell === 'string') return { text: { client: 'client', never: '-', unknown: '?' }[cell] }
+  if ('timeUs' in cell) return { text: time(cell.timeUs), messageId: cell.messageId }
+  return { text: lastFew(cell.map(({ path, times }) => (times > 1 ? `${path} (${times}×)` : path))) || '-' }
+}
+
+function lastFew(names: readonly string[]): string {
+  return (names.length > 5 ? [`${names.length - 4} other files`, ...names.slice(-4)] : names).join(', ')
+}
+
+const damages = {
+  'power-cut': 'the power cut',
+  wipe: 'the wipe',
+  corruption: 'a disk fault',
+  start: 'its start',
+  other: 'another change',
+}
+
+function rowText(row: Row): string {
+  const removal = 'removesValue' in row ? '; none of its files shows the value now' : ''
+  const bytes = (size: number | undefined): string => (size === undefined ? 'absent' : plural(size, 'byte'))
+  switch (row.type) {
+    case 'sent':
+    case 'received':
+      return messageText(row)
+    case 'call':
+      return `${callText(row)}${removal}`
+    case 'damage':
+      return `has ${row.path} changed by ${damages[row.cause]}, from ${bytes(row.sizeBefore)} to ${bytes(row.size)}${removal}`
+    case 'start': {
+      const files = row.files.map(
+        ({ path, size, times }) => `${path} (${bytes(size)}${times ? `, ${hasValue(times)}` : ''})`,
+      )
+      return `starts, and reads ${lastFew(files) || 'no stored file'}`
+    }
+    case 'event':
+      return eventText(row.event)
+    case 'response':
+      return 'responds'
+    default:
+      return `${row.type === 'log' ? 'logs: ' : ''}${row.text}`
+  }
+}
+
+function messageText({ answers, peer, peerUs, remark, text, timeUs, type }: MessageRow & Pick<Row, 'timeUs'>): string {
+  const isLate = (us: number): boolean => Math.abs(timeUs - us) > promptUs
+  const delivery =
+    peerUs === undefined
+      ? 'never received'
+      : isLate(peerUs) && `${type === 'sent' ? 'received' : 'sent'} at ${time(peerUs)}`
+  const parts = [
+    `${type === 'sent' ? '→' : '←'} ${peer} ${text}`,
+    remark && remarkText(remark),
+    remark?.type !== 'repeated' && remark?.type !== 'first-of-term' && delivery,
+    answers && `answers "${answers.text}" of ${time(answers.sentUs)}`,
+  ]
+  return parts.filter(Boolean).join('; ')
+}
+
+function remarkText(remark: Remark): string {
+  switch (remark.type) {
+    case 'first-of-term':
+      return 'its first as leader of that term'
+    case 'other-entry':
+      return `has another entry ${positionText(remark.entry)}`
+    case 'has-value':
+      return hasValue(remark.times)
+    default:
+      return `repeated until ${time(remark.untilUs)}`
+  }
+}
+
+function hasValue(times: number): string {
+  return `has the value${times > 1 ? ` ${times}×` : ''}`
+}
+
+function callText({ call, offset = 0, path, size = 0, text }: CallRow): string {
+  return {
+    create: `creates ${path}`,
+    read: `reads ${path}`,
+    write: `writes ${plural(size, 'byte')} at ${count(offset)} of ${path}: ${text}`,
+    truncate: `truncates ${path} to ${plural(size, 'byte')}`,
+    rename: `renames ${path} to ${text}`,
+    remove: `removes ${path}`,
+    sync: `syncs ${path}`,
+    error: `gets ${text} on ${path}`,
+  }[call]
+}
+
+function eventText(event: NodeEvent): string {
+  const signed = (us: number): string => `${duration(Math.abs(us))} ${us < 0 ? 'back' : 'forward'}`
+  switch (event.type) {
+    case 'node-dead':
+      return event.wanted
+        ? `dies (${event.how})${event.lostBytes ? `, and loses ${plural(event.lostBytes, 'unsynced byte')}` : ''}`
+        : 'crashes'
+    case 'clock-set': {
+      const rate =
+        event.ratePpm === 0
+          ? ''
+          : `, and running ${Math.abs(event.ratePpm) / 10_000} % ${event.ratePpm < 0 ? 'slow' : 'fast'}`
+      return `has its clock set ${signed(event.offsetUs)}${rate}`
+    }
+    case 'clock-reset':
+      return `has its clock corrected by ${signed(event.jumpedUs)}`
+    case 'member':
+      return `has the member state "${event.state}"`
+    case 'leadership-transferred':
+      return `has handed the leadership to ${event.to}`
+    default:
+      return {
+        'node-started': 'starts',
+        'node-wiped': 'has its disk wiped',
+        'node-paused': 'is paused',
+        'node-resumed': 'is resumed',
+      }[event.type]
+  }
+}
+
+function positionText({ index, term }: Position): string {
+  return `${index}/${term}`
+}
+
+/** `reply http.js:8 ← onRead store.js:40`. */
+function sourceOf(stack: Stack = []): string {
+  return stack.map(({ name = '', file, line }) => `${name} ${file.split('/').at(-1)}:${line}`.trim()).join(' ← ')
+}

@@ -1,0 +1,154 @@
+/**
+ * The trail of a failure: recorded facts about one value, request, rule, file or exchange. It blames nothing. Its times are
+ * the nodes' own where the runtime sees them, and its strings are masked.
+ */
+import type { Stack } from '../../cluster/interfaces/stacks.ts'
+import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
+import type { DiskState, FileCall } from '../../cluster/interfaces/tape.ts'
+
+export type Trail = readonly View[]
+
+/** A heading, a line of the table of a value, and a row each take one line. */
+export const trailLinesAtMost = 20
+
+/** The rows are in order of time. */
+export type View = Subject & { readonly rows: readonly Row[] }
+
+export type Subject =
+  | ValueSubject
+  | RequestSubject
+  | { readonly type: 'rule'; readonly node: string }
+  | { readonly type: 'crash'; readonly node: string; readonly isAtStart: boolean }
+  | { readonly type: 'stall'; readonly toUs: number }
+  /** The run has no messages, so the rows are operations and the errors of nodes. */
+  | { readonly type: 'unrecorded'; readonly hasPeers: boolean }
+
+export interface ValueSubject {
+  readonly type: 'value'
+  /** As JSON. */
+  readonly value: string
+  /** The end of the operation that wrote it. An indeterminate one has the time of its call. */
+  readonly write: { readonly node: string; readonly result: 'ok' | 'fail' | 'info'; readonly timeUs: number }
+  /** The entries of the log that had it. */
+  readonly entries: readonly Position[]
+  /** The node that first sent such an entry. */
+  readonly leader?: string
+  /** The time of the wrong response. Later events are left out. */
+  readonly toUs: number
+  readonly copies: readonly Copy[]
+}
+
+export interface Position {
+  readonly index: number
+  readonly term: number
+}
+
+/** What one node did with the value. A column that the run cannot fill is absent for all nodes. */
+export interface Copy {
+  readonly node: string
+  readonly received: Cell | 'client'
+  readonly written?: Cell
+  readonly synced?: Cell
+  /** Its first reply that accepted the log up to the entry. */
+  readonly confirmed?: Cell
+  /** The first message from or to it whose commit index covered the entry. */
+  readonly sawCommit?: Cell
+  /** Its first death after it had received the value. Present if a node died with a copy that is not known to be synced. */
+  readonly died?: Cell
+  /** Its files with the value at `toUs`. */
+  readonly files?: readonly Holding[] | 'unknown'
+}
+
+/** The first time that something happened. `never` is certain. */
+export type Cell = { readonly timeUs: number; readonly messageId?: number } | 'never' | 'unknown'
+
+export interface Holding {
+  readonly path: string
+  /** How often the file has the value. */
+  readonly times: number
+}
+
+export interface RequestSubject {
+  readonly type: 'request'
+  readonly f: string
+  /** The node that produced the response, and the one that only passed it on. */
+  readonly node: string
+  readonly forwarder?: string
+  readonly fromUs: number
+  readonly toUs: number
+  /** The runtime has not seen the node's side, so the period is the client's. */
+  readonly isOfClient?: true
+  /** The messages of the node in that period. Absent if some may be missing. */
+  readonly traffic?: { readonly sent: number; readonly received: number }
+}
+
+export type Row = { readonly timeUs: number; readonly node: string; readonly stack?: Stack } & (
+  | MessageRow
+  | CallRow
+  /** A fault has changed a file. A size is absent if the file did not exist. */
+  | {
+      readonly type: 'damage'
+      readonly cause: DiskState['cause']
+      readonly path: string
+      readonly sizeBefore?: number
+      readonly size?: number
+      readonly removesValue?: true
+    }
+  /** The last files that it read after this start, with their sizes then. `times` counts the value of the view in each. */
+  | {
+      readonly type: 'start'
+      readonly files: readonly { readonly path: string; readonly size: number; readonly times?: number }[]
+    }
+  | { readonly type: 'event'; readonly event: NodeEvent }
+  | { readonly type: 'response' }
+  /** `text` is an operation with its result, or a line of the node's log. */
+  | { readonly type: 'operation' | 'log'; readonly text: string }
+)
+
+export interface MessageRow {
+  readonly type: 'sent' | 'received'
+  readonly peer: string
+  readonly messageId: number
+  readonly text: string
+  /** When the peer received or sent it. Absent if it was not received. */
+  readonly peerUs?: number
+  readonly answers?: { readonly text: string; readonly sentUs: number }
+  readonly remark?: Remark
+}
+
+export type Remark =
+  | { readonly type: 'first-of-term' }
+  | { readonly type: 'other-entry'; readonly entry: Position }
+  | { readonly type: 'has-value'; readonly times: number }
+  /** Later messages equal `text`, apart from its fields with an ellipsis. */
+  | { readonly type: 'repeated'; readonly untilUs: number }
+
+export interface CallRow {
+  readonly type: 'call'
+  readonly call: FileCall['type']
+  readonly path: string
+  /** The bytes that were written, or that a truncation left. */
+  readonly size?: number
+  readonly offset?: number
+  /** The start of the written bytes, the new name, or the call that failed with its code. */
+  readonly text?: string
+  /** Afterwards, no file of the node showed the value. */
+  readonly removesValue?: true
+}
+
+export type NodeEvent =
+  | Pick<Extract<SystemEvent, { type: 'node-dead' }>, 'type' | 'how' | 'wanted' | 'lostBytes'>
+  | Extract<
+      SystemEvent,
+      {
+        type:
+          | 'node-started'
+          | 'node-wiped'
+          | 'node-paused'
+          | 'node-resumed'
+          | 'clock-set'
+          | 'clock-reset'
+          | 'member'
+          | 'leadership-transferred'
+      }
+    >
