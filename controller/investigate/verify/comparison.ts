@@ -38,7 +38,7 @@ import { causeOf, isAmong } from '../../../results/findings/causes.ts'
 import type { Kind } from '../../../results/findings/failures.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
-import { isStaleRead, isVague, relate } from '../../../results/findings/relation.ts'
+import { isStaleRead, isVague, type Layer, relate } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import type { TriedKind, Try } from './tries.ts'
@@ -46,6 +46,7 @@ import type { TriedKind, Try } from './tries.ts'
 export interface Question {
   /** The signature of the failure that may be fixed. */
   readonly named: string
+  readonly layer?: Layer | undefined
   readonly mode: Mode
   /** The reproducer is a regression test. */
   readonly isFromFile?: boolean | undefined
@@ -189,7 +190,7 @@ export function assumedRate(runsPerFailure: number, tries: number): Rate {
 }
 
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
-function newerIn(tries: readonly Try[], before: readonly Try[], { named }: Question): string[] {
+function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
   // The old code had the other forms of its bug too, so it cannot excuse them.
   const forms = kindsIn(tries, ({ isOtherForm }) => isOtherForm === true).map(({ signature }) => signature)
   const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
@@ -207,19 +208,27 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { named }: Quest
       const [a, b] = [failureNamed(other), failureNamed(kind)]
       return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
     })
-  return others
-    .filter((kind) => (remaining.includes(kind) ? hasNewRole(kind, { known, tries }) : !isExplained(kind)))
-    .map(({ signature }) => signature)
+  // An old stale read stands for a rare one with another role, unless it may have been a form of the named failure.
+  const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
+  const hadReads =
+    !mayBeRead &&
+    kindsIn(known, ({ isSymptom }) => !isSymptom)
+      .map(failureNamed)
+      .some(isStaleRead)
+  const isRare = ({ signature }: Kind): boolean =>
+    tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
+  const isNew = (kind: Kind): boolean =>
+    remaining.includes(kind) ? hasNewRole(kind, { known, tries }) && !(hadReads && isRare(kind)) : !isExplained(kind)
+  return others.filter(isNew).map(({ signature }) => signature)
 }
 
 /** The old code could easily pass all its tries if a failure has this rate. */
 const rareShare = 0.1
 
-/** Whether stale reads are now frequent, and only under names that the old code did not have. The edit may cause them. */
+/** Whether stale reads now occur only under names that the old code did not have. The edit may cause them. */
 function hasNewRole(kind: Kind, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
   const { signature } = kind
-  const isRare = tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
-  if (!isStaleRead(failureNamed(kind)) || isRare) return false
+  if (!isStaleRead(failureNamed(kind))) return false
   const namesIn = (some: readonly Try[]): string[] =>
     some.flatMap(({ failures }) => failures.map((each) => each.signature)).filter((name) => isAmong(name, [signature]))
   const old = new Set(namesIn(known).map(causeOf))

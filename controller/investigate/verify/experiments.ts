@@ -89,6 +89,7 @@ export class Experiments {
     const sum = (field: 'hits' | 'runs'): number => seen.reduce((total, each) => total + each[field], 0)
     this.evidence = {
       named: finding.signature,
+      layer: finding.layer,
       mode,
       isFromFile,
       runsPerFailure: sum('runs') / Math.max(1, sum('hits')),

@@ -84,11 +84,13 @@ const staleRead = failing({
 })
 const once = [staleRead, ...Array<FakeOutcome>(40).fill({})]
 const older = ['raft-kv/illegal/stale-read-from-deposed-leader']
+const ofWrite = { signature: missingWrite, sightings: [], layer: 'write' } as const
 const ofFollower = { signature: 'raft-kv/illegal/stale-read-from-follower', sightings: [], layer: 'read' } as const
 
 test.each<[string, string, FakeOutcome[], Partial<Reproducer>]>([
   ['is rare, and the old code had one', 'fixed', once, { older }],
   ['is rare, and the old code had none', 'undecided', once, {}],
+  ['is rare, and may be a form of the named lost write', 'undecided', once, { older, finding: ofWrite }],
   ['is frequent', 'undecided', [staleRead, {}], { older }],
   ['is the named failure at another node', 'still failing', once, { older, finding: ofFollower }],
 ])('beside a stale read with a new name that %s, the answer is %s', async (_title, answer, tries, changed) => {
