@@ -69,6 +69,7 @@ export function coloured(
     ...textsOf('statistics').map(pc.dim),
     ...textsOf('evidence'),
     ...textsOf('headline').map(toneOf(outcome)),
+    ...textsOf('trail'),
     ...textsOf('commands'),
   ].join('\n\n')
 }
@@ -88,8 +89,8 @@ export function wrapped(text: string, width = process.stdout.columns ?? Number.P
   const isWhole = (line: string): boolean =>
     line.length <= width || /│|^\s*(repeat|report|reproducer|shrink|npx) /.test(line)
   const wrap = (line: string): string => {
-    // The text goes on below its begin, after a label or a sign.
-    const [start = ''] = /^ *(\w+ {2,}|\W )?/.exec(line) ?? []
+    // The text goes on below its begin, after a label, a time or a sign.
+    const [start = ''] = /^ *([\w.-]+ {2,}|\W )?/.exec(line) ?? []
     const lines = [start]
     for (const word of line.slice(start.length).split(' ')) {
       const last = lines.at(-1) ?? ''

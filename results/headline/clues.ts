@@ -48,7 +48,9 @@ export interface ClueLine {
   readonly messageId?: number | undefined
 }
 
-export function clueLines({ lastInput, quoted = [], logged, sources = [] }: Partial<Clues> = {}): ClueLine[] {
+/** The rows of a trail have the messages and the stacks. Runs of older releases have no trail. */
+export function clueLines({ logged, trail, ...others }: Partial<Clues> = {}): ClueLine[] {
+  const { lastInput, quoted = [], sources = [] }: Partial<Clues> = trail ? {} : others
   return [
     ...(lastInput ? [{ text: lastInputText(lastInput) }] : []),
     ...quoted.map((line) => ({ text: quotedText(line), messageId: line.messageId })),

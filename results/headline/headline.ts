@@ -1,13 +1,15 @@
 /**
- * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
- * the terminal, the pages and all summaries agree.
+ * The top of every report, in one order: the title, the example, the cause, the trail. It is made from the stored outcome
+ * alone, so the terminal, the pages and all summaries agree.
  */
 
 import { count, moment, plural, shortened } from '../format/figures.ts'
 import { isOnlyStale } from '../store/origin.ts'
 import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
 import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
+import type { Trail } from '../store/trail.ts'
 import { type ClueLine, clueLines } from './clues.ts'
+import { trailLines } from './trail.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -18,8 +20,9 @@ export interface Headline {
   readonly cause: string
   /** As in the outcome. */
   readonly isCircumstantial?: true
-  /** The messages, the log line and the places in the user's code that the cause is about. */
+  /** A line that the nodes kept logging. A run without a trail also has its quoted messages and stacks here. */
   readonly clues: readonly ClueLine[]
+  readonly trail: Trail
   /** Lines that a program printed, such as the end of a crashed node's log. They may be many, so they come last. */
   readonly output: readonly string[]
   /** The first line of `output` is a sentence that introduces a log. */
@@ -52,6 +55,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
       example: 'The run ended before its history was checked.',
       cause: '',
       clues: [],
+      trail: [],
       output: [],
     }
   const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
@@ -67,6 +71,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     cause: why,
     ...(judged.isCircumstantial && { isCircumstantial: true }),
     clues: clueLines(judged.clues),
+    trail: judged.clues?.trail ?? [],
     output,
     ...(quote && { hasLogHeading: true }),
   }
@@ -108,7 +113,7 @@ export function warningText(warning: Warning): string {
   return `${outage}, ${successor}. \`check-system\` shows whether the system fails over, and how long that takes.`
 }
 
-/** The lines of a headline below its title. */
+/** The lines of a headline between its title and its trail. */
 export function linesBelowTitle({ example, cause, clues, output }: Headline): string[] {
   return [example, cause, ...clues.map(({ text }) => `  ${text}`), ...output].filter((line) => line !== '')
 }
@@ -130,9 +135,14 @@ export interface StoredHeadline {
 }
 
 export function storedHeadlineOf(judged: Judged): StoredHeadline {
-  const { title, example, cause, clues, output } = headlineOf(judged)
+  const { title, example, cause, clues, output, trail } = headlineOf(judged)
   const textOf = (...sentences: string[]): string =>
-    [sentences.filter((part) => part !== '').join(' '), ...clues.map(({ text }) => text), ...output]
+    [
+      sentences.filter((part) => part !== '').join(' '),
+      ...clues.map(({ text }) => text),
+      ...output,
+      ...trailLines(trail),
+    ]
       .join('\n')
       .trimEnd()
   const problemName = headlineProblem(judged)?.name

@@ -27,6 +27,7 @@ test('an outcome of 0.1.0 gets the words and the facts of today', () => {
     example: 'c5 found k8 absent at 9.000 s.',
     output: [],
     clues: [],
+    trail: [],
     cause:
       'n3 acknowledged this append. It had been isolated for 2.5 s and still acted as leader. n2 had taken over 400 ms earlier.',
   })

@@ -16,6 +16,7 @@ import { count, moment, plural, share, timestamp } from '../format/figures.ts'
 import { visible } from '../format/html.ts'
 import { quoted } from '../format/shell.ts'
 import { headlineOf } from '../headline/headline.ts'
+import { trailLines } from '../headline/trail.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
@@ -45,7 +46,7 @@ export function issueText(
   const { plan, environment, outcome, events } = run
   const { system } = plan
   const { anomaly } = outcome ?? {}
-  const { title, example, cause, clues, output } = headlineOf(
+  const { title, example, cause, clues, output, trail } = headlineOf(
     outcome ?? (finding && { ...finding.example, outcome: finding.outcome }),
   )
   const endUs = endOfRun(run)
@@ -57,7 +58,9 @@ export function issueText(
     `# ${escapeMarkdown(`[${parse(system.name).name}] ${title}`)}`,
     escapeMarkdown(example),
     ...(cause === '' ? [] : [escapeMarkdown(cause)]),
-    ...[clues.map(({ text }) => text), output].flatMap((lines) => (lines.length === 0 ? [] : fenced(lines))),
+    ...[clues.map(({ text }) => text), trailLines(trail), output].flatMap((lines) =>
+      lines.length === 0 ? [] : fenced(lines),
+    ),
     `**Expected:** ${escapeMarkdown(expectedOf(outcome))}`,
     ...section('Messages between the nodes', violation.length === 0 ? [] : [fenced(violation)]),
     ...section('Requests', requestsOf(anomaly?.core ?? [], run)),

@@ -66,7 +66,7 @@ ${commandsNote(root)}`
 
 function story(row: FindingRow, excerpt: Excerpt | undefined, report: string | undefined): Html {
   const [first = '', ...lines] = detailsOf(row).split('\n')
-  return leadOf(excerpt ?? { example: first, cause: '', clues: [], output: lines }, report)
+  return leadOf(excerpt ?? { example: first, cause: '', clues: [], trail: [], output: lines }, report)
 }
 
 function facts(finding: ShownFinding, links: Links): Html {

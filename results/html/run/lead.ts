@@ -2,10 +2,11 @@
 
 import { type Html, html } from '../../format/html.ts'
 import type { Headline } from '../../headline/headline.ts'
+import { trailPanel } from './panels/trail.ts'
 
 /** `report` is the address of the page with the diagram. Without it, the quoted messages have no links. */
 export function leadOf(headline: Omit<Headline, 'title'>, report: string | undefined): Html {
-  const { example, cause, clues, isCircumstantial, output } = headline
+  const { example, cause, clues, isCircumstantial, output, trail } = headline
   const label = isCircumstantial ? 'Clues, but no proven cause.' : 'Cause.'
   const items = clues.map(({ text, messageId }) =>
     messageId === undefined || report === undefined
@@ -15,5 +16,6 @@ export function leadOf(headline: Omit<Headline, 'title'>, report: string | undef
   return html`<p class="lead">${example}</p>
 ${cause === '' ? undefined : html`<p class="lead" id="cause"><b>${label}</b> ${cause}</p>`}
 ${items.length === 0 ? undefined : html`<ul class="output clues" id="clues">${items}</ul>`}
+${trailPanel(trail, report)}
 ${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}`
 }

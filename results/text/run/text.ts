@@ -12,6 +12,7 @@ import { quoted } from '../../format/shell.ts'
 import { stillServedText } from '../../headline/facts.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from '../../headline/headline.ts'
 import { listedProblems, problemLines } from '../../headline/problems.ts'
+import { trailLines } from '../../headline/trail.ts'
 import { upgradeText } from '../../headline/versions.ts'
 import { countsOf } from '../../store/counts.ts'
 import { actorOf, type ShownOperation } from '../../store/operations.ts'
@@ -28,7 +29,7 @@ const barWidth = 40
 const textWidth = 34
 
 export interface Paragraph {
-  readonly role: 'headline' | 'evidence' | 'statistics' | 'commands'
+  readonly role: 'headline' | 'trail' | 'evidence' | 'statistics' | 'commands'
   /** `warning` is the warning of the setup that a line repeats. */
   readonly lines: readonly { readonly text: string; readonly warning?: string }[]
 }
@@ -66,6 +67,7 @@ export function textReportOf(run: LoadedRun): TextReport {
       `${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`,
       ...linesBelowTitle(headline),
     ]),
+    paragraph('trail', trailLines(headline.trail)),
     ...evidence.map((texts) => paragraph('evidence', texts)),
     paragraph(
       'statistics',

@@ -1,0 +1,36 @@
+/** The trail of a failure on a page. Each row or cell that stands for a message opens it in the diagram. */
+import { type Html, html } from '../../../format/html.ts'
+import { type ShownView, shownTrail, type TrailPart } from '../../../headline/trail.ts'
+import type { Trail } from '../../../store/trail.ts'
+
+/** `report` is the address of the page with the diagram. Without it, the trail has no links. */
+export function trailPanel(trail: Trail, report: string | undefined): Html | undefined {
+  const linked: Linked = ({ text, messageId }) =>
+    messageId === undefined || report === undefined ? text : html`<a href="${report}#message-${messageId}">${text}</a>`
+  const views = shownTrail(trail).map(
+    (view) => html`<h2>${view.heading}</h2>${tableOf(view, linked)}${rowsOf(view, linked)}\n`,
+  )
+  return views.length === 0 ? undefined : html`<div class="trail">${views}</div>`
+}
+
+type Linked = (part: TrailPart) => Html | string
+
+const legend = html`<p class="note"><code>-</code> certainly did not happen<br><code>?</code> unknown</p>`
+
+function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html | undefined {
+  if (names === undefined) return undefined
+  const head = names.map(({ text }) => html`<th scope="col">${text || 'node'}</th>`)
+  const body = copies.map(
+    ([node, ...cells]) =>
+      html`<tr><th scope="row">${node?.text}</th>${cells.map((cell) => html`<td>${linked(cell)}</td>`)}</tr>`,
+  )
+  return html`<div class="copies"><div class="wide"><table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div>${legend}</div>`
+}
+
+function rowsOf({ rows }: ShownView, linked: Linked): Html | undefined {
+  const items = rows.map(
+    (row) =>
+      html`<li><time>${row.time}</time> <span>${linked(row)}${row.source && html` <small>[${row.source}]</small>`}</span></li>`,
+  )
+  return items.length === 0 ? undefined : html`<ol>${items}</ol>`
+}
