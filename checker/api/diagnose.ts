@@ -3,6 +3,7 @@
  * of its sentence. Otherwise a smallest illegal part is searched. In a long partition, the core is searched in an excerpt.
  */
 
+import { type Focus, mapFocus } from '../base/focus.ts'
 import type { Model, Start } from '../base/model.ts'
 import { wrapModelErrors } from '../base/model-error.ts'
 import type { Arrow, CoreExplanation, Proof } from '../base/object-model.ts'
@@ -35,6 +36,8 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly shown: readonly Op[]
   /** Those of `shown` that the text is about. The core may need others, such as earlier writes of the same value. */
   readonly mentioned: readonly Op[]
+  /** The wrong one of `shown`, and its value. Absent if no single operation is wrong. */
+  readonly focus?: Focus<Op> | undefined
   /** Which weaker kinds of consistency the key still has, if the model is one of a key-value store. */
   readonly weaker: WeakerConsistency | undefined
   /** For a log: the key of the anomaly. */
@@ -115,6 +118,8 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
     return ({ id }: Op) => ids.has(id)
   }
   const shown = illegal.operations.filter(isIn([...found.core, ...(operations ?? [])])).toSorted(byCall)
+  const blamed = deadEnd ? { wrong: deadEnd.stuck } : explained?.focus
+  const focus = mapFocus(blamed, ({ id }) => shown.find((each) => each.id === id))
   return {
     ...found,
     kind: explained?.kind,
@@ -125,6 +130,7 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
     ...(description !== undefined && { description }),
     shown,
     mentioned: shown.filter(isIn(operations ?? found.core)),
+    ...(focus && { focus }),
     weaker: hasWeaker ? input.weaker?.(illegal.operations) : undefined,
     ...(deadline.isOver() && { isCutShort: true }),
     ...(key !== undefined && { key }),

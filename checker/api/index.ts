@@ -1,5 +1,6 @@
 /** A linearizability checker: takes a model and a history, returns a verdict and its proof. */
 export type { Annotation } from '../base/annotation.ts'
+export { type Focus, flaws, focusIn, mapFocus } from '../base/focus.ts'
 export type { Model, Move, Procedure, Shrinking, Simplified, Start, StepContext } from '../base/model.ts'
 export { ModelError } from '../base/model-error.ts'
 export { type Arrow, type IsolationLevel, isolationLevels, type LogRules } from '../base/object-model.ts'

@@ -97,7 +97,8 @@ function anomalyOf(illegal: Illegal, explaining: Explaining): Anomaly {
   const operations = input.operations.filter((each) => input.model.key?.(each.input) === partition.key)
   if (operations.length === partition.operations.length) return anomaly
   const ofWhole = input.explain?.(anomaly.mentioned, { ...partition, operations }, String)
-  return ofWhole !== undefined && ofWhole.kind === anomaly.kind
+  const isSame = (part: 'wrong' | 'source') => ofWhole?.focus?.[part]?.id === anomaly.focus?.[part]?.id
+  return ofWhole !== undefined && ofWhole.kind === anomaly.kind && isSame('wrong') && isSame('source')
     ? { ...anomaly, text: ofWhole.text, description: ofWhole.description }
     : anomaly
 }

@@ -1,5 +1,7 @@
 /** Types and helpers for the models of objects such as queues and locks, and for reading their recorded operations. */
+
 import type { Json } from './data/json.ts'
+import type { Focus } from './focus.ts'
 import type { Model, Procedure } from './model.ts'
 import type { Operation } from './operation.ts'
 
@@ -112,6 +114,8 @@ export interface CoreExplanation<Op> {
   readonly example?: string
   /** The operations that the text mentions, if they may differ from the core. */
   readonly operations?: readonly Op[]
+  /** Absent if no single operation is wrong. */
+  readonly focus?: Focus<Op> | undefined
   /** Why each of these operations must come before another one, by their places in `operations`. */
   readonly arrows?: readonly Arrow[]
   /** A smaller history, which can be illegal only if the whole one is. It then confirms these operations as the core. */

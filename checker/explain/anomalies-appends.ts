@@ -9,6 +9,7 @@ import {
   type Evidence,
   firstOf,
   hasAppends,
+  ignoring,
   isReset,
   nameOf,
   onNode,
@@ -32,7 +33,12 @@ export const doubleAppend: Anomaly = ({ core, history, key, at }) =>
       if (times < 2 || history.some((each) => each !== append && textOf(each).includes(text))) return undefined
       const what = `${nameOf(read)} read ${key}${onNode(read)} ${at(read.return)}, with ${JSON.stringify(text)} in it ${times} times`
       const request = `The history has that append only once, by ${nameOf(append)} ${at(append.call)}`
-      return { kind: 'double apply', text: `${what}. ${request}.`, operations: [append, read] }
+      return {
+        kind: 'double apply',
+        text: `${what}. ${request}.`,
+        operations: [append, read],
+        focus: { wrong: read, flaw: 'repeated', value: text, source: append },
+      }
     })
   })
 
@@ -105,9 +111,10 @@ function missing(
   const action = shownBy(read).length <= longestShown ? actionWithoutVersion(read, key) : `read ${key}`
   const lacking = `Afterwards ${nameOf(read)} ${action}${onNode(read)} ${at(read.return)}, without that append.`
   const operations = [append, read]
-  if (kind === 'stale read') return { kind, text: `${ack}. ${lacking}`, operations }
+  const focus = ignoring(read, append)
+  if (kind === 'stale read') return { kind, text: `${ack}. ${lacking}`, operations, focus }
   const wasSeen = readsIn(history).some(
     (each) => each.return >= append.return && shownBy(each).includes(textOf(append)),
   )
-  return { kind, text: `${ack}. ${wasSeen ? `${lacking} ` : ''}No later read contains it.`, operations }
+  return { kind, text: `${ack}. ${wasSeen ? `${lacking} ` : ''}No later read contains it.`, operations, focus }
 }

@@ -32,7 +32,7 @@ export const unexpectedInitialValue: Anomaly = (evidence) => {
     const saw = sawAt(evidence, reader, stateOf(key, value))
     const option = `--initial ${JSON.stringify(value)}`
     const text = `${saw}, before any change was acknowledged. This is probably the initial value. Try ${option}, or run the test on an empty store.`
-    return { kind: 'phantom', text, operations: [reader] }
+    return { kind: 'phantom', text, operations: [reader], focus: { wrong: reader, flaw: 'unexpected', value } }
   })
 }
 
@@ -50,7 +50,7 @@ export const phantomRead: Anomaly = (evidence) => {
       alike === undefined
         ? `${saw}. No operation ever wrote that value to this key.`
         : `${saw}. ${nameOf(alike)} wrote ${value} as a ${typeof writtenValue(alike)}, but it was read as a ${typeof value}.`
-    return { kind: 'phantom', text, operations: [reader] }
+    return { kind: 'phantom', text, operations: [reader], focus: { wrong: reader, flaw: 'unexpected', value } }
   })
 }
 
@@ -77,6 +77,11 @@ export const readFromTheFuture: Anomaly = (evidence) => {
     if (first === undefined || !writers.every((writer) => precedes(reader, writer))) return undefined
     const what = `${nameOf(first)} began to ${value === null ? 'delete' : 'write'} it only ${at(first.call)}`
     const text = `${nameOf(reader)} saw ${stateOf(key, value)}${onNode(reader)} ${at(reader.return)}. ${what}.`
-    return { kind: 'read from the future', text, operations: [reader, first] }
+    return {
+      kind: 'read from the future',
+      text,
+      operations: [reader, first],
+      focus: { wrong: reader, flaw: 'unexpected', value, source: first },
+    }
   })
 }

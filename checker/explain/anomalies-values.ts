@@ -19,11 +19,13 @@ import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
   acknowledged,
+  conflictOf,
   type Evidence,
   firstOf,
   firstPair,
   firstPairInGroup,
   hasAppends,
+  ignoring,
   isAckedChange,
   nameOf,
   precedes,
@@ -52,7 +54,7 @@ export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => 
     if (since.length + (before === undefined && value === initial ? 1 : 0) !== 1) return undefined
     const was = value === null ? 'was absent' : 'had that value'
     const text = `${did(a)}. ${did(b)}. But ${key} ${was} only once${writers.length > 1 ? ' in that time' : ''}.`
-    return { kind: 'split-brain CAS', text, operations: [a, b] }
+    return { kind: 'split-brain CAS', text, operations: [a, b], focus: conflictOf(a, b) }
   })
 }
 
@@ -159,7 +161,7 @@ export const lostOverlappingUpdate: Anomaly = (evidence) => {
     const text =
       `${acknowledged(evidence, newer, changeOf(newer, key))}, which replaced ${JSON.stringify(expected)}. ` +
       `Yet ${did(cas)}, and later reads returned that value.`
-    return { kind: 'lost update', text, operations: [newer, cas, ...readers.slice(0, 1)] }
+    return { kind: 'lost update', text, operations: [newer, cas, ...readers.slice(0, 1)], focus: ignoring(cas, newer) }
   })
 }
 
@@ -212,7 +214,7 @@ export const divergingReads: Anomaly = ({ core, history, did }) =>
       })
       if (values[0] === values[1] || isWrittenAgain) return undefined
       const text = `${did(a)}. ${did(b)}. Nothing wrote either value between them.`
-      return { kind: 'diverging reads', text, operations: [a, b] }
+      return { kind: 'diverging reads', text, operations: [a, b], focus: conflictOf(a, b) }
     },
   )
 
@@ -262,7 +264,7 @@ function sentence(evidence: Evidence, found: Outdated, kind: NamedKind): Explana
   const { before, later, reason, mentioned } = found
   const proof = isAckedChange(before) ? acknowledged(evidence, before, changeOf(before, key)) : didPlainly(before)
   const text = `${proof}. Afterwards ${didPlainly(later)}. ${reason}.`
-  return { kind, text, operations: [...mentioned, before, later] }
+  return { kind, text, operations: [...mentioned, before, later], focus: ignoring(later, before) }
 }
 
 function changeOf(change: RecordedOperation, key: string): string {

@@ -6,10 +6,12 @@ import { observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
+  conflictOf,
   type Evidence,
   firstOf,
   firstPairInGroup,
   hasAppends,
+  ignoring,
   isAckedChange,
   precedes,
   versionName,
@@ -33,7 +35,7 @@ export const tooManyVersions: Anomaly = ({ core, history, failed, key, did }) =>
     if (version <= requested.length) return undefined
     const known = requested.length === 1 ? 'one change' : `${requested.length} changes`
     const text = `${did(reader)}. By then, clients had requested only ${known} of ${key}.`
-    return { kind: 'double apply', text, operations: [reader] }
+    return { kind: 'double apply', text, operations: [reader], focus: { wrong: reader } }
   })
 
 /** Like `tooManyVersions`, but without the changes that failed. One of them may have taken effect instead. */
@@ -59,7 +61,12 @@ export const appliedAgain: Anomaly = ({ core, history, failed, did, didPlainly }
     const saw = `${didPlainly(reader)}, as version ${version}`
     const again = value === null ? 'deleted it again' : `wrote ${JSON.stringify(value)} again`
     const text = `${did(last)}. ${saw}. Nothing ${again}.`
-    return { kind: 'double apply', text, operations: [last, reader] }
+    return {
+      kind: 'double apply',
+      text,
+      operations: [last, reader],
+      focus: { wrong: reader, flaw: 'repeated', value, source: last },
+    }
   })
 
 /** A version is lower than the number of changes that had been acknowledged, so one of them was lost. */
@@ -70,7 +77,7 @@ export const tooFewVersions: Anomaly = ({ core, history, key, didPlainly }) =>
     if (version === undefined || version >= before.length) return undefined
     const what = `${didPlainly(later)}, as version ${version}`
     const text = `${what}. But ${before.length} changes of ${key} had been acknowledged before that operation began.`
-    return { kind: 'lost acknowledged write', text, operations: [...before, later] }
+    return { kind: 'lost acknowledged write', text, operations: [...before, later], focus: { wrong: later } }
   })
 
 /** Two acknowledged changes of one key got the same version, so two nodes decided independently of each other. */
@@ -79,7 +86,7 @@ export const twoChangesOfOneVersion: Anomaly = ({ history, key, didPlainly }) =>
     const version = versionOf(a)
     if (version === undefined || version !== versionOf(b)) return undefined
     const text = `${didPlainly(a)}. ${didPlainly(b)}. Both were acknowledged as ${versionName(a)} of ${key}.`
-    return { kind: splitBrainKind(a, b), text, operations: [a, b] }
+    return { kind: splitBrainKind(a, b), text, operations: [a, b], focus: conflictOf(a, b) }
   })
 
 /** One version of a key was read with two values, or with another one than was written. */
@@ -93,6 +100,7 @@ export const twoValuesOfOneVersion: Anomaly = ({ history, didPlainly }) => {
       kind: 'split brain',
       text: `${didPlainly(a)}. ${didPlainly(b)}. Both responses have ${versionName(a)}.`,
       operations: [a, b],
+      focus: conflictOf(a, b),
     }
   })
 }
@@ -126,7 +134,12 @@ function olderThan(
   // The value is right, so the sentence has to name the version.
   const isDelete = writtenValue(before) === null && observedValue(later) === null
   const saw = isDelete ? `${didPlainly(later)}, as ${versionName(later)}` : did(later)
-  return { kind, text: `${did(before)}. Afterwards ${saw}.`, operations: [before, later] }
+  return {
+    kind,
+    text: `${did(before)}. Afterwards ${saw}.`,
+    operations: [before, later],
+    focus: ignoring(later, before),
+  }
 }
 
 function splitBrainKind(...pair: readonly RecordedOperation[]): 'split-brain CAS' | 'split brain' {

@@ -1,10 +1,11 @@
 /** The facts that the anomalies are searched in, and the phrases of their sentences. */
 
 import { groupBy } from '../base/data/group-by.ts'
+import type { Focus } from '../base/focus.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
 import type { RecordedOperation } from '../base/history/pairs.ts'
 import type { Operation } from '../base/operation.ts'
-import { writtenValue } from '../engines/register/kv-facts.ts'
+import { observedValue, writtenValue } from '../engines/register/kv-facts.ts'
 
 /** Worst first. `no order`: the history is illegal, but shows no anomaly with a name. */
 export type AnomalyKind =
@@ -29,6 +30,8 @@ export interface Explanation {
   readonly description?: string | undefined
   /** The operations that the sentence mentions. */
   readonly operations: readonly RecordedOperation[]
+  /** Absent if no single operation is wrong. */
+  readonly focus?: Focus<RecordedOperation> | undefined
 }
 
 /** Searches for one kind of anomaly. Returns `undefined` unless the history certainly shows it. */
@@ -70,6 +73,24 @@ export function isReset({ input }: RecordedOperation): boolean {
 
 export function writersOf(value: KvValue, operations: readonly RecordedOperation[]): readonly RecordedOperation[] {
   return operations.filter((each) => writtenValue(each) === value)
+}
+
+/** The focus on an operation that ignores what `source` wrote or showed. It has no value if only versions show that. */
+export function ignoring(wrong: RecordedOperation, source: RecordedOperation): Focus<RecordedOperation> {
+  const found = observedValue(wrong)
+  if (source.input.f === 'append') {
+    const { value } = source.input
+    return String(found ?? '').includes(value) ? { wrong, source } : { wrong, flaw: 'missing', value, source }
+  }
+  const value = isAckedChange(source) ? writtenValue(source) : observedValue(source)
+  if (value === undefined || value === found) return { wrong, source }
+  return { wrong, flaw: 'outdated', value, source, ...(found !== undefined && !isAckedChange(wrong) && { found }) }
+}
+
+/** The focus of two responses that exclude each other: a read rather than a change, or else the later one. */
+export function conflictOf(a: RecordedOperation, b: RecordedOperation): Focus<RecordedOperation> {
+  const isFirstWrong = isAckedChange(a) === isAckedChange(b) ? a.return > b.return : isAckedChange(b)
+  return isFirstWrong ? ignoring(a, b) : ignoring(b, a)
 }
 
 export function nameOf({ client, process }: RecordedOperation): string {
@@ -160,7 +181,9 @@ export function readOfFailed(
     : ''
   const what = `${nameOf(failure)}'s ${failure.input.f} ${how} ${at(failure.return)}, so it must not have taken effect`
   const kind: AnomalyKind = 'value of a failed write'
-  return { kind, text: `${saw}. But ${what}.${advice}`, operations: [failure, reader] }
+  const value = failure.input.f === 'append' ? failure.input.value : (writtenValue(failure) ?? null)
+  const focus = { wrong: reader, flaw: 'unexpected', value, source: failure } as const
+  return { kind, text: `${saw}. But ${what}.${advice}`, operations: [failure, reader], focus }
 }
 
 export function readsIn(operations: readonly RecordedOperation[]): readonly RecordedOperation[] {

@@ -68,6 +68,7 @@ import {
   onNode,
   timeFormatOf,
 } from './evidence.ts'
+import { wrongPiece } from './pieces.ts'
 
 export interface ExplainContext {
   /** All operations of the core's key, as recorded. They show which values were written again. By default the core. */
@@ -125,7 +126,10 @@ export function explain(minimizedCore: readonly RecordedOperation[], context: Ex
   const found =
     firstOf(anomalies, (anomaly) => anomaly(evidence)) ??
     firstOf([...anomalies, ...miscounts], (anomaly) => anomaly(whole))
-  return found === undefined ? noOrder(evidence, timeFormatOf(history)) : named(found)
+  if (found !== undefined) return named(withPiece(found, evidence))
+  const unnamed = noOrder(evidence, timeFormatOf(history))
+  const piece = wrongPiece(evidence)
+  return piece === undefined ? unnamed : { ...unnamed, text: piece.text, focus: piece.focus }
 }
 
 /** Names the worst anomaly that this operation is part of. Other anomalies of the history are ignored. */
@@ -139,7 +143,14 @@ export function explainResponse(operation: RecordedOperation, context: ExplainCo
       return found?.operations.some(({ id }) => id === operation.id) ? found : undefined
     })
   const found = search(anomalies, alone) ?? search(anomalies, near) ?? search(miscounts, alone)
-  return found && named(found)
+  return found && named(withPiece(found, alone))
+}
+
+/** If two reads of an appended string contradict each other, the focus is on one piece and not on the whole string. */
+function withPiece(found: Explanation, evidence: Evidence): Explanation {
+  const { focus, operations, text } = found
+  const piece = focus?.flaw === 'outdated' ? wrongPiece({ ...evidence, core: operations }) : undefined
+  return piece === undefined ? found : { ...found, text: `${text} ${piece.text}`, focus: piece.focus }
 }
 
 function named(found: Explanation): Explanation {

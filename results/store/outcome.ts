@@ -1,7 +1,6 @@
 /** The outcome of a run: the checker's verdict, and the problems with crashes, recovery and faults. */
 
-import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
-import type { Json } from 'porcupine-ts/formats'
+import type { Arrow, Focus, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
 import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { ReachedCounts } from '../../cluster/messages/audit/reached.ts'
@@ -71,17 +70,8 @@ export interface Anomaly {
   readonly core: readonly ShownOperation[]
   /** The places in `core` of the ops that the sentence is about. Absent if it is about all of them. */
   readonly mentioned?: readonly number[]
-  /** What is wrong, as the checker names it. Absent if no single operation is, and in runs of older releases. */
-  readonly focus?: {
-    /** The place in `core` of the operation with the wrong result. */
-    readonly wrong: number
-    /** The written value or element that it lacks, has twice, or should not have. */
-    readonly value?: Json
-    /** The key of that value within a transaction. */
-    readonly key?: string
-    /** The place of the operation that wrote that value, or else showed it. */
-    readonly source?: number
-  }
+  /** The wrong operation and value, by places in `core`. Absent if no single operation is wrong, and in runs of older releases. */
+  readonly focus?: Focus<number>
   /** Proves step by step that no order of these ops is legal. Absent if the proof would be too long. */
   readonly proof?: readonly ProofLine[]
   /** Why each of these ops must come before another one, by their places in `core`. */

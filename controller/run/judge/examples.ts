@@ -43,7 +43,7 @@ function withClearestExample(problem: Problem, others: readonly Occurrence[], ob
   const own = read(given)
   const fits = ({ cause }: Reading): boolean =>
     cause === own.cause || (own.lacksRole && namesWithRole(own.cause).includes(cause))
-  const { mentioned: _mentioned, ...ofKind } = given
+  const { mentioned: _mentioned, focus: _focus, ...ofKind } = given
   const [best] = worthComparing(others, observed)
     .filter(({ timeUs }) => own.lacksRole || own.suspects > 1 || timeUs < own.timeUs)
     .map((each) => ({ ...each, ...read({ ...ofKind, core: each.operations }) }))

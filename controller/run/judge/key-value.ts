@@ -1,6 +1,6 @@
 /** Checks the history of a key-value store, and converts the result for the outcome of a run. */
 
-import { adviseUnknown, type CheckOptions, type Examination, examine, unexaminedNote } from 'porcupine-ts'
+import { adviseUnknown, type CheckOptions, type Examination, examine, focusIn, unexaminedNote } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
 import { countsOf } from '../../../results/store/counts.ts'
@@ -81,6 +81,7 @@ function occurrencesIn(found: Found | undefined, recorded: readonly Matched[]): 
 function anomalyOf(found: Found, recorded: readonly Matched[]): Anomaly {
   const { key = '', kind, text, description, damage, shown, mentioned, core, confirmed, weaker, input } = found
   const proof = confirmed ? proofOf(input.model, core, shown) : undefined
+  const focus = focusIn(shown, found.focus)
   // In a core, part of a response may have been removed, so the operations are shown as recorded.
   const ids = new Set(shown.map(({ id }) => id))
   const byId = Map.groupBy(
@@ -95,6 +96,7 @@ function anomalyOf(found: Found, recorded: readonly Matched[]): Anomaly {
     ...(damage === undefined ? {} : { damage }),
     core: shown.flatMap(({ id }) => byId.get(id) ?? []).map(shownOperation),
     mentioned: mentioned.map((operation) => shown.indexOf(operation)),
+    ...(focus && { focus }),
     ...(proof === undefined ? {} : { proof }),
     confirmed,
     ...(weaker === undefined ? {} : { weaker }),
