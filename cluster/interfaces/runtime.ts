@@ -10,6 +10,7 @@ import { type Control, controlIn, type Fault, type Need } from './fault.ts'
 import type { CoveredFile } from './functions.ts'
 import type { Act, Callback, SourceLine, Stacks } from './stacks.ts'
 import type { NodeId, NodeMessage, System } from './system.ts'
+import type { NodeTape } from './tape.ts'
 import type { Wire } from './wire.ts'
 import type { WorkloadSpec } from './workload-spec.ts'
 
@@ -181,7 +182,7 @@ export interface Observers {
   /** Receives the traffic between the nodes. */
   readonly wire?: Wire | undefined
   readonly inspect?: Inspection | undefined
-  /** Take the stacks of the user's programs, which makes the run slower. Default: false. */
+  /** Take the stacks and the tape of the user's programs, which makes the run slower. Default: false. */
   readonly takesStacks?: boolean | undefined
   /** Record which functions of the user's programs run. Default: false. */
   readonly coversFunctions?: boolean | undefined
@@ -205,6 +206,8 @@ export interface Simulation {
   logs?(startUs: number): Record<string, string>
   /** Present if the setup has asked for them, and the nodes are the user's programs. */
   readonly stacks?: Stacks | undefined
+  /** Known only in a run that takes stacks. */
+  tape?(): NodeTape | undefined
   /** The callback that began an action. Known only in a run that takes stacks. */
   callbackOf?(act: Act): Callback | undefined
   /** Whether the run has stopped for a debugger. */

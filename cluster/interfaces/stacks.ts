@@ -11,8 +11,8 @@ export interface SourceLine {
 export type Stack = readonly SourceLine[]
 
 export interface Stacks {
-  /** Must be called while the wire reports this message as sent. */
-  ofMessage(id: number): Stack | undefined
+  /** Must be called while the wire reports this message as sent. `order` is that of the program's call on the tape. */
+  ofMessage(id: number): { readonly stack: Stack | undefined; readonly order: number } | undefined
   /** The response of a node that reached a client at this time. */
   ofResponse(node: string, timeUs: number): Stack | undefined
   ofDeath(node: string, timeUs: number): LastWork | undefined

@@ -32,6 +32,21 @@ export interface Instant {
   readonly order: number
 }
 
+let instants = 0
+
+/** Its order is above that of all earlier instants. */
+export function instantAt(timeUs: number): Instant {
+  return { timeUs, order: instants++ }
+}
+
+/** The instant on a clock that begins at `startUs`. */
+export function since(startUs: number, { timeUs, order }: Instant): Instant {
+  return { timeUs: timeUs - startUs, order }
+}
+
+/** The part of a tape that only a simulation has, on the simulation's clock. */
+export type NodeTape = Pick<Tape, 'exchangeOf' | 'disk'>
+
 export interface TapedMessage {
   readonly id: number
   readonly from: NodeId
@@ -70,7 +85,9 @@ export type FileCall = {
   /** Identifies the file on its node, also after a rename. 0 for a call that found no file. */
   readonly inode: number
   readonly stack?: Stack | undefined
-} & (
+} & FileEffect
+
+export type FileEffect =
   | { readonly type: 'create' | 'remove' | 'read' }
   | { readonly type: 'write'; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly type: 'truncate'; readonly size: number }
@@ -79,7 +96,6 @@ export type FileCall = {
   | { readonly type: 'sync'; readonly began: Instant }
   /** A call that failed with a code such as `EIO`, `ENOSPC` or `ENOENT`. */
   | { readonly type: 'error'; readonly call: string; readonly code: string }
-)
 
 /** All files of a node at its start, and after each change that no `FileCall` describes. */
 export interface DiskState {

@@ -26,6 +26,8 @@ export interface TappedConnection {
   sent(sender: NodeId, bytes: Uint8Array, timeUs: number): void
   /** The next `count` bytes of the stream may have reached the other node. */
   delivered(sender: NodeId, count: number, timeUs: number): void
+  /** The process of the other node has read the next `count` bytes. Only a simulation knows that. */
+  read?(sender: NodeId, count: number, timeUs: number): void
   /** A cut link has dropped the packets of the next bytes since this time. */
   delayed?(sender: NodeId, sinceUs: number): void
   /** The stream has no more bytes. Those that were sent may still be delivered. */
@@ -89,6 +91,8 @@ export interface WireListener {
   sent(message: WireMessage): void
   /** The message may have reached its receiver. A duplicated message is delivered more than once. */
   delivered(message: WireMessage, timeUs: number): void
+  /** A simulated process has read the message with this id. A paused one does so long after the delivery. */
+  readonly read?: ((id: number, timeUs: number) => void) | undefined
   /** The runtime knows that the message will never arrive, and says why in one word. Most runtimes do not know. */
   lost?(message: WireMessage, why: string): void
   gap(gap: Gap): void

@@ -34,10 +34,10 @@ export class MachineClock implements Clock {
     const fire = (): void => {
       if (isCancelled) return
       const earlyUs = dueUs - this.monotonicUs() // The clock may have been slowed down since.
-      if (earlyUs > 0) this.#trueClock.after(this.#trueUs(earlyUs), fire)
+      if (earlyUs > 0) this.#trueClock.after(this.trueUs(earlyUs), fire)
       else run()
     }
-    const cancel = this.#trueClock.after(this.#trueUs(us), fire)
+    const cancel = this.#trueClock.after(this.trueUs(us), fire)
     return () => {
       isCancelled = true
       cancel()
@@ -66,7 +66,7 @@ export class MachineClock implements Clock {
   }
 
   /** The true time that passes while `us` pass on this machine. */
-  #trueUs(us: number): number {
+  trueUs(us: number): number {
     return this.#ratePpm === 0 ? us : Math.ceil((us * 1_000_000) / (1_000_000 + this.#ratePpm))
   }
 }

@@ -1,15 +1,17 @@
 /** Connects the traffic between the nodes of a run, real or simulated, to the recorder and the audit of its messages. */
 
+import assert from 'node:assert/strict'
 import type { Stacks } from '../../cluster/interfaces/stacks.ts'
 import type { NodeMessage, System } from '../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../cluster/interfaces/system-kind.ts'
+import { type NodeTape, since, type Tape } from '../../cluster/interfaces/tape.ts'
 import type { Gap, Wire, WireListener } from '../../cluster/interfaces/wire.ts'
 import { MessageAudit } from '../../cluster/messages/audit/audit.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import { Batches } from '../../cluster/messages/raft/batches.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
-import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
+import { MessageRecorder, type Taping } from '../../cluster/messages/record/recorder.ts'
 import type { Plan } from '../../nemesis/plan/plan.ts'
 import { failureTimes } from '../../results/store/messages.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
@@ -41,8 +43,8 @@ export class RunWire {
   readonly recorder: MessageRecorder
   readonly #kind: SystemKind
 
-  constructor(kind: SystemKind, audit?: MessageAudit) {
-    const recorder = new MessageRecorder(audit?.reader ?? new RaftReader(kind.audit || {}))
+  constructor(kind: SystemKind, audit?: MessageAudit, taping?: Taping) {
+    const recorder = new MessageRecorder(audit?.reader ?? new RaftReader(kind.audit || {}), undefined, taping)
     audit?.subscribe(({ quoted }) => recorder.keep(quoted))
     this.wire = wireTo(audit ? both(recorder, audit) : recorder, kind)
     this.recorder = recorder
@@ -55,6 +57,20 @@ export class RunWire {
     system.subscribe((event) => {
       if (isTurningPoint(event)) this.recorder.keepAround('event', event.timeUs)
     })
+  }
+
+  /** Assembles the tape when it is first needed, on the history's clock. */
+  tape(startUs: number, ofNodes?: () => NodeTape | undefined): () => Tape {
+    let tape: Tape | undefined
+    const assemble = (): Tape => {
+      const messages = this.recorder.tape(startUs)
+      assert(messages, 'the run was not taped')
+      return { ...messages, ...onHistoryClock(ofNodes?.(), startUs) }
+    }
+    return () => {
+      tape ??= assemble()
+      return tape
+    }
   }
 
   /** The messages to store, on the history's clock. A valid run stores them on request, or for a hint that quotes some. */
@@ -77,6 +93,20 @@ export class RunWire {
   }
 }
 
+function onHistoryClock(tape: NodeTape | undefined, startUs: number): NodeTape {
+  return {
+    exchangeOf({ node, callUs, returnUs }) {
+      const found = tape?.exchangeOf({ node, callUs: startUs + callUs, returnUs: startUs + returnUs })
+      return found && { ...found, received: since(startUs, found.received), responded: since(startUs, found.responded) }
+    },
+    disk: tape?.disk?.map((step) => ({
+      ...step,
+      at: since(startUs, step.at),
+      ...(step.type === 'sync' && { began: since(startUs, step.began) }),
+    })),
+  }
+}
+
 /** The recorder comes first, so that it has a message when the audit quotes it. */
 function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
   return {
@@ -88,6 +118,7 @@ function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
       recorder.delivered(message, timeUs)
       audit.delivered(message, timeUs)
     },
+    read: recorder.read,
     lost: (...loss) => recorder.lost(...loss),
     gap(gap) {
       recorder.gap(gap)

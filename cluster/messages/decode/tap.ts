@@ -60,6 +60,7 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
   return {
     sent: (sender, bytes, timeUs) => (sender === from ? forward : backward).sent(bytes, timeUs),
     delivered: (sender, count, timeUs) => (sender === from ? forward : backward).delivered(count, timeUs),
+    read: (sender, count, timeUs) => (sender === from ? forward : backward).read(count, timeUs),
     delayed: (sender, sinceUs) => (sender === from ? forward : backward).delayed(sinceUs),
     ended: (sender, timeUs) => (sender === from ? forward : backward).end(timeUs),
     close(timeUs) {
@@ -92,6 +93,9 @@ class Stream {
   readonly #framing: Framing
   readonly #inFlight: InFlight[] = []
   #deliveredBytes = 0
+  /** Empty unless the listener follows the reads. */
+  readonly #unread: { readonly id: number; readonly readableAt: number }[] = []
+  #readBytes = 0
   #delayedSinceUs: number | undefined
   #first: WireMessage | undefined
   /** The memory of the messages in flight, of the first one, and of the last frame, to which a reader may still refer. */
@@ -143,6 +147,16 @@ class Stream {
       this.#held.inFlight -= next.heldBytes
       if (id !== undefined) run.requests.delivered(id, { message, bytes, connection: state })
       run.listener.delivered(message, timeUs)
+      if (run.listener.read) this.#unread.push({ id: message.id, readableAt: next.readableAt })
+    }
+    this.read(0, timeUs)
+  }
+
+  read(count: number, timeUs: number): void {
+    this.#readBytes += count
+    for (let next = this.#unread[0]; next && next.readableAt <= this.#readBytes; next = this.#unread[0]) {
+      this.#unread.shift()
+      this.#connection.run.listener.read?.(next.id, timeUs)
     }
   }
 

@@ -61,6 +61,7 @@ export class MessageHolds implements HoldControl {
         this.sent(message)
       },
       delivered: (message, timeUs) => next?.delivered(message, timeUs),
+      read: next?.read,
       gap: (gap) => next?.gap(gap),
     }
   }

@@ -5,9 +5,8 @@ import { isSecretName, masked } from '../../base/secrets.ts'
 const charactersAtMost = 2_000
 
 /** The body as JSON. In a long one, long lists and strings are cut, with a remark that says how much is missing. */
-export function shortJson(body: unknown): { json: string | undefined; isAbridged: boolean } {
+export function shortJson(body: unknown, whole = wholeJson(body)): { json: string | undefined; isAbridged: boolean } {
   if (body === undefined) return { json: undefined, isAbridged: false }
-  const whole = wholeJson(body)
   if (whole !== undefined && whole.length <= charactersAtMost) return { json: whole, isAbridged: false }
   for (const limits of [
     { items: 6, fields: 40, characters: 120, depth: 8 },
@@ -21,7 +20,7 @@ export function shortJson(body: unknown): { json: string | undefined; isAbridged
 }
 
 /** Undefined if the body is nested too deeply. */
-function wholeJson(body: unknown): string | undefined {
+export function wholeJson(body: unknown): string | undefined {
   try {
     return JSON.stringify(body)
   } catch {

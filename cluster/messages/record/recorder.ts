@@ -2,22 +2,31 @@
  * Keeps the messages of a run that a reader is most likely to need, within fixed limits. When it is full, it drops those
  * that are farthest from any moment of interest. Heartbeats count as much farther, and votes and refusals as much nearer.
  */
+
 import { masked } from '../../base/secrets.ts'
 import type { Stack, Stacks } from '../../interfaces/stacks.ts'
 import type { NodeMessage } from '../../interfaces/system.ts'
+import { instantAt } from '../../interfaces/tape.ts'
 import { datedUs, type Gap, type WireListener, type WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
 import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
-import { bodyMasker, cut, shortJson } from './bodies.ts'
+import { bodyMasker, cut, shortJson, wholeJson } from './bodies.ts'
 import { type Exchange, type Flow, Flows } from './flows.ts'
 import { type MomentKind, Moments } from './moments.ts'
+import { type MessageTape, Reel } from './reel.ts'
 import { Summaries, type Summary, textOfOther } from './summaries.ts'
 
 /** A message counts as its body and `bytesPerMessage`. */
 export interface RecorderLimits {
   readonly memoryBytes: number
   readonly storedBytes: number
+}
+
+export interface Taping {
+  /** The report of the runtime with which a message counts as received. */
+  readonly receivedWhen: 'read' | 'delivered'
+  readonly memoryBytes?: number
 }
 
 /** What the cause of a failure can ask about the messages of a run. The messages that it gets are stored with the run. */
@@ -34,6 +43,7 @@ type Heading = Pick<WireMessage, 'id' | 'from' | 'to'> &
   Pick<Summary, 'raft' | 'term'> & { readonly receivedUs: number | undefined }
 
 const usualLimits: RecorderLimits = { memoryBytes: 16 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
+const usualTapeBytes = 128 * 2 ** 20
 const bytesPerMessage = 260
 const distanceFactors = { heartbeat: 30, usual: 1, rare: 1 / 100 }
 const quotedAtMost = 500
@@ -61,6 +71,9 @@ interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
 export class MessageRecorder implements WireListener {
   /** Set if the runtime takes stacks. */
   stacks: Stacks | undefined
+  readonly read: WireListener['read']
+  readonly #reader: RaftReader
+  readonly #reel: Reel<Entry> | undefined
   readonly #gaps: Gap[] = []
   readonly #flows = new Flows<Entry>()
   readonly #summaries: Summaries
@@ -75,7 +88,10 @@ export class MessageRecorder implements WireListener {
   #last: Entry | undefined
   #term = Number.NEGATIVE_INFINITY
 
-  constructor(reader: RaftReader, limits: RecorderLimits = usualLimits) {
+  constructor(reader: RaftReader, limits: RecorderLimits = usualLimits, taping?: Taping) {
+    this.#reader = reader
+    this.#reel = taping && new Reel(taping.memoryBytes ?? usualTapeBytes)
+    this.read = taping?.receivedWhen === 'read' ? (id, timeUs) => this.#reel?.received(id, timeUs) : undefined
     this.#summaries = new Summaries(reader)
     this.#limits = limits
   }
@@ -84,7 +100,9 @@ export class MessageRecorder implements WireListener {
     const { id, from, to, path, status, request } = message
     const sentUs = datedUs(message)
     const summary = this.#summaries.of(message)
-    const { json, isAbridged } = shortJson(message.body)
+    const whole = wholeJson(message.body)
+    const { json, isAbridged } = shortJson(message.body, whole)
+    const call = this.stacks?.ofMessage(id)
     const entry: Entry = {
       id,
       from,
@@ -96,7 +114,7 @@ export class MessageRecorder implements WireListener {
       requestId: request?.id,
       json,
       isAbridged,
-      stack: this.stacks?.ofMessage(id),
+      stack: call?.stack,
       isHeartbeat: summary.rank === 'heartbeat',
       receivedUs: undefined,
       duplicatesUs: undefined,
@@ -105,6 +123,16 @@ export class MessageRecorder implements WireListener {
       distance: 0,
     }
     this.#entryOf.set(message, entry)
+    this.#reel?.add(
+      {
+        entry,
+        sent: call ? { timeUs: sentUs, order: call.order } : instantAt(sentUs),
+        received: undefined,
+        json: whole,
+        logEntries: summary.raft?.entries && this.#reader.read(message).fields.entries,
+      },
+      { isWhole: entry.path === path && (whole !== undefined || !isAbridged) },
+    )
     this.#flows.sent(message, summary, entry)
     this.#last = entry
     this.#hasLibrary ||= message.library !== undefined
@@ -125,6 +153,7 @@ export class MessageRecorder implements WireListener {
     if (entry.receivedUs === undefined) {
       entry.receivedUs = timeUs
       this.#flows.delivered(message)
+      if (this.read === undefined) this.#reel?.received(entry.id, timeUs)
     } else entry.duplicatesUs = [...(entry.duplicatesUs ?? []), timeUs].slice(0, duplicatesAtMost)
     this.#summaries.delivered(message, entry.summary)
     this.#add(entry)
@@ -168,11 +197,15 @@ export class MessageRecorder implements WireListener {
       .map((entry) => messageOf(entry, startUs, maskedBody))
   }
 
+  /** `startUs` becomes time 0. `undefined` without `Taping`. */
+  tape(startUs: number): MessageTape | undefined {
+    return this.#reel?.tape({ startUs, gaps: this.gaps, keep: (entry) => this.#quote(entry) })
+  }
+
   /** `startUs` becomes time 0. */
   traffic(startUs: number): RecordedTraffic {
     const quote = (entry: Entry): NodeMessage => {
-      this.#quoted.add(entry)
-      this.#add(entry)
+      this.#quote(entry)
       return messageOf(entry, startUs, bodyMasker())
     }
     const onDemand = ({ request, reply, answer }: Exchange<Entry>): Exchange<() => NodeMessage> => ({
@@ -202,6 +235,11 @@ export class MessageRecorder implements WireListener {
           .sort((a, b) => a.id - b.id)
           .map(quote),
     }
+  }
+
+  #quote(entry: Entry): void {
+    this.#quoted.add(entry)
+    this.#add(entry)
   }
 
   #add(entry: Entry): void {

@@ -122,7 +122,7 @@ export class Router implements LineRouter {
       const release = this.#backlog.hold(line)
       const deliver = (): void => {
         if (this.#inputs.has(dest)) report?.delivered()
-        this.#write(dest, line, release)
+        this.#write(dest, line, release, report?.read)
       }
       this.messageCounts.betweenNodes++
       if (this.#pass({ from, to: dest }, () => this.#afterLatency(deliver))) return
@@ -166,10 +166,10 @@ export class Router implements LineRouter {
   }
 
   /** A node that does not run loses the line. */
-  #write(node: NodeId, line: string, done: () => void): void {
+  #write(node: NodeId, line: string, done: () => void, onRead?: () => void): void {
     const input = this.#inputs.get(node)
     if (input === undefined || this.#backlog.hasOverflowed) done()
-    else input(line, done)
+    else input(line, done, onRead)
   }
 
   #afterLatency(deliver: () => void): void {

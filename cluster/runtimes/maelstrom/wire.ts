@@ -25,7 +25,10 @@ export class RoutedWire {
    * Returns the functions that report its fate. All lines of a process are read before its node is started again, so
    * the time of reading tells which process has printed a line.
    */
-  sent({ from, to }: Pick<WireMessage, 'from' | 'to'>, line: string): { delivered(): void; dropped(): void } {
+  sent(
+    { from, to }: Pick<WireMessage, 'from' | 'to'>,
+    line: string,
+  ): { delivered(): void; read(): void; dropped(): void } {
     const { body } = parsedJson(line) as { body: { msg_id?: unknown; in_reply_to?: unknown } } // The router has checked it.
     const sentUs = this.#clock.monotonicUs()
     const request = this.#requestOf(`${to} ${from}`, body.in_reply_to)
@@ -34,6 +37,7 @@ export class RoutedWire {
     this.#listener.sent(message)
     return {
       delivered: () => this.#listener.delivered(message, this.#clock.monotonicUs()),
+      read: () => this.#listener.read?.(message.id, this.#clock.monotonicUs()),
       dropped: () => this.#listener.lost?.(message, 'dropped'),
     }
   }

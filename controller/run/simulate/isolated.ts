@@ -1,7 +1,7 @@
 /**
  * Simulates plans in child processes. A program can leave state behind in one, or read something that the simulation does
  * not control. So a failure is repeated in a new process before it is returned, unless it is a costly storm. That repetition
- * also takes the stacks for the report.
+ * also takes the stacks and the tape for the report.
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'

@@ -133,7 +133,8 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
   const audit = auditOf(plan, kind)
   const isRecorded = !isDiscarded && (keepsMessages || keepsMessagesAt !== undefined || runtime.isolation !== undefined)
-  const traffic = isRecorded ? new RunWire(kind, audit) : undefined
+  const isTaped = observers.takesStacks && runtime.isolation !== undefined
+  const traffic = isRecorded ? new RunWire(kind, audit, isTaped ? { receivedWhen: 'read' } : undefined) : undefined
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation: Simulation = await runtime.create({
     ...setupOf(plan, workload, parts.faults),
@@ -197,6 +198,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       logErrors: logged.occurrences,
       inside: {
         traffic: traffic?.recorder.traffic(startUs ?? 0),
+        tape: isTaped ? traffic?.tape(startUs ?? 0, () => simulation.tape?.()) : undefined,
         logLines: () => simulatedLines(logs),
         stacks: stacks && onHistoryClock(stacks, startUs ?? 0),
       },

@@ -1,4 +1,5 @@
 /** The system calls on files, in the form in which the binding of `node:fs` receives them. They throw a `FileError`. */
+
 import { constants } from 'node:fs'
 import { resolve } from 'node:path'
 import { Directory, type Entry, File, FileError, SocketFile } from '../machine/files.ts'
@@ -7,6 +8,7 @@ import { passStep } from './file-steps.ts'
 import type { Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { ownedByProcess } from './replace.ts'
+import { StackTaker } from './stack-taker.ts'
 
 type Position = number | bigint | null | undefined
 
@@ -61,8 +63,10 @@ function entryToOpen(self: Process, path: string, { flags, mode }: Opening): Ent
   if (entry.realPath !== undefined) self.hasLoadedCode = true
   if (!(flags & (O_WRONLY | O_RDWR))) return entry
   if (entry instanceof Directory) throw new FileError('EISDIR')
+  const wasReal = entry.realPath !== undefined
   files.adopt(entry)
-  if (flags & O_TRUNC) resize(self, entry, 0)
+  if (wasReal) StackTaker.active?.disk.adopted(self, path)
+  if (flags & O_TRUNC) resize(self, { path, entry }, 0)
   return entry
 }
 
@@ -79,6 +83,7 @@ export function read(self: Process, fd: number, into: Uint8Array, position: Posi
   const at = isGiven(position) ? Number(position) : file.position
   const part = file.entry.content.subarray(at, at + into.length)
   into.set(part)
+  StackTaker.active?.disk.called(self, { path: file.path, entry: file.entry }, { type: 'read' })
   if (!isGiven(position)) file.position += part.length
   return part.length
 }
@@ -106,9 +111,14 @@ export function write(self: Process, fd: number, bytes: Uint8Array, given: Posit
   if (!(flags & O_EXCL)) files.shared.write(id, file.path, flags & O_APPEND ? 'append' : 'overwrite')
   disk.willChange(entry, at)
   touched(self, entry).write(bytes, at)
+  const tape = StackTaker.active?.disk
+  tape?.called(self, { path: file.path, entry }, { type: 'write', offset: at, bytes })
   if (!isGiven(position)) file.position = at + bytes.length
   // Only on Linux does the first flag include the second.
-  if (flags & (O_SYNC | O_DSYNC)) disk.beginSync(entry)()
+  if (flags & (O_SYNC | O_DSYNC)) {
+    disk.beginSync(entry)()
+    tape?.called(self, { path: file.path, entry }, { type: 'sync', began: tape.now(self) })
+  }
   return bytes.length
 }
 
@@ -116,7 +126,7 @@ export function truncate(self: Process, fd: number, size: number): void {
   const { entry, flags, path } = opened(self, fd)
   if (!(entry instanceof File) || !(flags & (O_WRONLY | O_RDWR))) throw new FileError('EINVAL')
   passStep(self, 'truncate', path)
-  resize(self, entry, size)
+  resize(self, { path, entry }, size)
 }
 
 /** The sync of a file's data takes time, so `Disk.beginSync` handles it. */
@@ -126,9 +136,10 @@ export function sync(self: Process, fd: number): void {
   if (entry instanceof Directory) self.machine.watch?.names.synced(entry)
 }
 
-function resize(self: Process, file: File, size: number): void {
-  self.machine.disk.willChange(file, size)
-  touched(self, file).resize(size)
+function resize(self: Process, file: { path: string; entry: File }, size: number): void {
+  self.machine.disk.willChange(file.entry, size)
+  touched(self, file.entry).resize(size)
+  StackTaker.active?.disk.called(self, file, { type: 'truncate', size })
 }
 
 /** Calls `use` with a descriptor, and closes it if it was opened for this. */

@@ -1,8 +1,10 @@
 /** The system calls that create, move and remove names. They update the times, and throw a `FileError`. */
+
 import { dirname, resolve } from 'node:path'
 import { Directory, type Entry, File, FileError } from '../machine/files.ts'
 import { changeNames, passStep } from './file-steps.ts'
 import type { Process } from './process.ts'
+import { StackTaker } from './stack-taker.ts'
 
 export type Path = string | Uint8Array
 
@@ -17,6 +19,7 @@ export function find(self: Process, path: Path): Entry | undefined {
 export function create<Created extends Entry>(self: Process, given: Path, entry: Created, mode = 0o777): Created {
   const path = pathOf(self, given)
   changeNames(self, 'creation', [path], () => self.machine.files.add(path, touched(self, entry)))
+  StackTaker.active?.disk.named(self, { path, entry }, { type: 'create' })
   entry.createdUs = entry.accessedUs = entry.modifiedUs
   entry.permissions = mode & 0o777 & ~self.umask
   touchParent(self, path)
@@ -38,6 +41,7 @@ export function link(self: Process, from: Path, to: Path): void {
   const [entry, path] = [files.get(pathOf(self, from)), pathOf(self, to)]
   if (!(entry instanceof File)) throw new FileError('EPERM')
   changeNames(self, 'creation', [path], () => files.add(path, entry))
+  StackTaker.active?.disk.named(self, { path, entry }, { type: 'create' })
   files.shared.lock(id, path)
   touchParent(self, path)
 }
@@ -48,6 +52,7 @@ export function rename(self: Process, givenFrom: Path, givenTo: Path): void {
   const entry = existing(self, from)
   passStep(self, 'rename', from)
   changeNames(self, 'rename', [from, to], () => files.rename(from, to))
+  StackTaker.active?.disk.named(self, { path: from, entry }, { type: 'rename', to })
   if (entry instanceof File) files.shared.write(id, to, 'replace')
   touchParent(self, from)
   if (dirname(to) !== dirname(from)) touchParent(self, to)
@@ -60,7 +65,9 @@ export function remove(self: Process, given: Path, kind?: 'file' | 'directory'):
   if (kind === 'file' && existing(self, path) instanceof Directory) throw new FileError('EISDIR')
   if (kind === 'directory' && files.list(path).length > 0) throw new FileError('ENOTEMPTY')
   passStep(self, 'remove', path)
+  const entry = StackTaker.active && files.find(path)
   changeNames(self, 'removal', [path], () => files.remove(path))
+  StackTaker.active?.disk.named(self, { path, entry }, { type: 'remove' })
   files.shared.remove(id, path)
   touchParent(self, path)
 }

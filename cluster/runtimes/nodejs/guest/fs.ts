@@ -267,6 +267,7 @@ function begin(
   const failed = isOnDisk ? failedCall(disk, call.kind, given[1]) : undefined
   const isSpared = failed !== undefined && isBlocking && self.budget?.spares(self, failed)
   const retryUs = (failed && !isSpared && self.budget?.failureUs(self, failed)) || 0
+  const taped = isOnDisk ? StackTaker.active?.disk.begin(self, { path, entry: open?.entry }, call) : undefined
   const complete = (): unknown => {
     try {
       if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind}`)
@@ -274,9 +275,11 @@ function begin(
       if (isOnDisk && !isSpared) disk.check(call.kind)
       const result = call.run(self, ...(given as never[]))
       endSync?.()
+      if (call.kind === 'sync') taped?.synced()
       if (call.kind === 'sync') pass('after-sync')
       return result
     } catch (error) {
+      if (error instanceof FileError) taped?.failed(error.code)
       if (error instanceof FileError) throw systemError(error, call, given)
       if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.
       self.failInternally(inspect(error))

@@ -171,10 +171,15 @@ export class Process {
     return Math.max(this.#machineUs, this.#blockedUntilUs)
   }
 
-  /** How far blocking calls have taken this process ahead of its machine. Counts as a reading of the clock. */
+  /** How far blocking calls have taken this process ahead of its machine. */
+  get aheadUs(): number {
+    return this.uptimeUs - this.#machineUs
+  }
+
+  /** Like `aheadUs`, but counts as a reading of the clock. */
   readAheadUs(): number {
     if (++this.#clockReads > freeClockReads) this.block(1)
-    return this.uptimeUs - this.#machineUs
+    return this.aheadUs
   }
 
   /** Lets time pass within a callback. */

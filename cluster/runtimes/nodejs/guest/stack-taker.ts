@@ -1,18 +1,22 @@
 /**
- * Takes the stacks of the programs at their writes to sockets and files, and at their deaths. It only looks, so the run
- * stays the same. Only the repetition of a failed run has it, because each stack takes some 30 µs.
+ * Takes the stacks of the programs at their writes to sockets and files, and at their deaths, and feeds the tape. It only
+ * looks, so the run stays the same. Only the repetition of a failed run has it, because each stack takes some 30 µs.
  */
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type Net from 'node:net'
 import { basename } from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
 import type { Act, Callback, DiskWrite, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
+import { type Instant, instantAt, type NodeTape } from '../../../interfaces/tape.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { DiskCall } from '../machine/disk.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { Socket } from '../machine/socket.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
+import { ClientExchanges, type Turn } from './tape/client-exchanges.ts'
+import { DiskTape } from './tape/disk-tape.ts'
 import { UserFrames } from './user-frames.ts'
 
 /** Where and when a program has asked for a write. */
@@ -23,6 +27,9 @@ interface Call {
 
 /** A write to a socket that its receiver has not read completely. */
 interface Write extends Call {
+  readonly sent: Instant
+  /** Present if a client has sent it. */
+  readonly turn: Turn | undefined
   unreadBytes: number
   readonly messageIds: number[]
 }
@@ -48,7 +55,11 @@ export class StackTaker implements Stacks {
   /** Absent in a run that takes no stacks. */
   static active: StackTaker | undefined
 
+  readonly disk: DiskTape
   readonly #clock: Clock
+  readonly #exchanges = new ClientExchanges()
+  /** The stack of the call on a file that takes effect now. */
+  #fileStack: Stack | undefined
   readonly #frames = new UserFrames()
   /** By the receiving end. */
   readonly #writes = new WeakMap<Socket, Write[]>()
@@ -72,6 +83,7 @@ export class StackTaker implements Stacks {
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.disk = new DiskTape(clock, () => this.#fileStack ?? this.#frames.current())
     StackTaker.active = this
     // Clients of HTTP write their requests in later callbacks, which have no frame of the program.
     for (const channel of ['http.client.request.created', 'undici:request:create'])
@@ -87,9 +99,13 @@ export class StackTaker implements Stacks {
     for (const cleanup of this.#cleanups.splice(0)) cleanup()
   }
 
-  ofMessage(id: number): Stack | undefined {
+  tape(): NodeTape {
+    return { disk: this.disk.steps(), exchangeOf: (operation) => this.#exchanges.of(operation) }
+  }
+
+  ofMessage(id: number): ReturnType<Stacks['ofMessage']> {
     this.#sending?.messageIds.push(id)
-    return this.#sending?.stack
+    return this.#sending && { stack: this.#sending.stack, order: this.#sending.sent.order }
   }
 
   ofResponse(node: string, timeUs: number): Stack | undefined {
@@ -106,14 +122,17 @@ export class StackTaker implements Stacks {
 
   /** Must be called within the write. Returns `send` in a form that may run later. */
   sending(self: Process, sending: Sending, send: () => void): () => void {
-    if (self.options.program === undefined) return send
     const { socket, bytes } = sending
+    const isClient = self.options.program === undefined
     const current = this.#call()
-    const call = current.stack ? current : (this.#earlierCall(sending) ?? current)
-    const write = { ...call, unreadBytes: bytes, messageIds: [] }
+    const call = current.stack || isClient ? current : (this.#earlierCall(sending) ?? current)
+    const { order } = instantAt(this.#clock.monotonicUs())
     return () => {
       const timeUs = this.#clock.monotonicUs()
-      this.#noteCallback({ type: 'message', node: self.machine.id, to: socket.link.to, timeUs }, call.callback)
+      const turn = isClient ? this.#exchanges.clientSends(socket, timeUs) : undefined
+      const write = { ...call, sent: { timeUs, order }, turn, unreadBytes: bytes, messageIds: [] }
+      if (!isClient)
+        this.#noteCallback({ type: 'message', node: self.machine.id, to: socket.link.to, timeUs }, call.callback)
       this.#writes.set(socket.peer, this.#writes.get(socket.peer) ?? [])
       this.#writes.get(socket.peer)?.push(write)
       this.#sending = write
@@ -124,13 +143,16 @@ export class StackTaker implements Stacks {
 
   reading(self: Process, socket: Socket, bytes: Buffer): void {
     const writes = completedBy(bytes.length, this.#writes.get(socket))
+    const timeUs = this.#clock.monotonicUs()
     if (self.options.program) {
+      socket.peer.tapped?.read?.(socket.link.to, bytes.length, timeUs)
+      for (const { turn } of writes) if (turn) turn.received ??= instantAt(timeUs)
       const request = socket.link.to === 'clients' ? requestLineIn(bytes) : undefined
       const messageIds = writes.flatMap((write) => write.messageIds)
       return void this.#lastInputs.set(self, { messageIds, request, causes: self.causes })
     }
-    for (const { callback } of writes)
-      this.#noteCallback({ type: 'response', node: socket.link.to, timeUs: this.#clock.monotonicUs() }, callback)
+    this.#exchanges.clientReads(socket, timeUs, writes.at(-1))
+    for (const { callback } of writes) this.#noteCallback({ type: 'response', node: socket.link.to, timeUs }, callback)
     // Two different responses at one instant cannot be told apart.
     const key = `${socket.link.to} ${this.#clock.monotonicUs()}`
     const stacks = writes.map(({ stack }) => stack)
@@ -138,14 +160,22 @@ export class StackTaker implements Stacks {
     this.#responses.set(key, sameIn(stacks))
   }
 
-  /** Must be called when a call on the node's disk begins. Returns `complete` in a form that may run later. */
-  calling<Result>({ machine }: Process, { syscall, kind, path }: Calling, complete: () => Result): () => Result {
-    if (kind === 'read' || (kind === 'name' && !/^(open|unlink|rm)/.test(syscall))) return complete
+  /** Must be called when a call on the node's disk begins. Returns `run` in a form that may run later. */
+  calling<Result>({ machine }: Process, { syscall, kind, path }: Calling, run: () => Result): () => Result {
+    if (kind === 'name' && !/^(open|unlink|rm)/.test(syscall)) return run
     const call = kind !== 'name' ? kind : syscall === 'open' ? 'open' : 'removal'
     // The later steps of `fs.writeFile` have no frame of the program.
     const stack = this.#frames.current() ?? this.#openers.get(path)
     if (call === 'open') this.#openers.set(path, stack)
-    if (stack === undefined) return complete
+    const complete = (): Result => {
+      this.#fileStack = stack
+      try {
+        return run()
+      } finally {
+        this.#fileStack = undefined
+      }
+    }
+    if (stack === undefined || call === 'read') return complete
     const own: FileCall = { call, file: basename(path), stack, timeUs: this.#clock.monotonicUs() }
     const calls = this.#fileCalls.get(machine) ?? new Set()
     this.#fileCalls.set(machine, calls)
@@ -176,6 +206,7 @@ export class StackTaker implements Stacks {
 
   /** Must be called when a machine is killed, and before it loses its unsynced data. */
   dying(machine: Machine, { isPowerCut }: { isPowerCut: boolean }): void {
+    this.disk.dying(machine)
     const interrupted = [...(this.#fileCalls.get(machine) ?? [])].at(-1)
     this.#fileCalls.delete(machine)
     const unsynced = (isPowerCut ? machine.disk.unsyncedFiles() : [])
@@ -201,7 +232,7 @@ export class StackTaker implements Stacks {
 
   #call(): Call {
     const callback = { timeUs: this.#clock.monotonicUs(), number: Process.current?.callbacks ?? 0 }
-    return { stack: this.#frames.current(), callback }
+    return { stack: Process.current?.options.program && this.#frames.current(), callback }
   }
 
   /** The call that asked for a write which Node.js performs later. */
