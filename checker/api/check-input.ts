@@ -84,7 +84,17 @@ export function checkInputOf(
 ): CheckInput<unknown, unknown, unknown, Operation<unknown, unknown>> {
   return isModelName(model)
     ? kvCheckInput(model, initial, events)
-    : objectCheckInput(model, undefined, events, isolation, logRules)
+    : objectCheckInput(model, undefined, withMisses({ events, model, initial }), isolation, logRules)
+}
+
+/** In the logs of Go programs, an absent key reads as `''`, which the reader gives as `initial`. In a cache, that is a miss. */
+export function withMisses(
+  history: Pick<History, 'events' | 'model'> & { readonly initial?: KvValue | undefined },
+): readonly HistoryEvent[] {
+  if (history.model !== 'cache' || history.initial !== '') return history.events
+  return history.events.map((each) =>
+    isFields(each.output) && each.output.value === '' ? { ...each, output: { ...each.output, value: null } } : each,
+  )
 }
 
 /** A history of another object, such as a queue. Throws an `UnknownModel`, and a `HistoryError` as `kvCheckInput` does. */

@@ -14,7 +14,7 @@ import { lacksInvocations } from '../formats/recorded/transactions.ts'
 import { isModelName, traitsOf } from '../models/index.ts'
 import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
-import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput } from './check-input.ts'
+import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput, withMisses } from './check-input.ts'
 import type { Explaining } from './diagnose.ts'
 import { rankedAnomalies } from './ranking.ts'
 import { type Survey, survey, type Unexamined } from './survey.ts'
@@ -115,7 +115,7 @@ function inputFor(history: Subject, options: ExamineOptions): AnyInput {
   if (customModel !== undefined) return customCheckInput(customModel, events)
   return isModelName(model)
     ? kvCheckInput(model, initial ?? history.initial ?? null, events, isInitialAssumed)
-    : objectCheckInput(model, initial, events, isolation, logRules)
+    : objectCheckInput(model, initial, withMisses(history), isolation, logRules)
 }
 
 /** Reads the operations of a batch. */

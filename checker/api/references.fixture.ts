@@ -161,6 +161,16 @@ export const references: Readonly<Record<string, Reference>> = {
       return isPartOf(response, output) && !isRefusalHidden ? [next] : []
     },
   }),
+  cache: reference<Value, Input>({
+    model: objects.cache,
+    initial: null,
+    inputs: [{ f: 'read' }, { f: 'read' }, { f: 'delete' }, ...writes],
+    respond: (held, { f, value = null }) => (f === 'read' ? [held, { value: held }] : [value, {}]),
+    accepts(held, { f, value = null }, output) {
+      if (f !== 'read') return isPartOf({}, output) ? [value] : []
+      return isPartOf({ value: held }, output) || isPartOf({ value: null }, output) ? [held] : []
+    },
+  }),
   counter: reference<number, { f: string; value?: number }>({
     model: objects.counter,
     initial: 0,

@@ -10,6 +10,7 @@ export type { EtcdAnswer, EtcdRequest } from '../engines/etcd/requests.ts'
 export type { LogInput, LogOutput } from '../engines/logs/operations.ts'
 export type { TxnInput, TxnOutput, TxnPart } from '../engines/transactions/model.ts'
 export type { Balances, BankInput, BankOutput } from './bank-operations.ts'
+export type { CacheInput, CacheOutput } from './cache.ts'
 export type { ConditionalInput, ConditionalOutput, Tag } from './conditional-step.ts'
 export type { ContainerInput, ContainerOutput } from './containers.ts'
 export type { CounterInput, CounterOutput } from './counter.ts'
@@ -50,7 +51,7 @@ export function isModelName(name: string): name is ModelName {
 
 /** Whether the operations of this model are those of a key-value store, possibly with conditions. */
 export function isStoreName(name: string): boolean {
-  return isModelName(name) || name === 'conditional-kv'
+  return isModelName(name) || name === 'conditional-kv' || name === 'cache'
 }
 
 /** What a caller must know about a model to check its histories. */

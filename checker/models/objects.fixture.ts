@@ -30,6 +30,26 @@ function putsInEtcd(text: string): Json {
 
 export const examples: readonly (readonly [ObjectName, 'valid' | 'illegal', string, readonly Row[]])[] = [
   [
+    'cache',
+    'valid',
+    'a read misses, and a later one hits',
+    [
+      ['write', 1, null, 0, 1],
+      ['read', undefined, null, 2, 3],
+      ['read', undefined, 1, 4, 5],
+    ],
+  ],
+  [
+    'cache',
+    'illegal',
+    'a read returns a deleted value',
+    [
+      ['write', 1, null, 0, 1],
+      ['delete', undefined, null, 2, 3],
+      ['read', undefined, 1, 4, 5],
+    ],
+  ],
+  [
     'counter',
     'valid',
     'a read returns the sum of a concurrent add',

@@ -9,6 +9,7 @@ import { etcd } from '../engines/etcd/model.ts'
 import { log } from '../engines/logs/model.ts'
 import { transactions } from '../engines/transactions/model.ts'
 import { bank, bankTotal } from './bank.ts'
+import { type CacheInput, type CacheOutput, cache } from './cache.ts'
 import { conditionalKv } from './conditional-kv.ts'
 import { priorityQueue, queue, stack, unorderedQueue } from './containers.ts'
 import { type CounterInput, type CounterOutput, counter } from './counter.ts'
@@ -17,7 +18,7 @@ import { list } from './list.ts'
 import { fencedLock, mutex } from './locks.ts'
 import { declareSignatures, type Signatures } from './shape.ts'
 import { conditionalKvSignatures } from './shapes-conditional.ts'
-import { versionedKvSignatures } from './shapes-kv.ts'
+import { cacheSignatures, versionedKvSignatures } from './shapes-kv.ts'
 import {
   bankSignatures,
   counterSignatures,
@@ -58,6 +59,7 @@ export const objects = {
   'bank-total': builtIn(bankTotal, bankSignatures),
   log: builtIn(log, logSignatures),
   'conditional-kv': builtIn(conditionalKv, conditionalKvSignatures),
+  cache: builtIn(cache, cacheSignatures) as BuiltInModel<CacheInput, CacheOutput>,
 } as const
 
 export type ObjectName = keyof typeof objects

@@ -30,6 +30,8 @@ export interface Signature<I = unknown, O = unknown> {
   output(input: I, output: unknown): Shape
   /** Whether a completed operation shows nothing, although this function observes the state. Default: false. */
   isBlind?(output: O | undefined, input: I): boolean
+  /** Whether every state allows this output, although it is complete. A miss of a cache is one. Default: false. */
+  isAlwaysLegal?(output: O): boolean
   /** For a change: the output that says only that it was made. It replaces an acknowledgement such as `'ok'`. */
   readonly done?: O | undefined
   /**

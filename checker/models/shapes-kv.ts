@@ -108,6 +108,29 @@ export function wholeKvSignatures(each: Signatures): Signatures {
   return { by: 'f', functions: { ...each.functions, txn } }
 }
 
+const cached = record({ value: optional(stored) })
+const empty = record({})
+
+export const cacheSignatures: Signatures = {
+  by: 'f',
+  functions: {
+    read: {
+      ...kvFunctions.read,
+      output: () => cached,
+      isBlind: (output?: KvOutput) => output?.value === undefined,
+      isAlwaysLegal: (output: KvOutput) => (output.value ?? null) === null,
+    },
+    write: { ...kvFunctions.write, output: () => empty },
+    delete: {
+      ...kvFunctions.delete,
+      output: () => empty,
+      // Caches say whether they found the key, as `Map.delete` does. The key is gone in both cases.
+      outputOf: (result) =>
+        isAcknowledgement(result) || result === false || result === 0 || result === 1 ? {} : result,
+    },
+  },
+}
+
 const versionRead = record({ f: oneOf('get'), value: stored, version: whole })
 const putResult = record({ f: oneOf('put'), result: oneOf('applied', 'refused', 'perhaps') })
 
