@@ -24,7 +24,8 @@ test('a map passes, and a store that stores nothing fails with the explanation',
     [AssertionError: the history is not linearizable
       stale read: c1 got the acknowledgement of a write of 8 to k at event 3. Afterwards c2 found k absent at event 5. Nothing deleted it.
         events 2 to 3, c1: write k 8
-        events 4 to 5, c2: read k -> null]
+        events 4 to 5, c2: read k -> null
+      If the system may evict entries, use the model objects.cache, in which a read may miss.]
   `)
 })
 
@@ -276,10 +277,32 @@ test.each<[string, Model<unknown, unknown, unknown>, Calls, unknown]>([
     [
       [{ f: 'acquire' }, () => {}],
       [{ f: 'release' }, undefined],
+      [{ f: 'acquire' }, true],
+      [{ f: 'acquire' }, false],
+    ],
+    () => {},
+  ],
+  [
+    'a mutex that resolves to nothing',
+    objects.mutex,
+    [
       [{ f: 'acquire' }, undefined],
       [{ f: 'acquire' }, false],
     ],
     undefined,
+  ],
+  [
+    'cache',
+    objects.cache,
+    [
+      [write(1), true],
+      [read, undefined],
+      [read, 1],
+      [{ f: 'delete', key: 'k' }, true],
+      [{ f: 'delete', key: 'k' }, false],
+      [read, null],
+    ],
+    1,
   ],
   [
     'versioned-kv',
@@ -307,5 +330,5 @@ test.each<[string, Model<unknown, unknown, unknown>, Calls, unknown]>([
   }
   const results = calls.map(([, result]) => result)
   await run(results)
-  await expect(run(results.with(-1, wrong))).rejects.toThrow('not linearizable')
+  await expect(run(results.with(-1, wrong))).rejects.toThrow(/^the history is not linearizable/)
 })

@@ -7,10 +7,18 @@ import type { CheckOptions, CheckResult } from '../engines/check/check.ts'
 import type { BuiltInModel, InputOf, OutputOf } from '../models/objects.ts'
 import { fieldOf, fits, isLiteral, type Signatures, signatureOf, signaturesOf } from '../models/shape.ts'
 import { DataValues } from '../models/shape-data.ts'
-import { assertRecorded, type Call, operationsOf } from './assertion.ts'
 import { shown } from './inspect.ts'
+import { assertRecorded, recordedOperations } from './recorder-assertion.ts'
+import type { Call, CallCounts } from './recorder-calls.ts'
+import { repliesOf } from './recorder-unclear.ts'
 
 export interface RecorderOptions<I> {
+  /**
+   * Makes the assertion fail if a call is open, timed out, threw or has an unclear result, or if no call showed the state.
+   * An error is allowed if `isFailure` or `isExpected` accepts it, and a timeout if `isExpected` does. After a pass,
+   * `record` throws, which reveals a client that the test did not await. By default, the result only has notes.
+   */
+  readonly strict?: boolean | { isExpected(error: unknown, input: I): boolean }
   /**
    * Whether an error proves that its call had no effect, and never will. Such a call is left out of the history. By
    * default, a call that throws or rejects is indeterminate: it may take effect at any later time, or never.
@@ -32,10 +40,13 @@ export interface Recorder<I, O, R = unknown, Given = I> {
   record<T extends R>(input: Given, run: () => T | PromiseLike<T>, options?: { readonly process?: number }): Promise<T>
   /**
    * Throws an error with the explanation unless the history so far is linearizable. Also throws if the verdict is
-   * unknown, if the history proves nothing, or if a part of it was not checked. Open calls are indeterminate.
+   * unknown, if the history proves nothing, or if a part of it was not checked. The option `strict` demands more.
    */
-  assertLinearizable(options?: CheckOptions): CheckResult<Operation<I, O>>
-  /** The history so far, for `check`. Its times count the calls and responses. */
+  assertLinearizable(options?: CheckOptions): CheckResult<Operation<I, O>> & { readonly calls: CallCounts }
+  /**
+   * The history so far, for `check`. Its times count the calls and responses. Throws if it is illegal only because of
+   * results that may mean a failure.
+   */
   operations(): readonly Operation<I, O>[]
 }
 
@@ -72,12 +83,17 @@ export function recorder<S, I, O>(
 ): Recorder<I, O, O | (null extends O ? void : never)>
 export function recorder(
   model: Model<unknown, unknown, unknown>,
-  { isFailure, timeoutMs }: RecorderOptions<unknown> = {},
+  { isFailure, timeoutMs, strict = false }: RecorderOptions<unknown> = {},
 ): Recorder<unknown, unknown> {
   if (timeoutMs !== undefined && !(timeoutMs >= 0))
     throw new TypeError(`timeoutMs is ${shown(timeoutMs)}, but must be at least 0`)
+  if (typeof strict !== 'boolean' && typeof fieldOf(strict, 'isExpected') !== 'function')
+    throw new TypeError(`strict is ${shown(strict)}, but must be true, false or { isExpected(error, input) }`)
   const signatures = signaturesOf(model)
   const calls: Call[] = []
+  const isExpected = typeof strict === 'object' ? strict.isExpected : undefined
+  const recording = { model, calls, isStrict: strict !== false, isExpected }
+  let isClosed = false
   let clock = 0
   const written = new DataValues()
   if (signatures !== undefined) written.keep(fieldOf(model.init(), 'value'))
@@ -96,36 +112,48 @@ export function recorder(
       throw error
     }
     const output = copyOf(outputOf(signatures, result, call.input, isValue))
-    call.end = { time: clock++, output, isVoid: result === undefined }
+    const replies = signatures === undefined ? [] : repliesOf(signatures, call.input, result)
+    call.end = { time: clock++, output, isVoid: result === undefined, replies }
     return result
   }
 
   return {
     record(input, run, { process } = {}) {
+      if (isClosed) throw tooLate(input)
       const call: Call = { time: clock++, process, input: copyOf(input) }
       if (typeof run !== 'function')
         throw new TypeError(`record(${shown(input)}) needs a function that makes the call, not ${shown(run)}`)
       calls.push(call)
       if (signatures !== undefined) keepValues(written, call.input)
       const response = recorded(call, run)
-      return timeoutMs === undefined || timeoutMs > longestTimerMs ? response : within(timeoutMs, response, input)
+      return timeoutMs === undefined || timeoutMs > longestTimerMs ? response : within(timeoutMs, response, call)
     },
-    assertLinearizable: (options) => assertRecorded(model, calls, options),
-    operations: () => operationsOf(model, calls).operations,
+    assertLinearizable(options) {
+      const result = assertRecorded(recording, options)
+      isClosed = recording.isStrict
+      return result
+    },
+    operations: () => recordedOperations(recording),
   }
+}
+
+function tooLate(input: unknown): Error {
+  return new Error(
+    `record(${shown(input)}) was called after the assertion of a strict recorder. Await each client, and assert once at the end`,
+  )
 }
 
 /** A longer timer would fire at once. */
 const longestTimerMs = 2 ** 31 - 1
 
-function within<T>(timeoutMs: number, response: Promise<T>, input: unknown): Promise<T> {
+function within<T>(timeoutMs: number, response: Promise<T>, call: Call): Promise<T> {
   // A test may switch between real and fake timers before the response arrives.
   const clear = clearTimeout
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      reject(
-        Object.assign(new Error(`${shown(input)} had no response after ${timeoutMs} ms`), { name: 'TimeoutError' }),
-      )
+      const message = `${shown(call.input)} had no response after ${timeoutMs} ms`
+      call.timeout = Object.assign(new Error(message), { name: 'TimeoutError' })
+      reject(call.timeout)
     }, timeoutMs)
     response.finally(() => clear(timer)).then(resolve, reject)
   })

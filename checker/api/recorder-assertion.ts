@@ -2,67 +2,110 @@
 
 import type { KvState } from '../base/history/kv-operations.ts'
 import type { RecordedOperation } from '../base/history/pairs.ts'
-import type { Model } from '../base/model.ts'
-import type { ObjectModel } from '../base/object-model.ts'
 import { isPending } from '../base/operation.ts'
 import { plural } from '../base/text/plural.ts'
 import type { CheckOptions, CheckResult, PartitionResult } from '../engines/check/check.ts'
 import { explain } from '../explain/explain.ts'
 import { adviceWith } from '../explain/unknown.ts'
 import { register } from '../models/kv.ts'
+import { objects } from '../models/objects.ts'
 import { fieldOf, isRecord, signatureOf, signaturesOf } from '../models/shape.ts'
 import type { AnyInput, AnyOperation } from './anomaly.ts'
 import { describeCore, diagnose } from './diagnose.ts'
 import { check } from './guarded-check.ts'
 import { nameOf, shown } from './inspect.ts'
+import { type AnyModel, type Call, type CallCounts, countsOf, operationsOf } from './recorder-calls.ts'
+import { type IsExpected, unfinishedLines, unobservedLines, unwrittenLines, vacuousLines } from './recorder-gaps.ts'
+import { type Unclear, unclearAdvice, unclearIn, unclearText } from './recorder-unclear.ts'
 
-/** A call as the recorder saw it. Its times are the values of a counter. */
-export interface Call {
-  readonly time: number
-  readonly process: number | undefined
-  readonly input: unknown
-  /** Absent while the call is open. */
-  end?:
-    | { readonly time: number; readonly output: unknown; readonly isVoid: boolean }
-    | { readonly time: number; readonly error: unknown; readonly isFailure: boolean }
-}
-
-type AnyModel = Model<unknown, unknown, unknown> & Partial<ObjectModel<unknown, unknown, unknown>>
-
-/** Splits the calls into those that took effect or may have, and those that surely failed. */
-export function operationsOf(model: AnyModel, calls: readonly Call[]) {
-  const operations: AnyOperation[] = []
-  const failed: AnyOperation[] = []
-  // A call without a process gets its own, because nothing says which calls one client made.
-  let unnamed = calls.reduce((next, { process = -1 }) => Math.max(next, process + 1), 0)
-  for (const { time, process = unnamed++, input, end } of calls) {
-    // Calls of one process may overlap. The counter has no ties, so it shows their whole order.
-    const call = { id: time, process, input, output: undefined, call: time, isPipelined: true }
-    if (end !== undefined && 'output' in end) operations.push({ ...call, output: end.output, return: end.time })
-    else if (end?.isFailure !== true) operations.push({ ...call, return: Number.POSITIVE_INFINITY })
-    else if (model.codec?.failed === undefined) failed.push({ ...call, return: end.time })
-    else operations.push({ ...call, output: model.codec.failed, return: end.time })
-  }
-  return { operations, failed }
+export interface Recording {
+  readonly model: AnyModel
+  readonly calls: readonly Call[]
+  readonly isStrict: boolean
+  readonly isExpected: IsExpected | undefined
 }
 
 export function assertRecorded(
-  model: AnyModel,
-  calls: readonly Call[],
+  recording: Recording,
   options: CheckOptions | undefined,
-): CheckResult<AnyOperation> {
+): CheckResult<AnyOperation> & { readonly calls: CallCounts } {
+  const { model, calls, isStrict, isExpected } = recording
   const { operations, failed } = operationsOf(model, calls)
   const result = check(model, operations, options)
   const { verdict, partitions } = result
   const notes = [...(result.notes ?? []), ...valuelessNotes(model, operations)]
   const worst = partitions.find((each) => each.verdict === verdict)
-  const lines =
-    verdict === 'illegal' && worst !== undefined
-      ? [...illegalLines(inputOf(model, operations, failed), worst, options), ...voidHint(model, calls)]
-      : (vacuousLines(model, calls) ?? unwrittenLines(model, calls, options) ?? undecidedLines(worst, notes))
-  if (lines.length === 0) return result
+  const unclear = unclearIn(calls)
+  const unfinished = unfinishedLines(calls, isExpected)
+  if (verdict === 'illegal' && worst !== undefined) {
+    refuseDependence(recording, unclear, options)
+    const lines = illegalLines(inputOf(model, operations, failed), worst, options)
+    throw failure([...lines, ...voidHint(model, calls), ...cacheHint(model, operations, options)], notes, calls)
+  }
+  const vacuous = vacuousLines(model, calls) ?? unwrittenLines(model, calls, options)
+  if (vacuous !== undefined) throw failure(vacuous, notes, calls)
+  const gaps = [...unfinished, ...unclearLines(unclear), ...unobservedLines(model, calls)]
+  const undecided = undecidedLines(worst, notes)
+  if (undecided.length > 0) throw failure(undecided, [...notes, ...gaps], calls)
+  if (isStrict && gaps.length > 0)
+    throw failure(
+      [unfinished.length > 0 ? 'not all calls succeeded' : 'the history proves too little', ...gaps],
+      [],
+      calls,
+    )
+  return { ...result, ...(gaps.length > 0 && { notes: gaps }), calls: countsOf(calls) }
+}
+
+/** Bounds the checks of `recordedOperations`, which has no options. */
+const defaultLimits = { maxConfigurations: 1_000_000 }
+
+/** Throws if `check` would accuse the system only because of a result that may mean a failure. */
+export function recordedOperations(recording: Recording): readonly AnyOperation[] {
+  const { model, calls } = recording
+  const { operations } = operationsOf(model, calls)
+  const unclear = unclearIn(calls)
+  if (unclear.length > 0 && verdictOf(model, operations, defaultLimits) === 'illegal')
+    refuseDependence(recording, unclear, defaultLimits)
+  return operations
+}
+
+/** `undefined` if the operations do not fit the model. */
+function verdictOf(model: AnyModel, operations: readonly AnyOperation[], options: CheckOptions | undefined) {
+  try {
+    return check(model, operations, options).verdict
+  } catch (error) {
+    if (error instanceof TypeError) return undefined
+    throw error
+  }
+}
+
+/** Throws unless an illegal history is also illegal if the calls with unclear results are indeterminate. */
+function refuseDependence({ model, calls }: Recording, unclear: readonly Unclear[], options: CheckOptions | undefined) {
+  if (unclear.length === 0) return
+  const ids = new Set(unclear.map(({ call }) => call.time))
+  const relaxed = operationsOf(model, calls).operations.map((each) =>
+    ids.has(each.id) ? { ...each, output: undefined, return: Number.POSITIVE_INFINITY } : each,
+  )
+  if (verdictOf(model, relaxed, options) === 'illegal') return
+  const lead = 'the verdict depends on results that the recorder cannot interpret'
+  throw failure(
+    [lead, ...unclearLines(unclear), 'If all of them are successes, the history is not linearizable'],
+    [],
+    calls,
+  )
+}
+
+function unclearLines(unclear: readonly Unclear[]): readonly string[] {
+  const [first] = unclear
+  if (first === undefined) return []
+  return [
+    `${plural(unclear.length, 'result')} may mean a success or a failure: ${unclearText(first)}. ${unclearAdvice}`,
+  ]
+}
+
+function failure(lines: readonly string[], notes: readonly string[], calls: readonly Call[]): Error {
   const message = [...lines, ...notes.map((note) => `note: ${note}`)].join('\n  ')
-  throw Object.assign(new Error(message), { name: 'AssertionError' })
+  return Object.assign(new Error(message), { name: 'AssertionError', calls: countsOf(calls) })
 }
 
 const maxListed = 12
@@ -90,55 +133,12 @@ function voidHint(model: AnyModel, calls: readonly Call[]): readonly string[] {
   return hasVoid && signaturesOf(model) === undefined ? ['A call that resolved to undefined has the output null.'] : []
 }
 
-/** Says why the calls prove nothing, if none succeeded, or none of those that observe the state. */
-function vacuousLines(model: AnyModel, calls: readonly Call[]): readonly string[] | undefined {
-  if (calls.length === 0) return ['the history is empty, so it proves nothing']
-  const signatures = signaturesOf(model)
-  const observers = calls.filter(
-    ({ input }) => signatures && signatureOf(signatures, input)?.isBlind?.(undefined, input),
-  )
-  const needed = observers.length > 0 ? observers : calls
-  if (needed.some(hasOutput)) return undefined
-  return noSuccessLines(needed.length < calls.length ? 'call that observes the state' : 'call', needed)
-}
-
-/** Says why the calls prove nothing, if no write succeeded and the other calls show no effect of one. */
-function unwrittenLines(model: AnyModel, calls: readonly Call[], options: CheckOptions | undefined) {
-  const isOwn = signaturesOf(model) === undefined
-  const writes = ({ input }: Call) => (isOwn && model.readOnly ? !model.readOnly(input, undefined) : isWrite(input))
-  const needed = calls.filter(writes)
-  if (needed.length === 0 || needed.some(hasOutput)) return undefined
-  const { operations } = operationsOf(
-    model,
-    calls.filter((each) => !writes(each)),
-  )
-  return check(model, operations, options).verdict === 'valid' ? noSuccessLines('write', needed) : undefined
-}
-
-const writeName = /^(write|w|put|set|cas|append|add|increment|decrement|enqueue|push|insert|transfer|send)$/
-
-/** Whether an input or a part of it stores something. A delete also succeeds in a store that stores nothing. */
-function isWrite(input: unknown): boolean {
-  const parts = fieldOf(input, 'parts') ?? fieldOf(input, 'onSuccess') ?? fieldOf(input, 'value')
-  const f = fieldOf(input, 'f') ?? fieldOf(input, 'type')
-  return (typeof f === 'string' && writeName.test(f)) || (Array.isArray(parts) && parts.some(isWrite))
-}
-
-function hasOutput({ end }: Call): boolean {
-  return end !== undefined && 'output' in end
-}
-
-function noSuccessLines(subject: string, needed: readonly Call[]): readonly string[] {
-  const errors = needed.flatMap(({ end }) => (end !== undefined && 'error' in end ? [end.error] : []))
-  const open = needed.length - errors.length
-  const [first] = errors
-  return [
-    `no ${subject} succeeded, so the history proves nothing`,
-    ...(errors.length === 0
-      ? []
-      : [`${plural(errors.length, 'call')} threw, the first with ${first instanceof Error ? first : shown(first)}`]),
-    ...(open === 0 ? [] : [`${plural(open, 'call')} had no response yet. Await each call before the assertion`]),
-  ]
+/** Suggests the model of a cache if the history of a register has misses, and that model accepts it. */
+function cacheHint(model: AnyModel, operations: readonly AnyOperation[], options: CheckOptions | undefined) {
+  const hasMiss = isKv(model) && operations.some(({ output }) => fieldOf(output, 'value') === null)
+  return hasMiss && verdictOf(objects.cache, operations, options) === 'valid'
+    ? ['If the system may evict entries, use the model objects.cache, in which a read may miss.']
+    : []
 }
 
 /** `check` accepts a read that shows only a version or a tag. But a call that resolves to one may have lost its value. */
