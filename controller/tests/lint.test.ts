@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 
 /** Tests of our linter rules: code that breaks a rule must fail, and the corrected code must pass. */
 const root = new URL('../..', import.meta.url).pathname
+const generated = ['**/{node_modules,dist,.cache}', 'results/{runs,campaigns}']
 let dir: string
 
 beforeAll(() => {
@@ -76,8 +77,9 @@ test.each(['checker', 'cluster', 'results', 'controller'])(
   (top) => {
     const page = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
     const order = Array.from(page.matchAll(new RegExp(`^\\| \`${top}/([\\w-]+)/\` \\|`, 'gm')), ([, name]) => name!)
+    const sources = globSync(`${top}/**/*.ts`, { cwd: root, exclude: generated })
     const folders = readdirSync(join(root, top), { withFileTypes: true }).filter(
-      (entry) => entry.isDirectory() && !['node_modules', 'runs', 'campaigns'].includes(entry.name),
+      (entry) => entry.isDirectory() && sources.some((file) => file.startsWith(`${top}/${entry.name}/`)),
     )
     expect(order.toSorted()).toEqual(folders.map(({ name }) => name).sort())
     expect(order.length).toBeLessThanOrEqual(8)
@@ -197,6 +199,6 @@ function leaks(folder: string): string[] {
 
 /** All source files in a folder, without tests. */
 function filesIn(folder: string): string[] {
-  const exclude = ['**/{node_modules,dist,.cache}', 'results/{runs,campaigns}', '**/*.{test,suite}.ts']
+  const exclude = [...generated, '**/*.{test,suite}.ts']
   return globSync(`${folder}/**/*.ts`, { cwd: root, exclude })
 }

@@ -1,9 +1,9 @@
 /** The view of a crash. At a start, it follows the file that the node read last. Later, it shows the node's last inputs. */
 import type { Instant } from '../../../cluster/interfaces/tape.ts'
-import { changeRow, changesOf, changesOfFile, lastStartOf, startRow, stepsOf } from './files.ts'
-import { after, before, compare, isWithin, lastOfEach, sortOf, type Window } from './messages.ts'
-import { quoteBodies } from './quote.ts'
-import { callRow, type Draft, type Evidence, eventRows, isDeath, receivedRow, sentRow } from './rows.ts'
+import { changeRow, changesOf, changesOfFile, lastStartOf, startRow, stepsOf } from './evidence/files.ts'
+import { after, before, compare, isWithin, lastOfEach, sortOf, type Window } from './evidence/messages.ts'
+import { quoteBodies } from './evidence/quote.ts'
+import { callRow, type Draft, type Evidence, eventRows, isDeath, receivedRow, sentRow } from './evidence/rows.ts'
 
 export function crashView(node: string, evidence: Evidence): Draft {
   const { lastUs, messages, stacks, starting } = evidence

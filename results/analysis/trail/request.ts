@@ -1,8 +1,8 @@
 /** The view of an open request: what its node had heard and said when it responded, and whether a newer leader existed. */
 import type { RequestSubject } from '../../store/trail.ts'
-import { before, isGrant, isKind, lastOfEach, sortOf } from './messages.ts'
-import { type Draft, type Evidence, eventRows, leaderRow, type Placed, receivedRow, sentRow } from './rows.ts'
-import type { Service } from './service.ts'
+import { before, isGrant, isKind, lastOfEach, sortOf } from './evidence/messages.ts'
+import { type Draft, type Evidence, eventRows, leaderRow, type Placed, receivedRow, sentRow } from './evidence/rows.ts'
+import type { Service } from './evidence/service.ts'
 
 export function requestView(service: Service, evidence: Evidence): Draft {
   const { f, node, from, to, relay, isOfClient } = service

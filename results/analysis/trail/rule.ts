@@ -1,9 +1,9 @@
 /** The view of a broken rule: the messages that prove it, the inputs of its node, and a restart between those messages. */
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import type { Instant } from '../../../cluster/interfaces/tape.ts'
-import { changeRow, changesOf, changesOfFile, lastStartOf, startRow } from './files.ts'
-import { after, compare, isGrant, isKind, isReply, isWithin, lastOfEach } from './messages.ts'
-import { type Draft, type Evidence, eventRows, isDeath, leaderRow, receivedRow, sentRow } from './rows.ts'
+import { changeRow, changesOf, changesOfFile, lastStartOf, startRow } from './evidence/files.ts'
+import { after, compare, isGrant, isKind, isReply, isWithin, lastOfEach } from './evidence/messages.ts'
+import { type Draft, type Evidence, eventRows, isDeath, leaderRow, receivedRow, sentRow } from './evidence/rows.ts'
 
 export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, evidence: Evidence): Draft {
   const { messages } = evidence

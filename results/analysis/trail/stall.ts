@@ -1,10 +1,10 @@
 /** The view of a stall: the exchange that the nodes repeat, and the last different messages and writes before it. */
 import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
 import type { Stall } from '../records/stalls.ts'
-import { changeRow, changesOf, lastStartOf, startRow } from './files.ts'
-import { after, compare, isKind, isReply, lastOfEach, type Messages, sortOf } from './messages.ts'
-import { quoteBodies } from './quote.ts'
-import { type Draft, type Evidence, eventRows, isDeath, leaderRow, sentRow } from './rows.ts'
+import { changeRow, changesOf, lastStartOf, startRow } from './evidence/files.ts'
+import { after, compare, isKind, isReply, lastOfEach, type Messages, sortOf } from './evidence/messages.ts'
+import { quoteBodies } from './evidence/quote.ts'
+import { type Draft, type Evidence, eventRows, isDeath, leaderRow, sentRow } from './evidence/rows.ts'
 
 type Repetition = readonly [TapedMessage, ...TapedMessage[]]
 

@@ -2,10 +2,10 @@
 import type { Instant, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
 import { entryCount } from '../../../../cluster/messages/raft/facts.ts'
 import type { Cell, Copy, Position } from '../../../store/trail.ts'
-import { stepsOf } from '../files.ts'
-import { compare, isKind, isReply, isWithin, lastOfEach, termAt } from '../messages.ts'
-import type { Evidence } from '../rows.ts'
-import type { Finder } from './finder.ts'
+import { stepsOf } from '../evidence/files.ts'
+import type { Finder } from '../evidence/finder.ts'
+import { compare, isKind, isReply, isWithin, lastOfEach, termAt } from '../evidence/messages.ts'
+import type { Evidence } from '../evidence/rows.ts'
 import { type OnDisk, onDisk } from './on-disk.ts'
 
 export interface Sought {

@@ -1,10 +1,10 @@
 /** Follows a value through the files of one node. */
 import type { DiskStep, FileCall, Instant } from '../../../../cluster/interfaces/tape.ts'
 import type { Holding } from '../../../store/trail.ts'
-import { type Change, Files } from '../files.ts'
-import { compare } from '../messages.ts'
-import { pathText } from '../rows.ts'
-import type { Finder } from './finder.ts'
+import { type Change, Files } from '../evidence/files.ts'
+import type { Finder } from '../evidence/finder.ts'
+import { compare } from '../evidence/messages.ts'
+import { pathText } from '../evidence/rows.ts'
 
 export interface OnDisk {
   /** The first write that put the value into each file. */

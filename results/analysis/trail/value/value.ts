@@ -1,13 +1,13 @@
 /** The view of a value: which nodes received, stored and confirmed it, and what became of their copies. */
 import { describeValue, outcomeOf } from '../../../store/operations.ts'
 import type { Cell, Copy, ValueSubject } from '../../../store/trail.ts'
-import { changeRow, isMiss, lastStartOf, startRow, stepsOf } from '../files.ts'
-import { before, compare, isGrant, isKind, isWithin, termAt } from '../messages.ts'
-import { printable } from '../quote.ts'
-import { callRow, type Draft, type Evidence, eventRows, leaderRow, receivedRow, sentRow } from '../rows.ts'
-import { type Service, serviceOf } from '../service.ts'
+import { changeRow, isMiss, lastStartOf, startRow, stepsOf } from '../evidence/files.ts'
+import { finderOf, type Written } from '../evidence/finder.ts'
+import { before, compare, isGrant, isKind, isWithin, termAt } from '../evidence/messages.ts'
+import { printable } from '../evidence/quote.ts'
+import { callRow, type Draft, type Evidence, eventRows, leaderRow, receivedRow, sentRow } from '../evidence/rows.ts'
+import { type Service, serviceOf } from '../evidence/service.ts'
 import { copiesOf, type Travel, travelOf } from './copies.ts'
-import { finderOf, type Written } from './finder.ts'
 
 type Rows = Draft['rows']
 

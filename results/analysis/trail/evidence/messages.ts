@@ -1,6 +1,6 @@
 /** Questions about the messages of a tape. */
-import type { Instant, Tape, TapedMessage } from '../../../cluster/interfaces/tape.ts'
-import { entryCount } from '../../../cluster/messages/raft/facts.ts'
+import type { Instant, Tape, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import { entryCount } from '../../../../cluster/messages/raft/facts.ts'
 
 export type Received = TapedMessage & { readonly received: Instant }
 

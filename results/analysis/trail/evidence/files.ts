@@ -1,7 +1,7 @@
 /** Replays the disk calls of one node, to learn what its files held at each step and what it read at a start. */
-import type { DiskState, DiskStep, FileCall, Instant } from '../../../cluster/interfaces/tape.ts'
-import { File } from '../../../cluster/runtimes/nodejs/machine/files.ts'
-import type { CallRow } from '../../store/trail.ts'
+import type { DiskState, DiskStep, FileCall, Instant } from '../../../../cluster/interfaces/tape.ts'
+import { File } from '../../../../cluster/runtimes/nodejs/machine/files.ts'
+import type { CallRow } from '../../../store/trail.ts'
 import { after, compare, isWithin, lastOfEach } from './messages.ts'
 import { callRow, type Evidence, type Placed, pathText } from './rows.ts'
 

@@ -1,10 +1,10 @@
 /** Quotes messages and the bytes of files in one masked line. A secret is masked before any cut, which would hide it. */
-import { isObject } from '../../../cluster/base/schema.ts'
-import { isSecretName, masked } from '../../../cluster/base/secrets.ts'
-import type { TapedMessage } from '../../../cluster/interfaces/tape.ts'
-import { raftText } from '../../../cluster/messages/raft/describe.ts'
-import { bodyMasker } from '../../../cluster/messages/record/bodies.ts'
-import { shortened } from '../../format/figures.ts'
+import { isObject } from '../../../../cluster/base/schema.ts'
+import { isSecretName, masked } from '../../../../cluster/base/secrets.ts'
+import type { TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import { raftText } from '../../../../cluster/messages/raft/describe.ts'
+import { bodyMasker } from '../../../../cluster/messages/record/bodies.ts'
+import { shortened } from '../../../format/figures.ts'
 import { isKind } from './messages.ts'
 
 const bodyLength = 130

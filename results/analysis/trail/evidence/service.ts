@@ -1,12 +1,12 @@
 /** Finds the node that produced the response to an operation, and the period in which the request was open there. */
 import type { Json, Matched } from 'porcupine-ts/formats'
-import { resultOf } from '../../../cluster/interfaces/operation.ts'
-import type { Stack } from '../../../cluster/interfaces/stacks.ts'
-import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
-import { writtenBy } from '../records/values.ts'
+import { resultOf } from '../../../../cluster/interfaces/operation.ts'
+import type { Stack } from '../../../../cluster/interfaces/stacks.ts'
+import type { Instant, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import { writtenBy } from '../../records/values.ts'
+import { mentions, wordOf } from './finder.ts'
 import { after, before, isReceived, isReply, type Received } from './messages.ts'
 import type { Evidence } from './rows.ts'
-import { mentions, wordOf } from './value/finder.ts'
 
 export interface Service {
   readonly f: string

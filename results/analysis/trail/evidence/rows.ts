@@ -1,8 +1,8 @@
 /** Turns what the tape and the events have recorded into the rows of a trail. */
-import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
-import type { FileCall, Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
-import type { CallRow, MessageRow, NodeEvent, Row, Subject } from '../../store/trail.ts'
-import type { Records } from '../records/records.ts'
+import type { SystemEvent } from '../../../../cluster/interfaces/system-event.ts'
+import type { FileCall, Instant, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import type { CallRow, MessageRow, NodeEvent, Row, Subject } from '../../../store/trail.ts'
+import type { Records } from '../../records/records.ts'
 import { after, before, type Messages, type Window } from './messages.ts'
 import { printable, quoteBriefly, quoteBytes, quoteMessage } from './quote.ts'
 
