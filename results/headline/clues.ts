@@ -15,7 +15,7 @@ import type {
   Standstill,
   Votes,
 } from '../store/clues.ts'
-import { operationName } from './incidents.ts'
+import { operationName } from './facts.ts'
 
 const list = new Intl.ListFormat('en-GB')
 

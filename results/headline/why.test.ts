@@ -6,6 +6,8 @@ import type { FaultEvidence } from '../../nemesis/plan/plan.ts'
 import { originOf } from '../analysis/origin/origin.ts'
 import type { RunRecords } from '../analysis/records/records.ts'
 import type { ShownOperation } from '../store/operations.ts'
+import type { OriginKind } from '../store/origin.ts'
+import type { RequestSubject } from '../store/trail.ts'
 import type { Trait } from '../store/traits.ts'
 import { type Explanation, explain } from './why.ts'
 
@@ -14,7 +16,8 @@ interface Case extends Omit<RunRecords, 'operations'> {
   readonly kind?: string
 }
 
-const unknown = 'The cause is unknown.'
+const unknown = ''
+const ofFollower = 'was not the leader. n2 had been leader for 3 s. It is unknown whether n1 passed the read on.'
 
 const started = ['n1', 'n2', 'n3'].map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
 const before = fault('kill', 'n2', 1, 1.5)
@@ -42,12 +45,7 @@ test.each<[string, Partial<Case>, string]>([
       events: [...role('n1', 1, 5), ...cut('n1', 7), ...role('n2', 2, 9.5), ...cut('n1', 9.9, 'link-healed')],
       operations: [write],
     },
-    'n1 was isolated until 100 ms earlier and still acted as leader. n2 had taken over 500 ms earlier.',
-  ],
-  [
-    'a node dies after two writes',
-    { events: death('n1', 10.2), operations: [op('write', 'n1', 9.9), write, op('read', 'n2', 12)] },
-    'n1 acknowledged the write at 10.000 s, 200 ms before it died (power cut).',
+    'n1 still acted as leader. n2 had taken over 500 ms earlier.',
   ],
   [
     'the end of a leadership was perhaps recorded late, as no node reports candidates',
@@ -71,7 +69,7 @@ test.each<[string, Partial<Case>, string]>([
   [
     'a follower answers a read-only operation of another name',
     { events: role('n2', 1, 7), operations: [op('stock', 'n1', 10)], reads: ['stock'] },
-    'n1 was not the leader. n2 had been leader for 3 s.',
+    `n1 ${ofFollower}`,
   ],
   [
     'an isolated follower answers a read, and was never replaced',
@@ -95,23 +93,23 @@ test.each<[string, Partial<Case>, string]>([
         ...cut('n1', 9.99, 'link-healed'),
       ].sort((a, b) => a.timeUs - b.timeUs),
     },
-    'n1 was isolated until 10 ms earlier and still acted as leader. n2 had taken over 500 ms earlier.',
+    'n1 still acted as leader. n2 had taken over 500 ms earlier.',
   ],
   [
     'a follower takes long to answer a read, under a new leader',
     { events: role('n2', 1, 9.7), operations: [{ ...read, callUs: 9.75e6 }] },
-    'n1 was not the leader, but took 250 ms, so it may have passed the read on. n2 had been leader for 300 ms.',
+    'n1 was not the leader. n2 had been leader for 300 ms. It is unknown whether n1 passed the read on.',
   ],
   [
     'a replaced leader answers a read after its successor has died',
     { events: [...role('n1', 1, 5), ...role('n2', 2, 9), ...death('n2', 9.5)] },
     'n1 still acted as leader. n2 had taken over 1 s earlier.',
   ],
-  ['a follower answers a read', { events: role('n2', 1, 7) }, 'n1 was not the leader. n2 had been leader for 3 s.'],
+  ['a follower answers a read', { events: role('n2', 1, 7) }, `n1 ${ofFollower}`],
   [
     'a node dies after a write, and a follower answers a read',
     { events: [...role('n2', 1, 7), ...death('n3', 9.2)], operations: [op('write', 'n3', 9), read] },
-    'n1 was not the leader. n2 had been leader for 3 s. n3 acknowledged this write 200 ms before it died (power cut).',
+    `n1 ${ofFollower}`,
   ],
   [
     'a follower acknowledges a write, which it may have forwarded',
@@ -127,23 +125,6 @@ test.each<[string, Partial<Case>, string]>([
     'a healed node is not cut off',
     { events: [...role('n1', 1, 5), ...cut('n1', 7), ...cut('n1', 8, 'link-healed')] },
     unknown,
-  ],
-  [
-    'a node dies after a write, and a new leader answers a read',
-    {
-      events: [...death('n1', 10.2), ...role('n2', 2, 11)],
-      operations: [write, op('read', 'n2', 11.04)],
-    },
-    'n1 acknowledged this write 200 ms before it died (power cut). n2 served this read 40 ms after it had become the leader.',
-  ],
-  [
-    'all nodes lose power after a write, which is then lost, and the node that answers the read has done nothing wrong',
-    {
-      events: [...['n1', 'n2', 'n3'].flatMap((node) => death(node, 9.2, 1000)), ...role('n2', 2, 9.8)],
-      operations: [op('write', 'n3', 9), read],
-      kind: 'lost acknowledged write',
-    },
-    'n3 acknowledged this write 200 ms before all nodes died (power cut) and lost 3,000 unsynced bytes.',
   ],
   [
     'a node that was cut off lacks an element for good',
@@ -166,7 +147,7 @@ test.each<[string, Partial<Case>, string]>([
       operations: [{ ...op('txn', 'n1', 10), transaction: { name: 'T8', isReadOnly: true } }],
       kind: 'stale read',
     },
-    'When n1 served T8, it was not the leader. n2 had been leader for 3 s.',
+    `When n1 served T8, it ${ofFollower}`,
   ],
   [
     'transactions that run at the same time miss changes of each other',
@@ -174,34 +155,11 @@ test.each<[string, Partial<Case>, string]>([
     "The isolation level was set to 'repeatable read'.",
   ],
   [
-    'only a fault is known',
-    { faults: [{ ...fault('clock', 'n3: 2 s ahead', 9, 12), effect: 'it jumped' }] },
-    'The cause is unknown. n1 served this read during the fault clock (n3: 2 s ahead).',
+    'an own fault is the only one',
+    { faults: [{ ...fault('compact', 'n3', 2, 3), isOwn: true, effect: 'up to 4' }] },
+    'No fault other than compact had begun (its first effect: up to 4).',
   ],
-  [
-    'the nearest own fault that took effect is named with its evidence',
-    {
-      faults: [
-        { ...fault('compact', 'n3', 2, 2.1), isOwn: true, effect: 'up to 4' },
-        { ...fault('compact', 'n2', 8, 8.5), isOwn: true, effect: 'up to 9' },
-        { ...fault('defrag', 'n1', 9, 9.9), isOwn: true, unconfirmed: 'refused' },
-        { ...fault('compact', 'n1', 10.1, 10.2), isOwn: true, effect: 'after the anomaly' },
-      ],
-    },
-    'The fault compact on n2 had ended 1.5 s before n1 served this read (up to 9).',
-  ],
-  [
-    'an own fault follows a write that is lost',
-    {
-      faults: [
-        { ...fault('compact', 'n1', 9.9, 9.95), isOwn: true, effect: 'before the write' },
-        { ...fault('flush', 'n1', 10.2, 11), isOwn: true, effect: '3 keys' },
-      ],
-      operations: [write, op('read', 'n2', 12)],
-      kind: 'lost acknowledged write',
-    },
-    'The fault flush on n1 began 200 ms after n1 acknowledged this write (3 keys).',
-  ],
+  ['another node was removed', { events: member('n3', 'removed', 9.5) }, unknown],
   ['a fault without an effect is not named', { faults: [fault('slow-disk', 'n1', 9, 12)] }, unknown],
   [
     'a partition without an effect isolates no node',
@@ -242,11 +200,6 @@ test.each<[string, Partial<Case>, string]>([
     'n1 had been removed 8 s earlier.',
   ],
   [
-    'a removal is open',
-    { events: member('n3', 'leaving', 9.5) },
-    'The removal of n3 had been requested 500 ms earlier.',
-  ],
-  [
     'a node is cut off from the only other member',
     { events: [...member('n2', 'removed', 2), ...cut('n3', 9)] },
     'n1 had been isolated for 1 s.',
@@ -268,6 +221,77 @@ test.each<[string, Partial<Case>, string]>([
   expect(why).toBe(sentence)
 })
 
+test.each<[string, Partial<Case>, OriginKind]>([
+  [
+    'a node dies after two writes',
+    { events: death('n1', 10.2), operations: [op('write', 'n1', 9.9), write, op('read', 'n2', 12)] },
+    'restart',
+  ],
+  [
+    'a node dies after a write, and a new leader answers a read',
+    {
+      events: [...death('n1', 10.2), ...role('n2', 2, 11)],
+      operations: [write, op('read', 'n2', 11.04)],
+    },
+    'restart',
+  ],
+  [
+    'all nodes lose power after a write, which is then lost, and the node that answers the read has done nothing wrong',
+    {
+      events: [...['n1', 'n2', 'n3'].flatMap((node) => death(node, 9.2, 1000)), ...role('n2', 2, 9.8)],
+      operations: [op('write', 'n3', 9), read],
+      kind: 'lost acknowledged write',
+    },
+    'power-cut',
+  ],
+  [
+    'only a fault is known',
+    { faults: [{ ...fault('clock', 'n3: 2 s ahead', 9, 12), effect: 'it jumped' }] },
+    'unknown',
+  ],
+  [
+    'several own faults come before a read',
+    {
+      faults: [
+        { ...fault('compact', 'n3', 2, 2.1), isOwn: true, effect: 'up to 4' },
+        { ...fault('compact', 'n2', 8, 8.5), isOwn: true, effect: 'up to 9' },
+        { ...fault('defrag', 'n1', 9, 9.9), isOwn: true, unconfirmed: 'refused' },
+        { ...fault('compact', 'n1', 10.1, 10.2), isOwn: true, effect: 'after the anomaly' },
+      ],
+    },
+    'own-fault',
+  ],
+  [
+    'an own fault follows a write that is lost',
+    {
+      faults: [
+        { ...fault('compact', 'n1', 9.9, 9.95), isOwn: true, effect: 'before the write' },
+        { ...fault('flush', 'n1', 10.2, 11), isOwn: true, effect: '3 keys' },
+      ],
+      operations: [write, op('read', 'n2', 12)],
+      kind: 'lost acknowledged write',
+    },
+    'own-fault',
+  ],
+  ['a removal is open', { events: member('n3', 'leaving', 9.5) }, 'member-change'],
+])('nearness in time gives a kind, but no sentence: %s', (_title, { events = [], ...given }, expected) => {
+  const { kind, why } = whyOf({ operations: [read], faults: [before], ...given, events: [...started, ...events] })
+  expect([kind, why]).toEqual([expected, undefined])
+})
+
+test.each<[string, Partial<RequestSubject>, string | undefined]>([
+  ['passed the read on', { node: 'n2', forwarder: 'n1' }, undefined],
+  ['sent nothing', { traffic: { sent: 0, received: 1 } }, 'n1 was not the leader. n2 had been leader for 3 s.'],
+  ['exchanged messages', { traffic: { sent: 1, received: 1 } }, `n1 ${ofFollower}`],
+  ['passed another read on', { node: 'n2', forwarder: 'n1', fromUs: 8e6, toUs: 9e6 }, `n1 ${ofFollower}`],
+])('the trail shows that a follower %s', (_title, subject, why) => {
+  const observed = { operations: [], faults: [before], events: [...started, ...role('n2', 1, 7)] }
+  const origin = originOf({ type: 'anomaly', timesUs: [], anomaly: { core: [read] } }, observed)
+  const view = { type: 'request', f: 'read', node: 'n1', fromUs: read.callUs, toUs: 10e6, rows: [] } as const
+  const clues = { quoted: [], sources: [], trail: [{ ...view, ...subject }] }
+  expect(explain({ type: 'anomaly', origin: { ...origin, clues } }).why).toBe(why)
+})
+
 test.each<[string, Partial<Case>, Trait[]]>([
   ['an isolated node', { events: cut('n1', 7.2) }, ['partitioned']],
   ['a follower in a run without faults', { events: role('n2', 1, 5), faults: [] }, ['not-leader', 'no-faults']],
@@ -279,10 +303,10 @@ test.each<[string, Partial<Case>, Trait[]]>([
   expect(explanation.traits).toEqual(traits)
 })
 
-function whyOf({ operations: core, kind, ...observed }: Case): Explanation {
+function whyOf({ operations: core, kind, ...observed }: Case): Explanation & { kind: OriginKind } {
   const anomaly = { core, ...(kind && { class: kind }) }
   const origin = originOf({ type: 'anomaly', timesUs: [], anomaly }, { ...observed, operations: [] })
-  return explain({ type: 'anomaly', origin })
+  return { kind: origin.kind, ...explain({ type: 'anomaly', origin }) }
 }
 
 function op(f: string, node: string, atS: number): ShownOperation {

@@ -11,6 +11,7 @@ export interface Clues {
   readonly standstill?: Standstill
   readonly votes?: Votes
   readonly handling?: Handling
+  /** Only in runs of releases up to 0.6.0. */
   readonly lastInput?: LastInput
   /** The messages that show these four. */
   readonly quoted: readonly QuotedLine[]
@@ -98,5 +99,6 @@ export type Source = { readonly node: string; readonly timeUs: number; readonly 
   | { readonly type: 'message'; readonly to: string }
   | { readonly type: 'response'; readonly f: string }
   | { readonly type: 'crash' }
+  /** Only in runs of releases up to 0.6.0. */
   | ({ readonly type: 'write' } & DiskWrite)
 )

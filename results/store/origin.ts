@@ -4,21 +4,21 @@ import type { DiskFault, Link } from '../../cluster/interfaces/controls.ts'
 import type { HeldMessage } from '../../cluster/interfaces/hold.ts'
 import type { MemberState } from '../../cluster/interfaces/members.ts'
 import type { BrokenInvariant, NodeStatus } from '../../cluster/interfaces/system.ts'
-import type { Sighting } from '../../cluster/messages/audit/sightings.ts'
 import { traitsOf } from '../../nemesis/registry.ts'
 import type { Clues } from './clues.ts'
+import type { Trail, View } from './trail.ts'
 
 export interface Origin {
   readonly kind: OriginKind
   /** The most telling fact comes first. */
   readonly facts: readonly Fact[]
-  /** The incidents of the suspected nodes, for readers. The kind and the facts alone name and group the findings. */
+  /** The node that crashed, broke the rule or gave the wrong response, with its past. No report words it. */
   readonly stories?: readonly NodeIncidents[]
   /** Absent if the run has not recorded its messages, or they show nothing. */
   readonly clues?: Clues
 }
 
-/** The last relevant incidents of a node before `timeUs`, in order of time. */
+/** The last incident of each type that a node had before `timeUs`, in order of time. */
 export interface NodeIncidents {
   readonly node: string
   readonly timeUs: number
@@ -33,12 +33,12 @@ interface Occurrence {
   readonly timeUs: number
   /** Only a fault that was over has it. For a death, it is the restart. */
   readonly endedUs?: number
-  /** How many incidents of its kind it stands for, if there were several. */
+  /** Releases up to 0.6.0 counted and ranked the incidents. */
   readonly times?: number
-  /** Two others of its node are more likely to matter. */
   readonly isMinor?: true
 }
 
+/** Runs now record deaths, pauses, cuts, clocks and changes of role. The other types are those of releases up to 0.6.0. */
 export type Incident = Occurrence &
   (
     | Sighting
@@ -58,8 +58,12 @@ export type Incident = Occurrence &
     | { readonly type: 'error'; readonly error: string }
   )
 
-/** A message counts as late if it took this long. */
-export const lateUs = 100_000
+type Sighting = { readonly node: string; readonly peer: string } & (
+  | { readonly type: 'snapshot-received'; readonly delayUs: number; readonly isPart: boolean }
+  | { readonly type: 'snapshot-unanswered' | 'log-truncated' }
+  | { readonly type: 'overstated'; readonly index: number; readonly end: number }
+  | { readonly type: 'late-reply'; readonly term: number }
+)
 
 /**
  * The class of a cause, which does not depend on nodes or times.
@@ -111,6 +115,7 @@ export type Fact =
   | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
   /** These nodes all said that they led when one of them gave the blamed response, or at the end of a stuck run. */
   | { readonly type: 'claims'; readonly nodes: readonly string[] }
+  /** Only in runs of releases up to 0.6.0. */
   | {
       readonly type: 'changes-before-stall'
       readonly changes: readonly { readonly node: string; readonly state: MemberState; readonly timeUs: number }[]
@@ -118,6 +123,8 @@ export type Fact =
   | { readonly type: 'versions'; readonly upgrade: Upgrade; readonly atUs?: number; readonly crashed?: string }
   | { readonly type: 'invariant'; readonly invariant: BrokenInvariant }
   | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean; readonly hasCutSegments?: true }
+  /** All faults that had begun were this one of the user. No trail shows it, so `effect` has its first evidence. */
+  | { readonly type: 'only-fault'; readonly fault: string; readonly effect?: string }
   /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
   | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
   /** The writes had stopped at this time, well before the liveness check that proved the stall. */
@@ -140,6 +147,18 @@ export interface Response {
   readonly isOnlyOfNode?: boolean
   /** Another node acknowledged the write, and this one lacks it for good. */
   readonly isMissed?: boolean
+}
+
+/** The view of the trail that has the node's side of this response. */
+export function requestViewOf(
+  { callUs, f, node, timeUs }: Response,
+  trail: Trail = [],
+): Extract<View, { type: 'request' }> | undefined {
+  return trail
+    .filter((view) => view.type === 'request')
+    .find(
+      (view) => view.f === f && (view.forwarder ?? view.node) === node && callUs <= view.fromUs && view.toUs <= timeUs,
+    )
 }
 
 /** The first report of a node that it leads a term. A restart in the same term is no election. */
@@ -222,14 +241,6 @@ export function suspectedFaults({ faults, isLater, outages }: Loss): number {
   const others = faults.filter(({ fault, effect }) => effect !== undefined || traitsOf(fault).harm === 'separation')
   return outages.length + others.length
 }
-
-/** The deaths that lost a value, if no other fault can have. The node that shows a loss may only have passed the read on. */
-export function decisiveDeaths(loss: Loss): Deaths | undefined {
-  return suspectedFaults(loss) === 1 ? loss.outages[0] : undefined
-}
-
-/** Real processes that one fault kills are reported dead one after the other. */
-export const togetherUs = 500_000
 
 /** Nodes that died together and in the same way. */
 export interface Deaths {

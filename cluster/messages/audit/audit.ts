@@ -28,7 +28,6 @@ import { acknowledgementDelivered, leaderSent } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
 import { Reached, type ReachedCounts } from './reached.ts'
 import { factsOf, rules } from './rules/rules.ts'
-import { type Sighting, Sightings } from './sightings.ts'
 import { Snapshots } from './snapshots.ts'
 import { Understanding } from './understanding.ts'
 import { grantDelivered, refusalDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
@@ -48,8 +47,6 @@ export interface MessageAuditResult {
   readonly unseenRoles: readonly string[]
   /** Absent if the appends and their replies were not understood. */
   readonly reached?: ReachedCounts
-  /** Absent if `reached` is. */
-  readonly sightings?: readonly Sighting[]
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -65,9 +62,8 @@ export class MessageAudit implements WireListener {
   readonly #settings: AuditSettings
   readonly #cluster = new Cluster((suspicion) => this.#suspect(suspicion))
   readonly #snapshots = new Snapshots(this.#cluster)
-  readonly #sightings = new Sightings()
-  readonly #reached = new Reached(this.#cluster, this.#sightings)
-  readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached, this.#sightings)
+  readonly #reached = new Reached(this.#cluster)
+  readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached)
   /** The first one of each rule and its assumptions. An exemption for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
@@ -119,7 +115,6 @@ export class MessageAudit implements WireListener {
     // A message from before a wipe does not bind the new node. Its delivery still excuses its receiver.
     if (cluster.node(wire.from).isFromBeforeWipe(message)) return
     cluster.hints.sent(message, cluster.members.isSettled(wire.from))
-    this.#sightings.sent(message)
     if (kind === 'other') return
     if (kind === 'vote') this.#mayEnter(wire.from, message)
     if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message)
@@ -140,10 +135,9 @@ export class MessageAudit implements WireListener {
     this.#events.reach(timeUs)
     const message = this.reader.read(wire)
     const node = cluster.node(wire.to)
-    this.#sightings.delivered(message, timeUs)
     if ((message.deliveredUs ?? none) > node.wipedUs) return
     message.deliveredUs = timeUs
-    this.#reached.delivered(message, timeUs)
+    this.#reached.delivered(message)
     const { fields, kind, isYes } = message
     const mayHideCommit = kind === 'other' || (kind === 'heartbeat' && fields.otherNumber !== undefined)
     const hidden = mayHideCommit ? cluster.node(wire.from).knownCommit : none
@@ -213,7 +207,7 @@ export class MessageAudit implements WireListener {
       understood,
       mapping,
       unseenRoles,
-      ...(isCounted && { reached: { ...this.#reached.counts }, sightings: this.#sightings.result(startUs) }),
+      ...(isCounted && { reached: { ...this.#reached.counts } }),
     }
   }
 

@@ -12,7 +12,6 @@ import { entryText, type Position } from './leader-log.ts'
 import { revealAppend } from './leaders.ts'
 import { Prefixes } from './prefixes.ts'
 import type { Reached } from './reached.ts'
-import type { Sighting, Sightings } from './sightings.ts'
 import type { Snapshots } from './snapshots.ts'
 import { checkTerm } from './votes.ts'
 
@@ -22,8 +21,6 @@ const ofHoldings = ['accepted-without-previous-entry', 'invented-entry'] as cons
 /** The latest appends that one node received from another, for replies that the transport does not pair. */
 class Inbox {
   readonly appends: RaftMessage[] = []
-  /** The last reply went beyond its request. It matters only if the leader continues from its index. */
-  overstated: Extract<Sighting, { type: 'overstated' }> | undefined
   /** The highest previous index and round of the appends that were dropped. */
   #droppedIndex = none
   #droppedRound = none
@@ -46,13 +43,11 @@ export class Followers {
   readonly #cluster: Cluster
   readonly #snapshots: Snapshots
   readonly #reached: Reached
-  readonly #sightings: Sightings
   readonly #prefixes = new Prefixes()
   /** By receiver and sender. */
   readonly #inboxes = new Map<NodeId, Map<NodeId, Inbox>>()
 
-  constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached, sightings: Sightings) {
-    this.#sightings = sightings
+  constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached) {
     this.#cluster = cluster
     this.#snapshots = snapshots
     this.#reached = reached
@@ -99,8 +94,6 @@ export class Followers {
     if (entryTerms.at(-1) === fields.term) node.sharedWithMaker = Math.max(node.sharedWithMaker, end)
     const inbox = this.#inbox(wire.to, wire.from)
     cluster.hints.appendDelivered(inbox.appends.at(-1), request)
-    if (inbox.overstated && inbox.overstated.index === fields.prevIndex) this.#sightings.add(inbox.overstated)
-    inbox.overstated = undefined
     inbox.add(request)
     this.#snapshots.appendDelivered(request)
     if (fields.prevIndex === undefined) return node.anyEntries.add(none, end)
@@ -201,7 +194,7 @@ export class Followers {
    */
   #checkIndex(reply: RaftMessage, term: Term, index: number): void {
     const cluster = this.#cluster
-    const { from, to, sentUs: timeUs } = reply.wire
+    const { from, to } = reply.wire
     const [number, { covered, reach }] = [term.election.term, term.of(from)]
     const holds = (entry: Position): boolean => mayHold(cluster, from, entry)
     const { index: end, request: last } = reach.bound(holds)
@@ -221,7 +214,6 @@ export class Followers {
     if (reply.wire.request === undefined && !echoesId(reply, inbox.appends))
       return cluster.suspect({ rule: 'acknowledged-too-much', term: number, index, sentence }, quoted)
     cluster.hints.add('reply-fits-no-request', () => sentence, quoted)
-    if (request) inbox.overstated = { type: 'overstated', node: from, peer: to, timeUs, index, end: endOf(request) }
   }
 
   /**

@@ -42,17 +42,13 @@ test('a stall that repeats the wrong acknowledgement does not turn the rule into
   expect(switchedOff.map(({ why }) => why)).not.toContain('the acknowledged indexes do not fit the requests')
 })
 
-test.each([
-  [20, [{ node: 'n2', peer: 'n3', index: 20, end: 13 }]],
-  [13, []],
-])('a paired reply beyond its request is a hint, and an incident if the leader continues at %d', (next, incidents) => {
+test.each([20, 13])('a paired reply beyond its request is a hint if the leader continues at %d', (next) => {
   const s = withOldTail(true)
   s.answer(backOff(s), true, { match: 20 })
   s.append('n3', 'n2', { term: 2, prev: `${next}/2`, commit: 30 })
-  const { broken, readings, sightings = [] } = s.audit.result()
+  const { broken, readings } = s.audit.result()
   expect(broken.map(({ rule }) => rule)).not.toContain('acknowledged-too-much')
   expect(readings).toMatchObject([{ name: 'reply-fits-no-request', sentence }])
-  expect(sightings.filter(({ type }) => type === 'overstated')).toMatchObject(incidents)
 })
 
 test('a follower may acknowledge a prefix that it shares with the leader, also if no commit index shows that', () => {

@@ -6,7 +6,6 @@ import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { Cluster } from './cluster.ts'
 import { isBehind } from './holdings.ts'
 import type { Position } from './leader-log.ts'
-import type { Sightings } from './sightings.ts'
 import { lastOf } from './votes.ts'
 
 export type ReachedCounts = Readonly<Reached['counts']>
@@ -23,18 +22,16 @@ export class Reached {
     'snapshot-installed': 0,
   }
   readonly #cluster: Cluster
-  readonly #sightings: Sightings
   /** By node: the most complete entry that it has sent or accepted. */
   readonly #ends = new Map<NodeId, Position>()
   readonly #staleTerms = new Map<NodeId, number>()
   readonly #installing = new Set<NodeId>()
 
-  constructor(cluster: Cluster, sightings: Sightings) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster
-    this.#sightings = sightings
   }
 
-  delivered(message: RaftMessage, timeUs: number): void {
+  delivered(message: RaftMessage): void {
     const { kind, request, wire } = message
     const { term } = (request ?? message).fields
     if (term === undefined) return
@@ -48,7 +45,6 @@ export class Reached {
       const { campaigned, promises } = this.#cluster.node(wire.to)
       if (term >= Math.max(campaigned, promises.at(-1)?.term ?? none)) return
       this.counts['late-reply']++
-      this.#sightings.add({ type: 'late-reply', node: wire.to, peer: wire.from, timeUs, term })
     }
   }
 
@@ -58,7 +54,7 @@ export class Reached {
   }
 
   /** The node has sent or accepted this append. */
-  holds(node: NodeId, { deliveredUs, entryTerms, fields, wire }: RaftMessage): void {
+  holds(node: NodeId, { entryTerms, fields, wire }: RaftMessage): void {
     if (this.#installing.delete(node)) this.counts['snapshot-installed']++
     const term = entryTerms.at(-1)
     if (term === undefined || fields.prevIndex === undefined) return
@@ -69,6 +65,5 @@ export class Reached {
     const leadersTerm = this.#cluster.termAt(fields.term ?? none, before.index) ?? before.term
     if (end.index > before.index && leadersTerm === before.term) return
     this.counts['log-truncated']++
-    this.#sightings.add({ type: 'log-truncated', node, peer: wire.from, timeUs: deliveredUs ?? wire.sentUs })
   }
 }

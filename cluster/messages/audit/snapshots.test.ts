@@ -18,10 +18,6 @@ function snapshot(s: Script, to: string, { isPaired = true, chunk = {}, reply = 
   s.deliver(s.send(to, 'n2', body, isPaired ? { request, status: 200 } : {}))
 }
 
-function sightings(s: Script): string[] | undefined {
-  return s.audit.result().sightings?.map(({ node, type }) => `${node} ${type}`)
-}
-
 interface Variant {
   readonly chunk?: object
   readonly reply?: object
@@ -88,17 +84,6 @@ test('each hard case is counted once', () => {
   s.ask('n2', 'n3', 3, '15/2')
   s.deliver(late)
   expect(Object.values(s.audit.result().reached ?? {})).toEqual([1, 1, 1, 1])
-  expect(sightings(s)).toEqual(['n1 snapshot-received', 'n1 log-truncated', 'n2 late-reply'])
-})
-
-test('a snapshot is unanswered if it was lost, or if the store replies to other snapshots', () => {
-  const s = begin()
-  const request = s.send('n2', 'n1', { term: 2, lastIncludedIndex: 14, lastIncludedTerm: 2 })
-  expect(sightings(s)).toEqual(['n1 snapshot-unanswered'])
-  s.deliver(request)
-  expect(sightings(s)).toEqual(['n1 snapshot-received'])
-  snapshot(s, 'n3')
-  expect(sightings(s)).toEqual(['n1 snapshot-received', 'n3 snapshot-received', 'n1 snapshot-unanswered'])
 })
 
 test('snapshots and vote requests may name their last entry alike', () => {

@@ -167,7 +167,7 @@ function accepts({ fields, isYes, request, wire }: RaftMessage, snapshot: RaftMe
 }
 
 /** `undefined` if the snapshot has chunks, and no flag for the last one. */
-export function isLastChunk({ fields: { unread } }: RaftMessage): boolean | undefined {
+function isLastChunk({ fields: { unread } }: RaftMessage): boolean | undefined {
   const flag = unread.find(({ path, value }) => typeof value === 'boolean' && /done|last|final|eof/i.test(path))
   if (flag) return flag.value === true
   return unread.some(({ path }) => chunkField.test(path)) ? undefined : true

@@ -407,8 +407,7 @@ test('the nodes of the operations are explained that the sentence is about', () 
   expect(anomaly).toMatchObject({ class: 'lost acknowledged write', mentioned: [1, 2] })
   expect(anomaly?.core.map(({ f }) => f)).toEqual(['delete', 'write', 'read'])
   expect(why).toBe(
-    'The value was acknowledged on n2 at 0.003 s, and first missing on n3 at 0.005 s. ' +
-      'In that time, no election was seen and no fault took effect. No fault had begun yet.',
+    'The value was acknowledged via n2 at 0.003 s, and first missing via n3 at 0.005 s. ' + 'No fault had begun yet.',
   )
 })
 

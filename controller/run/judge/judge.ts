@@ -94,7 +94,6 @@ function withOrigins(problems: readonly Problem[], { conditions, outside, result
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
   const observed = {
     ...outside,
-    sightings: conditions.rules?.messages?.sightings,
     logErrors: conditions.logErrors,
     ...conditions.inside,
   }

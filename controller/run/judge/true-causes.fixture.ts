@@ -3,7 +3,6 @@
  * with `results/analysis/origin/`, so that a mistake there does not recur here.
  */
 import { type Matched, matched } from 'porcupine-ts/formats'
-import type { Link } from '../../../cluster/interfaces/controls.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Problem } from '../../../results/store/problems.ts'
 import type { SimulatedRun } from '../simulate/simulate.ts'
@@ -21,8 +20,6 @@ export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: 
     responses,
     failedUs,
     subjects: responses,
-    fromUs: 0,
-    shownUs: 0,
     toUs: 0,
   }
   // The sentence of an invariant is quoted, and may have several parts.
@@ -48,32 +45,11 @@ interface Reader {
   readonly failedUs: number
   /** The responses that the previous sentence may be about. */
   subjects: readonly Moment[]
-  /** The node of the current story, and the moment that it leads up to. */
-  story?: Moment
-  /** The period of the last loss, from the request that last showed the value. `shownUs` is its response. */
-  fromUs: number
-  shownUs: number
+  /** When the value of the last loss was first missing. */
   toUs: number
 }
 
-function isTrue(sentence: string, reader: Reader): boolean {
-  const [counted = '', said = 0] = / \(the last of (\d+) elections\)/.exec(sentence) ?? []
-  const inLoss = elections(reader.run).filter(({ us }) => reader.fromUs <= us && us <= reader.toUs + pollUs)
-  if (inLoss.length < Number(said)) return false
-  const plain = sentence.replace(counted, '').replace('and at the same time', 'and then')
-  const [, act, story] = /^Before (.+? at \S+ s), (it .+)$/.exec(plain) ?? []
-  const [, when, events] = /^(In that time|While that \w+ on n\d+ was open), (.+)$/.exec(plain) ?? []
-  const [fromUs, toUs] = when === 'In that time' ? [reader.shownUs, reader.toUs] : [reader.fromUs, reader.shownUs]
-  const timesUs = [...(events ?? '').matchAll(/ at (\S+) s/g)].map(([, time]) => usOf(time))
-  if (timesUs.some((us, at) => us < (timesUs[at - 1] ?? fromUs) - 500 || us > toUs + 500)) return false
-  const clauses =
-    act && story
-      ? [act, ...story.split(/, and (?=then )/)]
-      : (events?.split(/, and (?=n\d|all nodes)/) ?? plain.split(/, and (?=then )/))
-  return clauses.every((clause) => isTrueClause(clause.replace(/^then /, 'it '), reader))
-}
-
-function isTrueClause(clause: string, reader: Reader): boolean {
+function isTrue(clause: string, reader: Reader): boolean {
   const [, plain = clause, node] = /^((?:When )?(n\d+) .+) and had last been seen as leader$/.exec(clause) ?? []
   if (node && !about(reader, node, (at) => termLedAt(reader.run, at) !== undefined)) return false
   return forms.some(([form, check]) => {
@@ -87,7 +63,6 @@ function expanded(form: string): string {
     .replaceAll('SUBJECT', '(?:When )?NODE(?: (?:served|acknowledged) [^,]+, it)?')
     .replaceAll('RESPONSE', 'NODE (?:served|acknowledged) (?:this \\S+|T\\d+|the \\S+ at \\S+ s),?')
     .replaceAll('CUT', '(isolated|partitioned from [n\\d, ]+?)')
-    .replaceAll('EARLIER', '(?: \\((?:and|after) at least (\\d+) (?:times? before|other deaths?)\\))?')
     .replaceAll('NODE', '(n\\d+)')
     .replaceAll('TIME', '(-?[\\d.]+) s')
     .replaceAll('SPAN', '(\\d+ min(?: \\d+ s)?|[\\d.]+ [µm]?s|just)')
@@ -99,15 +74,7 @@ const pollUs = 251_000
 type Check = (parts: readonly string[], reader: Reader) => boolean
 
 const forms: readonly (readonly [string, Check])[] = [
-  ['The cause is unknown', () => true],
-  [
-    'The members were changing when the writes stopped: (.+)',
-    ([list = ''], reader) =>
-      list.split(', ').every((change) => {
-        const [, node = '', words = '', time = ''] = /^(\S+) (.+) at (\S+) s$/.exec(change) ?? []
-        return isIncident(['it', words, time], { ...reader, story: { node, us: Infinity } })
-      }),
-  ],
+  ['It is unknown whether NODE passed the read on', ([node], r) => about(r, node, () => true)],
   ['The run had no faults', (_, { run }) => run.evidence.length === 0],
   [
     'No fault had begun yet',
@@ -116,8 +83,7 @@ const forms: readonly (readonly [string, Check])[] = [
   [
     'The first Raft invariant broke at TIME: it',
     ([time], reader) => {
-      const { node = '', timeUs = Number.NaN } = reader.run.outcome.invariant ?? {}
-      reader.story = { node, us: timeUs + 500 }
+      const { timeUs = Number.NaN } = reader.run.outcome.invariant ?? {}
       return isAt(time, timeUs) && usOf(time) <= reader.failedUs + 500
     },
   ],
@@ -135,30 +101,12 @@ const forms: readonly (readonly [string, Check])[] = [
       about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, span) && (!leads || isSoleLeader(r.run, at))),
   ],
   [
-    'SUBJECT was CUT until SPAN earlier( and still acted as leader)?',
-    ([node, cut, span, leads], r) =>
-      about(r, node, (at) => {
-        const heals = r.run.events.filter(({ type, timeUs }) => type === 'link-healed' && isSpan(span, at.us - timeUs))
-        const isOver = (us: number): boolean => us + 51_000 > at.us || !isCut(r.run, { ...at, us: us + 51_000 }, cut)
-        const wasCut = heals.some(({ timeUs }) => isCut(r.run, { ...at, us: timeUs - 1 }, cut) && isOver(timeUs))
-        return wasCut && (!leads || isSoleLeader(r.run, at))
-      }),
-  ],
-  [
     'SUBJECT was CUT just as it responded( and still acted as leader)?',
     ([node, cut, leads], r) =>
       about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, 'just') && (!leads || isSoleLeader(r.run, at))),
   ],
-  ['NODE (served|acknowledged|refused|crashed|broke)(?: the \\S+)? at TIME', beginsStory],
-  [
-    '(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?EARLIER',
-    isIncident,
-  ],
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
-  [
-    'SUBJECT was not the leader(?:, but took \\S+ m?s, so it may have passed the read on)?',
-    ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined),
-  ],
+  ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
   [
     'NODE had (?:taken over|been leader for) SPAN(?: earlier)?',
     ([node = '', span], { run, subjects }) => subjects.some((at) => tookOver(run, at, node, span)),
@@ -179,80 +127,11 @@ const forms: readonly (readonly [string, Check])[] = [
           usOf(time) - 500 <= completion.timeUs,
       ),
   ],
+  ['The value was (?:acknowledged|last read|last seen) via NODE at TIME, and first missing via NODE at TIME', isLoss],
+  ['The newer value was seen again via NODE at TIME', isSeenAgain],
   [
-    'RESPONSE SPAN after it had become the leader',
-    ([node, span], r) =>
-      about(r, node, (at) => elections(r.run).some((each) => each.node === node && isSpan(span, at.us - each.us))),
-  ],
-  [
-    'RESPONSE SPAN after it had (started|been resumed from a pause)',
-    ([node, span, what], r) =>
-      about(r, node, (at) =>
-        eventsOf(r.run, node, what === 'started' ? 'node-ready' : 'node-resumed').some((us) =>
-          isSpan(span, at.us - us),
-        ),
-      ),
-  ],
-  [
-    'RESPONSE SPAN before (?:it|all nodes) (died|was paused).*',
-    ([node, span, what], r) =>
-      about(r, node, (at) =>
-        eventsOf(r.run, node, what === 'died' ? 'node-dead' : 'node-paused').some(
-          (us) => isSpan(span, us - at.us) && us <= r.failedUs,
-        ),
-      ),
-  ],
-  [
-    'RESPONSE SPAN before it was CUT',
-    ([node, span, cut], r) =>
-      about(r, node, (at) =>
-        r.run.events.some(
-          ({ timeUs: us }) => isSpan(span, us - at.us) && us <= r.failedUs && isCut(r.run, { ...at, us }, cut),
-        ),
-      ),
-  ],
-  [
-    'RESPONSE during the fault (.+)',
-    ([node, fault], r) => about(r, node, ({ us }) => activeFaults(r.run, us, us).includes(fault ?? '')),
-  ],
-  ['The value was (?:acknowledged|last read|last seen) on NODE at TIME, and first missing on NODE at TIME', isLoss],
-  ['The newer value was seen again on NODE at TIME', isSeenAgain],
-  [
-    'The value was seen again on NODE at TIME, but went missing on NODE at TIME',
+    'The value was seen again via NODE at TIME, but went missing via NODE at TIME',
     (parts, reader) => usOf(parts[1]) >= reader.failedUs - 500 && isLoss(parts, { ...reader, failedUs: Infinity }),
-  ],
-  [
-    '(all nodes|[n\\d, ]+) (lost power|died \\(.*\\)) at TIME( with unsynced data)?',
-    ([who, what, time, unsynced], { run, fromUs, toUs }) => {
-      const nodes = who?.toLowerCase() === 'all nodes' ? nodesOf(run) : (who?.split(', ') ?? [])
-      const deaths = run.events
-        .filter((each) => each.type === 'node-dead')
-        .filter(
-          ({ node, timeUs }) => nodes.includes(node) && timeUs >= Math.max(fromUs, usOf(time) - 500) && timeUs <= toUs,
-        )
-        .filter(({ cause, how }) => (what === 'lost power' ? cause === 'power-cut' : what === `died (${how})`))
-      const isUnsynced = !unsynced || deaths.some(({ hadUnsyncedData }) => hadUnsyncedData)
-      const haveDied = nodes.every((node) => deaths.some((each) => each.node === node))
-      return haveDied && isUnsynced && isAt(time, deaths[0]?.timeUs ?? Number.NaN)
-    },
-  ],
-  [
-    'NODE became leader of term (\\d+) at TIME',
-    (parts, { run, fromUs, toUs }) =>
-      isElection(run, parts) && usOf(parts[2]) >= fromUs - 500 && usOf(parts[2]) <= toUs + 500,
-  ],
-  [
-    'NODE was first seen as leader of term (\\d+) at TIME, but may have been elected before TIME',
-    (parts, { run, shownUs }) =>
-      isElection(run, parts) && isAt(parts[3], shownUs) && usOf(parts[2]) - shownUs <= pollUs,
-  ],
-  [
-    '(?:Any|Either) of (\\d+) faults in that period may have lost it(, and not all data had been synced)?',
-    ([faults, unsynced], { run, fromUs, toUs }) => {
-      const deaths = run.events.filter(({ type, timeUs }) => type === 'node-dead' && fromUs <= timeUs && timeUs <= toUs)
-      if (unsynced && !deaths.some((each) => each.type === 'node-dead' && each.hadUnsyncedData)) return false
-      return Number(faults) > 1 && Number(faults) <= activeFaults(run, fromUs, toUs).length + deaths.length
-    },
   ],
   [
     'The writes had already stopped at TIME, before faultline took nodes away to check that',
@@ -264,29 +143,14 @@ const forms: readonly (readonly [string, Check])[] = [
     },
   ],
   [
-    'no election was seen and no fault took effect',
-    (_, { run, fromUs, toUs }) =>
-      activeFaults(run, fromUs, toUs).length === 0 && elections(run).every(({ us }) => us < fromUs || us > toUs),
-  ],
-  [
-    'NODE was first seen as leader of term (\\d+) just afterwards, at TIME',
-    (parts, { run, toUs }) => isElection(run, parts) && usOf(parts[2]) >= toUs - 500 && usOf(parts[2]) <= toUs + pollUs,
-  ],
-  [
-    'RESPONSE SPAN before it was first seen as leader',
-    ([node, span], r) =>
-      about(r, node, (at) => elections(r.run).some((each) => each.node === node && isSpan(span, each.us - at.us))),
-  ],
-  [
-    '(?:The removal of )?NODE had been (added|removed|requested) SPAN earlier',
-    ([node, what = '', span], { run, responses, failedUs, toUs }) => {
-      const states = { added: ['member', 'learner', 'joining'], removed: ['removed', 'wiped'], requested: ['leaving'] }
+    'NODE had been removed SPAN earlier',
+    ([node, span], { run, responses, failedUs, toUs }) => {
       const moments = [...responses.map(({ us }) => us), failedUs, toUs]
       return run.events.some(
         (each) =>
           each.type === 'member' &&
           each.node === node &&
-          Object.entries(states).some(([name, all]) => name === what && all.includes(each.state)) &&
+          ['removed', 'wiped'].includes(each.state) &&
           moments.some((us) => isSpan(span, us - each.timeUs)),
       )
     },
@@ -317,79 +181,6 @@ const forms: readonly (readonly [string, Check])[] = [
   ],
 ]
 
-function beginsStory([node = '', act, time]: readonly string[], reader: Reader): boolean {
-  const { events, history, outcome } = reader.run
-  const records =
-    act === 'broke'
-      ? [outcome.invariant ?? [], outcome.invariants ?? []].flat()
-      : act === 'crashed'
-        ? events.filter((each) => each.type === 'node-dead').filter(({ wanted }) => !wanted)
-        : history.filter(({ type }) => type === (act === 'refused' ? 'fail' : 'ok'))
-  reader.story = { node, us: usOf(time) }
-  return records.some((each) => each.node === node && isAt(time, each.timeUs))
-}
-
-/** The words of an incident, and the events of its node that may begin and end it. */
-const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp])[] = [
-  [/^died/, /^node-dead/, /^node-started/],
-  [/^lost power/, /^node-dead power-cut/, /^node-started/],
-  [/^was paused/, /^node-paused/, /^node-(resumed|dead)/],
-  [/^was (isolated|partitioned)/, /^(link-cut|message-held)/, /^(link-healed|messages-released)/],
-  [/held back$/, /^message-held/, /^messages-released/],
-  [/^had .*(disk|file)/, /^disk-broken/, /^disk-healed/],
-  [/^had its clock/, /^clock-set/, /^clock-/],
-  [/^was asked to leave/, /^member leaving/],
-  [/^was removed/, /^member removed/],
-  [/^lost all its data/, /^(member wiped|node-wiped)/],
-  [/^began to join/, /^member joining/],
-  [/^became a learner/, /^member learner/],
-  [/^became a voter/, /^member member/],
-  [/^transferred its leadership/, /^leadership-transferred/],
-  [/^stepped down/, /^(follower|candidate|pre-candidate)/],
-  [/^took a snapshot/, /^snapshot-taken/],
-  [/^installed a snapshot/, /^snapshot-installed/],
-  [/^truncated its log/, /^log-truncated/],
-  [/^repaired its torn log/, /^wal-repaired/],
-]
-
-function isIncident(parts: readonly string[], reader: Reader): boolean {
-  const [subject = '', words = '', time, until, restart, earlier = 0] = parts
-  // A sentence that names its node may be about any time before the failure.
-  if (/\d/.test(subject) && subject !== reader.story?.node) reader.story = { node: subject, us: reader.failedUs + 500 }
-  const { run, story } = reader
-  const end = until ?? restart
-  if (story === undefined || usOf(end ?? time) > story.us) return false
-  const isOwn = ({ from, to }: Link): boolean => from === story.node || to === story.node
-  const wereEarlier = (timesUs: readonly number[]): boolean =>
-    new Set(timesUs.filter((us) => us < usOf(time) - 500)).size >= Number(earlier)
-  if (words.startsWith('became leader')) {
-    const wonUs = elections(run).flatMap(({ node, us }) => (node === story.node ? us : []))
-    return isElection(run, [story.node, words.split(' ').at(-1), time]) && wereEarlier(wonUs)
-  }
-  if (words === 'had slow or lossy links') {
-    const beganUs = run.evidence.flatMap(({ planned, resolved, beganUs = [] }) =>
-      planned.fault === 'weather' && resolved?.links.some(isOwn) ? beganUs : [],
-    )
-    return beganUs.some((us) => isAt(time, us)) && wereEarlier(beganUs)
-  }
-  const own = run.events.filter((each) =>
-    'link' in each ? isOwn(each.link) : 'node' in each && each.node === story.node,
-  )
-  const timesOf = (name: RegExp | undefined): number[] =>
-    own.filter((each) => name?.test(nameOf(each))).map(({ timeUs }) => timeUs)
-  const has = (name: RegExp | undefined, when: string | undefined): boolean =>
-    timesOf(name).some((us) => isAt(when, us))
-  const [, first, last] = incidents.find(([form]) => form.test(words)) ?? []
-  const sameKind = words.startsWith('lost power') ? /^node-dead/ : first
-  return has(first, time) && (end === undefined || has(last, end)) && wereEarlier(timesOf(sameKind))
-}
-
-function nameOf(event: SystemEvent): string {
-  if (event.type === 'trace') return event.event.type === 'role' ? event.event.role : event.event.type
-  if (event.type === 'member') return `member ${event.state}`
-  return event.type === 'node-dead' ? `node-dead ${event.cause}` : event.type
-}
-
 /** The first operation must show a value that the second one lacks, and that no later operation shows again. */
 function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reader): boolean {
   const { history } = reader.run
@@ -410,7 +201,7 @@ function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reade
         !shown(lacked).includes(word) &&
         (later.every((each) => !shown(each).includes(word)) ||
           sentAgain.some(({ value }) => wordsIn(value).includes(word)))
-      Object.assign(reader, { fromUs: had.invocation.timeUs, shownUs: endOf(had), toUs: endOf(lacked) })
+      reader.toUs = endOf(lacked)
       const hadWords = had.invocation.f === 'delete' ? ['null'] : [...shown(had), ...wordsIn(had.invocation.value)]
       return later.includes(lacked) && reader.toUs <= reader.failedUs && hadWords.some(isGone)
     }),
@@ -534,13 +325,6 @@ function tookOver(run: Records, at: Moment, node: string, span: string | undefin
   return elections(run).some(
     (each) => each.node === node && each.term > (own ?? 0) && isCurrent(each.term) && isSpan(span, at.us - each.us),
   )
-}
-
-/** The faults that took effect, and were active at some time of this period. */
-function activeFaults({ evidence }: Records, fromUs: number, toUs: number): string[] {
-  return evidence
-    .filter(({ effect, beganUs = Infinity, endedUs = Infinity }) => effect && beganUs < toUs && endedUs >= fromUs)
-    .map(({ planned, resolved }) => `${planned.fault} (${resolved?.text})`)
 }
 
 function eventsOf({ events }: Records, node: string | undefined, type: SystemEvent['type']): number[] {

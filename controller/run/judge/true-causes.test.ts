@@ -51,12 +51,11 @@ test.each(cases)(
   { tags: ['long'] },
   async ({ bug, source }) => {
     const run = await runSimulated(planFor(bug, source))
-    const { problems = [], why } = run.outcome
+    const { problems = [] } = run.outcome
     expect(problems).not.toEqual([])
     // Known issues and stored findings depend on these names.
     expect(failuresOf('raft-kv', run.outcome).map(({ signature }) => signature)).toMatchSnapshot()
     expect(problems.map(({ origin }) => origin?.kind).join(' ')).toMatchSnapshot()
-    if (problems[0]?.type === 'anomaly') expect(why).toBeDefined()
     for (const problem of problems) {
       const { why = '', circumstances = [] } = explain(problem)
       expect(falseSentences([why, ...circumstances].join(' '), problem, run)).toEqual([])
@@ -101,21 +100,17 @@ function withoutClues({ origin }: Problem): Pick<Problem, 'origin'> {
   return { origin: facts }
 }
 
-test('the check refuses a cause with another node, time, term or fault', { tags: ['slow'] }, async () => {
+test('the check refuses a cause with another node or time, or with a guess', { tags: ['slow'] }, async () => {
   const run = await runSimulated(planFor('unconditional-truncate', 'plan'))
   const { why = '', problems: [problem] = [] } = run.outcome
-  expect(why).toMatch(/^The value was last read on n1 .* n1 died .* n3 became leader of term 2 .* lossy links/)
+  expect(why).toMatch(/^The value was last read via n1 at \S+ s, and first missing via n3 at \S+ s\.$/)
   expect(falseSentences(why, problem!, run)).toEqual([])
   for (const [fact, lie] of [
-    ['last read on n1', 'last read on n2'],
-    ['missing on n3 at 2', 'missing on n3 at 3'],
-    ['n1 died', 'n2 died'],
-    ['term 2', 'term 3'],
-    [/leader of term 2 at \S+ s/, '$& (the last of 9 elections)'],
-    ['had slow or lossy links', 'was paused'],
-    ['n3 served the read', 'n2 served the read'],
-    ['In that time', 'No fault had begun yet. In that time'],
-    ['In that time', 'n3 was not the leader of the pack. In that time'],
+    ['last read via n1', 'last read via n2'],
+    ['missing via n3 at 2', 'missing via n3 at 3'],
+    [/$/, ' In that time, n1 died (SIGKILL).'],
+    [/$/, ' No fault had begun yet.'],
+    [/$/, ' n3 was not the leader of the pack.'],
   ] as const)
     expect(falseSentences(why.replace(fact, lie), problem!, run), lie).not.toEqual([])
 })

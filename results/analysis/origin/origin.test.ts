@@ -15,7 +15,7 @@ const lost = 'lost acknowledged write'
 
 /** The example of the checker has the write and the last read. The value vanished between 3 s and 6 s. */
 const register = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 2), read(3, 2), read(6, 1), read(9, 1)]
-const period = 'The value was last read on n1 at 3.000 s, and first missing on n1 at 6.000 s.'
+const period = 'The value was last read via n1 at 3.000 s, and first missing via n1 at 6.000 s.'
 
 test('a loss is explained between the last read with the value and the first one without it', () => {
   const events = [leader(1.5, 'n1', 1), leader(4, 'n2', 2), leader(7, 'n3', 3)]
@@ -28,14 +28,14 @@ test('a loss is explained between the last read with the value and the first one
   expect(explained(lost, register, [1, 5], { events, faults })).toEqual({
     kind: 'election',
     isCircumstantial: true,
-    why: `${period} In that time, n2 became leader of term 2 at 4.000 s.`,
+    why: period,
     traits: [],
-    explained: { timeUs: 4e6, what: 'n2 became leader', period: { fromUs: 2_999_000, toUs: 6e6 } },
+    explained: { timeUs: 6e6, what: 'the value was first missing', period: { fromUs: 2_999_000, toUs: 6e6 } },
   })
 })
 
 test.each([lost, 'non-monotonic read'])(
-  'a power cut that removed data is not blamed beside a kill, but names the kind of a %s',
+  'a power cut that removed data is not blamed, but names the kind of a %s',
   (kind) => {
     const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
     const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
@@ -47,40 +47,14 @@ test.each([lost, 'non-monotonic read'])(
     ]
     expect(explained(kind, register, [3, 5], { events })).toMatchObject({
       kind: 'power-cut',
-      why: `${period} In that time, n1 became leader of term 2 at 5.500 s. Either of 2 faults in that period may have lost it, and not all data had been synced.`,
-      circumstances: expect.arrayContaining([
-        'n2 died (SIGKILL) at 3.500 s.',
-        'All nodes lost power at 5.000 s and lost 1,200 unsynced bytes.',
-      ]),
+      why: period,
     })
-    expect(explained(kind, register, [3, 5], { events: events.filter((each) => each !== kill) }).why).toContain(
-      'In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes, and n1 became leader of term 2 at 5.500 s.',
-    )
   },
 )
 
 const lostAtOnce = [op(0.5, 'write', 1), op(1, 'write', 2), read(6, 1), read(9, 1)]
-const candidate: SystemEvent = {
-  timeUs: 0,
-  type: 'trace',
-  node: 'n3',
-  event: { type: 'role', role: 'candidate', term: 1 },
-}
 
-test.each([
-  [0.9995, [], 'While that operation on n1 was open, n2 became leader of term 2 at 1.000 s.'],
-  [
-    1.1,
-    [],
-    'In that time, n2 was first seen as leader of term 2 at 1.100 s, but may have been elected before 1.000 s.',
-  ],
-  [1.1, [candidate], 'In that time, n2 became leader of term 2 at 1.100 s.'],
-])('an election at %d s is not put after an acknowledgement at 1 s that it may precede', (atS, reports, sentence) => {
-  const { why } = explained(lost, lostAtOnce, [1, 3], { events: [...reports, leader(atS, 'n2', 2)] })
-  expect(why).toContain(`and first missing on n1 at 6.000 s. ${sentence}`)
-})
-
-test('a write that its leader acknowledged after it had stepped down is blamed first, with the message before it', () => {
+test('a write that its leader acknowledged after it had stepped down is blamed first', () => {
   const slow = { ...op(1, 'write', 2), invocation: op(0.6, 'write', 2).invocation }
   const operations = lostAtOnce.with(1, slow)
   const down: SystemEvent = {
@@ -89,31 +63,18 @@ test('a write that its leader acknowledged after it had stepped down is blamed f
     node: 'n1',
     event: { type: 'role', role: 'follower', term: 2 },
   }
-  const message = (id: number, receivedUs: number) => ({
-    id,
-    from: 'n2',
-    to: 'n1',
-    sentUs: receivedUs - 500,
-    receivedUs,
-    type: 'append',
-    text: '',
-    body: { id },
-  })
-  const messages = [message(1, 0.9e6), message(2, 0.999e6), message(3, 1.001e6)]
   const origin = originOf(
     { type: 'anomaly', timesUs: [], anomaly: { class: lost, core: [slow, operations[3]!].map(shownOperation) } },
     {
       operations,
       events: [...started, leader(0.1, 'n1', 1), down],
       faults: [fault('partition', 0.5, 0.7), fault('pause', 2, 3)],
-      traffic: { isComplete: () => true, flows: () => [], find: (isWanted) => messages.filter(isWanted) },
     },
   )
-  const { why, clues } = explain({ type: 'anomaly', origin })
+  const { why } = explain({ type: 'anomaly', origin })
   expect(why).toMatch(
     /^n1 acknowledged the write at 1.000 s, although it had stepped down at 0.800 s, while that request was open\./,
   )
-  expect(clues).toMatchObject({ lastInput: { node: 'n1', act: 'acknowledged' }, quoted: [{ messageId: 2 }] })
 })
 
 test('a stale read is not explained by the faults that lost its value later', () => {
@@ -121,7 +82,7 @@ test('a stale read is not explained by the faults that lost its value later', ()
   const death: SystemEvent = { type: 'node-dead', timeUs: 4e6, node: 'n1', wanted: true, how: 'SIGKILL' }
   const { why, circumstances = [], explained: moment } = explained('stale read', history, [1, 2], { events: [death] })
   expect([why, ...circumstances].join(' ')).toBe(
-    'The value was seen again on n1 at 3.000 s, but went missing on n1 at 6.000 s.',
+    'The value was seen again via n1 at 3.000 s, but went missing via n1 at 6.000 s.',
   )
   expect(moment).toBeUndefined()
 })
@@ -136,7 +97,7 @@ test('a leader that serves a stale read is outdated even if its successor has di
   })
 })
 
-test('a stall that began before its liveness check is explained by what happened then, and by the logs', () => {
+test('a stall that began before its liveness check says so, and quotes the logs', () => {
   const failed = (atS: number): Matched => ({ invocation: op(atS, 'write', 3).invocation, completion: undefined })
   const operations = [op(1, 'write', 2), failed(3), failed(21)]
   const wait = { nodes: ['n2', 'n3'], absent: ['n1'], faults: [], fromUs: 20e6, toUs: 30e6, refusals: [] }
@@ -159,7 +120,7 @@ test('a stall that began before its liveness check is explained by what happened
     },
   )
   expect(explain({ type: 'anomaly', origin })).toMatchObject({
-    why: 'The writes had already stopped at 1.000 s, before faultline took nodes away to check that. n1 became leader of term 1 at 0.100 s, and then died (SIGKILL) at 1.200 s.',
+    why: 'The writes had already stopped at 1.000 s, before faultline took nodes away to check that.',
     clues: { logged: { node: 'n2', count: 3, text: 'vote denied in term 21' } },
   })
 })
@@ -178,7 +139,7 @@ test.each([
   expect(clues?.logged).toEqual(logged && expect.objectContaining(logged))
 })
 
-test('if only a follower lacks a value, its snapshot is named and the elections of others are not', () => {
+test('if only a follower lacks a value, neither its snapshot nor the elections are blamed', () => {
   const installed = {
     type: 'trace',
     timeUs: 5.9e6,
@@ -188,28 +149,8 @@ test('if only a follower lacks a value, its snapshot is named and the elections 
   const events = [leader(4, 'n2', 2), leader(5, 'n3', 3), installed]
   expect(explained(lost, register, [1, 5], { events })).toMatchObject({
     kind: 'election',
-    why: `${period} Before n1 served the read at 6.000 s, it installed a snapshot at 5.900 s.`,
+    why: period,
   })
-})
-
-test('a loss without any event has an unknown cause', () => {
-  expect(explained(lost, register, [1, 5]).why).toBe(
-    `The cause is unknown. ${period} In that time, no election was seen and no fault took effect.`,
-  )
-})
-
-test.each([
-  ['n1', 5.5, true],
-  ['n2', 5.5, false],
-  ['n1', 6.5, false],
-])('a snapshot that is released to %s at %d s is part of the cause: %s', (to, releasedS, isNamed) => {
-  const link = { from: 'n3', to }
-  const events: SystemEvent[] = [
-    { type: 'message-held', timeUs: 1e6, id: 1, link, message: 'snapshot' },
-    { type: 'messages-released', timeUs: releasedS * 1e6, id: 1, link, count: 1 },
-  ]
-  const { why } = explained(lost, register, [1, 5], { events })
-  expect(why?.includes('a snapshot from n3 held back from 1.000 s to')).toBe(isNamed)
 })
 
 test.each([
@@ -239,13 +180,13 @@ test('a value that returns was not lost', () => {
   const events = [leader(4, 'n1', 2)]
   expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({
     kind: 'unknown',
-    why: 'The cause is unknown. The newer value was seen again on n1 at 10.000 s.',
+    why: 'The newer value was seen again via n1 at 10.000 s.',
   })
 })
 
 test('a value returns even if the old one was sent again', () => {
   const history = [...register, op(9.5, 'write', 1), read(10, 2)]
-  expect(explained('stale read', history, [1, 4]).why).toContain('The newer value was seen again on n1 at 10.000 s.')
+  expect(explained('stale read', history, [1, 4]).why).toContain('The newer value was seen again via n1 at 10.000 s.')
 })
 
 test('the node of a write is not blamed if its value returns', () => {
@@ -254,9 +195,10 @@ test('the node of a write is not blamed if its value returns', () => {
     { timeUs: 2e6, type: 'node-resumed', node: 'n1' },
     leader(5.5, 'n1', 2),
   ]
-  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).why).toBe(
-    'n1 served this read 500 ms after it had become the leader. The newer value was seen again on n1 at 10.000 s.',
-  )
+  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({
+    kind: 'new-leader',
+    why: 'The newer value was seen again via n1 at 10.000 s.',
+  })
 })
 
 test.each<[string, Matched[], SystemEvent[], boolean]>([
@@ -285,7 +227,9 @@ test('a member list that breaks a rule is not its own cause', () => {
 test('a leader that the tester has numbered has no term', () => {
   const event = { type: 'role', role: 'leader', term: 7, isAmbiguous: true } as const
   const events: SystemEvent[] = [{ timeUs: 4e6, type: 'trace', node: 'n1', event }]
-  expect(explained(lost, register, [1, 5], { events }).why).toBe(`${period} In that time, n1 became leader at 4.000 s.`)
+  const anomaly = { class: lost, core: [register[1]!, register[5]!].map(shownOperation) }
+  const { facts } = originOf({ type: 'anomaly', timesUs: [], anomaly }, { operations: register, events, faults: [] })
+  expect(facts.find((fact) => fact.type === 'loss')?.elections).toEqual([{ node: 'n1', timeUs: 4e6 }])
 })
 
 const txn = (atS: number, ...parts: Json[]): Matched => op(atS, 'txn', parts, { value: parts })
@@ -311,7 +255,7 @@ test('a write that failed is not said to be acknowledged', () => {
   const { invocation } = op(1, 'write', 7)
   const history: Matched[] = [{ invocation, completion: { ...invocation, type: 'fail' } }, read(3, 7)]
   const events: SystemEvent[] = [{ timeUs: 1.1e6, type: 'node-paused', node: 'n1' }]
-  expect(explained('value of a failed write', history, [0, 1], { events }).why).toBe('The cause is unknown.')
+  expect(explained('value of a failed write', history, [0, 1], { events }).why).toBeUndefined()
 })
 
 test('a stuck run whose final reads succeeded claims no outage', () => {
@@ -327,14 +271,13 @@ test('a stuck run says since when nothing succeeded, and what each node last rep
   const observed = { operations: [read(2, 1), refused], events, faults: [], statuses }
   const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
   const { why = '', circumstances = [] } = explain({ type: 'recovery', origin })
-  expect(circumstances).toHaveLength(3)
+  expect(circumstances).toHaveLength(2)
   expect([...why.split(/(?<=\.) /), ...circumstances]).toEqual([
     'No operation succeeded after 2.000 s, for the last 7 s of the run.',
     'n1 reported candidate in term 8, with 4 of 5 committed entries applied.',
     'n2 had been paused since 4.000 s, and last reported leader in term 1 at 1.000 s.',
     'n3 reported nothing.',
     'The last operation at n1 ended with "no leader".',
-    'n2 became leader of term 1 at 1.000 s.',
   ])
 })
 

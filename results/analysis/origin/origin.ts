@@ -1,22 +1,38 @@
 /**
- * Finds the cause of a failure. It joins recorded facts about the nodes that gave the responses, and never guesses. The
- * facts name the finding and point to the suspects, whose incidents complete the explanation.
+ * Collects the recorded facts about a failure and the nodes that gave its responses. The facts name and group the findings.
+ * A report words only those that are certain, and shows the trail.
  */
 
 import type { Matched } from 'porcupine-ts/formats'
 import { isKind, type KnownKind, lostWrites } from '../../store/anomaly-kinds.ts'
 import { shownOperation } from '../../store/operations.ts'
-import { type Fact, isAtWrongNode, type Loss, type Origin, type OriginKind, type Response } from '../../store/origin.ts'
+import {
+  type Fact,
+  isAtWrongNode,
+  type Loss,
+  type NodeIncidents,
+  type Origin,
+  type OriginKind,
+  type Response,
+  requestViewOf,
+} from '../../store/origin.ts'
 import { isAboutLiveness } from '../../store/problems.ts'
-import { type Records, type RunRecords, recordsOf, responsesOf, type Symptom } from '../records/records.ts'
+import type { Trail } from '../../store/trail.ts'
+import {
+  brokenBefore,
+  type Records,
+  type RunRecords,
+  recordsOf,
+  responsesOf,
+  type Symptom,
+} from '../records/records.ts'
 import { fateOf, otherKeyOf } from '../records/values.ts'
 import { leadersAt, type Reign, twoLeaders } from '../timeline/reigns.ts'
 import { upgradeOf } from '../timeline/versions.ts'
 import { trailOf } from '../trail/trail.ts'
 import { quotesOf, seenIn } from './clues/clues.ts'
-import { lastInputOf } from './clues/last-input.ts'
-import { sourcesOf } from './clues/sources.ts'
-import { earlierIncidentsOf, nodeIncidentsOf } from './node-incidents.ts'
+import { sourcesOf, wrongResponseOf } from './clues/sources.ts'
+import { storyOf } from './incidents.ts'
 import {
   activeFault,
   claims,
@@ -28,27 +44,34 @@ import {
   outdated,
   ownFault,
 } from './responses.ts'
-import { changesBefore, recoveryFacts, stalledSince } from './stuck.ts'
-import { suspectsIn, suspectsOf } from './suspects.ts'
+import { recoveryFacts, stalledSince } from './stuck.ts'
 
 export function originOf(symptom: Symptom, observed: RunRecords): Origin {
   const records = recordsOf(symptom, observed)
   const facts = factsOf(records).filter((fact) => fact !== undefined)
   const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
   const seen = seenIn(facts, records)
-  const suspects = [...suspectsIn(seen, records), ...suspectsOf(facts, records)]
-  const recent = nodeIncidentsOf(suspects, records)
-  const isUnexplained = symptom.type === 'anomaly' && kind === 'unknown' && recent.length === 0 && !hasBroken(records)
-  const stories = isUnexplained ? earlierIncidentsOf(suspects, records) : recent
-  const shown = {
-    ...seen,
-    ...(seen.messages.length === 0 && !seen.standstill && lastInputOf({ facts, stories }, records)),
-  }
   const trail = trailOf(records)
-  const { messages, ...found } = { ...shown, ...(trail.length > 0 && { trail }) }
-  const clues = { ...found, quoted: quotesOf(shown), sources: sourcesOf({ facts, suspects, stories, seen }, records) }
+  const { messages, ...found } = { ...seen, ...(trail.length > 0 && { trail }) }
+  const clues = { ...found, quoted: quotesOf(seen), sources: sourcesOf({ facts, seen, trail }, records) }
   const hasClues = Object.keys(found).length + clues.sources.length > 0
-  return { kind, facts, ...(stories.length > 0 && { stories }), ...(hasClues && { clues }) }
+  const actor = actorOf(facts, trail, records)
+  return { kind, facts, ...(actor && { stories: [storyOf(actor, records)] }), ...(hasClues && { clues }) }
+}
+
+/** The node that crashed, broke the rule or produced the wrong response. */
+function actorOf(facts: readonly Fact[], trail: Trail, records: Records): Omit<NodeIncidents, 'incidents'> | undefined {
+  const { crashed, dead, lastUs: timeUs, type } = records
+  const isRunaway = dead.some((each) => each.cause === 'runaway' && each.timeUs === timeUs)
+  if (crashed !== undefined) return { node: crashed, timeUs, act: isRunaway ? 'ran-wild' : 'crashed' }
+  const broken = type === 'rule' && brokenBefore(records)
+  if (broken) return { node: broken.node, timeUs, act: 'broke-rule' }
+  const response = wrongResponseOf(facts, records)
+  if (response === undefined) return undefined
+  const { node } = requestViewOf(response, trail) ?? response
+  const isRefusal = isKind(records.kind, 'value of a failed write', 'aborted read')
+  const act = response.isRead ? 'served' : isRefusal ? 'refused' : 'acknowledged'
+  return { node, timeUs: response.timeUs, act, f: response.f }
 }
 
 type Facts = (Fact | undefined)[]
@@ -65,7 +88,7 @@ const missedChanges: readonly KnownKind[] = [
 function factsOf(records: Records): Facts {
   const { type, kind, timesUs, crashed, events, invariant } = records
   const [timeUs] = timesUs
-  if (kind === 'no progress' && timeUs !== undefined) return [stalledSince(records), changesBefore(timeUs, records)]
+  if (kind === 'no progress' && timeUs !== undefined) return [stalledSince(records)]
   if (type === 'anomaly') return anomalyFacts(records)
   if (type === 'recovery') return recoveryFacts(records)
   if (timeUs === undefined) return []
@@ -167,7 +190,16 @@ function backgroundFacts(records: Records): Facts {
     upgrade && { type: 'versions', upgrade, atUs: lastUs },
     invariant && hasBroken(records) ? { type: 'invariant', invariant } : undefined,
     withoutFaults(records),
+    onlyFault(records),
   ]
+}
+
+function onlyFault({ faults, lastUs }: Records): Fact | undefined {
+  const begun = faults.filter(({ beganUs = Infinity }) => beganUs <= lastUs)
+  const fault = begun[0]?.planned.fault
+  if (fault === undefined || begun.some(({ isOwn, planned }) => !isOwn || planned.fault !== fault)) return undefined
+  const { effect } = begun.find((each) => each.effect !== undefined) ?? {}
+  return { type: 'only-fault', fault, ...(effect && { effect }) }
 }
 
 function hasBroken({ invariant, lastUs }: Records): boolean {
@@ -203,7 +235,7 @@ function seenReigns({ reigns, responses, lagUs, lastUs }: Records): Reign[] {
   return reigns.filter(({ node, fromUs }) => fromUs <= lastUs + (hasResponded(node) ? lagUs : 0))
 }
 
-/** The best explanation of the responses. Beside a broken rule, mere nearness in time is not worth a sentence. */
+/** The facts that name the finding. Beside a broken rule, mere nearness in time does not count. */
 function nodeFacts(records: Trace, { isExplained }: { isExplained: boolean }): Fact[] {
   const { responses, loss, isLost } = records
   const about = (find: (response: Response, records: Records) => Fact | undefined): Fact[] =>

@@ -11,7 +11,7 @@ import { byBeginning, ofNode } from '../timeline/timeline.ts'
 import { deathsIn, incidentsOf, oneByOneUs } from './incidents.ts'
 
 /** A wrong change of members shows only after the next election. */
-export const changeNearUs = 5_000_000
+const changeNearUs = 5_000_000
 
 /** An election of the node that was recorded just after its response, and may have come before it. */
 function lateElection({ node, timeUs }: Response, { reigns, lagUs }: Records): Election | undefined {

@@ -1,4 +1,4 @@
-/** Explains a cluster that has stopped serving: when it did, how its members had changed, and what its nodes last reported. */
+/** Explains a cluster that has stopped serving: when it did, and what its nodes last reported. */
 import type { NodeStatus } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import { hasFailed } from '../../../nemesis/plan/liveness-check.ts'
@@ -8,14 +8,12 @@ import { endOf } from '../../store/statistics.ts'
 import { nearUs, type Records } from '../records/records.ts'
 import { lastChanges } from '../timeline/isolations.ts'
 import { upgradeOf } from '../timeline/versions.ts'
-import { changeNearUs, stoppedAt } from './responses.ts'
+import { stoppedAt } from './responses.ts'
 
 export function recoveryFacts(records: Records): (Fact | undefined)[] {
-  const { operations, events, reigns, recovery, lastUs: endUs, statuses = [], reads = ['read'] } = records
+  const { operations, events, reigns, recovery, lastUs: endUs, statuses = [] } = records
   const isServing = recovery?.servedMs !== undefined
   const succeeded = operations.filter(({ completion }) => completion?.type === 'ok')
-  // A node without a majority may still serve reads.
-  const lastWriteUs = endOf(succeeded.filter(({ invocation }) => !reads.includes(invocation.f)))
   const nodes = lastReports(records)
   const upgrade = upgradeOf(events)
   const leaderlessUs = Math.max(...reigns.map(({ toUs }) => toUs))
@@ -24,7 +22,6 @@ export function recoveryFacts(records: Records): (Fact | undefined)[] {
   const isLeaderless = Number.isFinite(leaderlessUs) && leaders.length === 0
   return [
     isServing ? undefined : { type: 'outage', ...(succeeded.length > 0 && { lastOkUs: endOf(succeeded) }), endUs },
-    isServing || succeeded.length === 0 ? undefined : changesBefore(lastWriteUs, records),
     rivals && { type: 'claims', nodes: rivals.map(({ node }) => node).sort() },
     nodes.length > 0 ? { type: 'last-reports', nodes, ...(isLeaderless && { leaderlessUs }) } : undefined,
     upgrade && { type: 'versions', upgrade },
@@ -40,14 +37,6 @@ export function stalledSince({ examinations = [], operations, reads = ['read'] }
   if (check === undefined || lacksOnlyReads || lastOkUs <= 0) return undefined
   const hasTried = writes.some(({ invocation: { timeUs } }) => lastOkUs + nearUs < timeUs && timeUs < check.fromUs)
   return hasTried ? { type: 'stalled-since', lastOkUs } : undefined
-}
-
-/** The last changes of members around the beginning of a stall. The tester may learn of a change only a little later. */
-export function changesBefore(stallUs: number, { members }: Records): Fact | undefined {
-  const changes = members
-    .filter(({ state, timeUs }) => state !== 'wiped' && stallUs - changeNearUs <= timeUs && timeUs <= stallUs + nearUs)
-    .map(({ node, state, timeUs }) => ({ node, state, timeUs }))
-  return changes.length > 0 ? { type: 'changes-before-stall', changes: changes.slice(-4) } : undefined
 }
 
 function lastReports(records: Records): LastReport[] {

@@ -5,12 +5,11 @@ import type { Stacks } from '../../../cluster/interfaces/stacks.ts'
 import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../../cluster/interfaces/system.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { Tape } from '../../../cluster/interfaces/tape.ts'
-import type { Sighting } from '../../../cluster/messages/audit/sightings.ts'
 import type { RecordedTraffic } from '../../../cluster/messages/record/recorder.ts'
 import type { LivenessResult } from '../../../nemesis/plan/liveness-check.ts'
 import type { FaultEvidence, Recovery } from '../../../nemesis/plan/plan.ts'
 import type { ShownOperation } from '../../store/operations.ts'
-import type { Incident, NodeIncidents, Response } from '../../store/origin.ts'
+import type { Response } from '../../store/origin.ts'
 import type { Anomaly, Problem } from '../../store/outcome.ts'
 import { endOf } from '../../store/statistics.ts'
 import { lagOf } from '../timeline/reigns.ts'
@@ -53,7 +52,6 @@ export interface RunRecords extends Inside {
   readonly invariant?: BrokenInvariant | undefined
   /** All of them, if several broke. */
   readonly invariants?: readonly BrokenInvariant[] | undefined
-  readonly sightings?: readonly Sighting[] | undefined
   /** The errors that nodes logged only after the first fault. */
   readonly logErrors?: readonly QuotedLine[] | undefined
 }
@@ -72,16 +70,6 @@ export interface Records extends Omit<Symptom, 'anomaly'>, RunRecords, Timeline 
   readonly lastUs: number
   /** A change of role is recorded up to this much later. */
   readonly lagUs: number
-}
-
-/** A node, and the moment up to which its incidents are listed. */
-export interface Suspect extends Omit<NodeIncidents, 'incidents'> {
-  /** When its trouble may have begun. Default: at `timeUs`. */
-  readonly sinceUs?: number
-  /** When the reign ended to which its act belongs. The incidents of that moment count, however old they are. */
-  readonly deposedUs?: number
-  /** Only the last incident of this type matters. */
-  readonly only?: Incident['type']
 }
 
 export function recordsOf({ type, timesUs, anomaly }: Symptom, observed: RunRecords): Records {

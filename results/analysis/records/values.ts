@@ -59,28 +59,6 @@ export function otherKeyOf(example: readonly ShownOperation[], history: readonly
   return key === undefined ? undefined : { type: 'other-key', key, value: JSON.stringify(seen.value), timeUs }
 }
 
-/**
- * The first failed or indeterminate write whose value exactly one operation of the example saw. The checker's sentence
- * about an anomaly may name only the readers.
- */
-export function unacknowledgedWriteOf(
-  example: readonly ShownOperation[],
-  history: readonly Matched[],
-  type: 'fail' | 'info',
-): Matched | undefined {
-  const readers = recordedOf(example, history)
-  const isSame = (sent: Access, seen: Access): boolean =>
-    sent.part === seen.part &&
-    (sent.isAdded ? contains(seen.value, sent.value) : sent.value !== null && sent.value === seen.value)
-  const saw = (reader: Matched, write: Matched): boolean =>
-    reader.invocation.key === write.invocation.key &&
-    write.invocation.timeUs <= returnOf(reader) &&
-    sentBy(write).some((sent) => seenBy(reader).some((seen) => isSame(sent, seen)))
-  return history.find(
-    (each) => each.completion?.type === type && readers.filter((reader) => saw(reader, each)).length === 1,
-  )
-}
-
 export function withoutFailed(example: readonly ShownOperation[], history: readonly Matched[]): ShownOperation[] {
   const failed = history.filter(({ completion }) => completion?.type === 'fail')
   return example.filter((each) => recordedOf([each], failed).length === 0)

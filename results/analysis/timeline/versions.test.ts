@@ -35,11 +35,14 @@ test('the cause of a crash names only the upgrades before it', () => {
   expect(whyAt(1_000_000)).toBe('The run had no faults.')
 })
 
-test('the cause of a crash or of a broken invariant names the last change of members', () => {
-  const removal: SystemEvent = { timeUs: 100_000, type: 'member', node: 'n3', state: 'removed', why: '' }
-  const expected = 'n3 had been removed 1.2 s earlier. The run had no faults.'
-  expect(whyOf('crash', 1_300_000, [removal, crashAt(1_300_000)])).toBe(expected)
-  expect(whyOf('rule', 1_300_000, [removal])).toBe(expected)
+test('the cause of a crash names the removal of that node, and of no other', () => {
+  const whyAfter = (node: string) =>
+    whyOf('crash', 1_300_000, [
+      { timeUs: 100_000, type: 'member', node, state: 'removed', why: '' },
+      crashAt(1_300_000),
+    ])
+  expect(whyAfter('n2')).toBe('n2 had been removed 1.2 s earlier. The run had no faults.')
+  expect(whyAfter('n3')).toBe('The run had no faults.')
 })
 
 function whyOf(type: 'crash' | 'rule', timeUs: number, all: readonly SystemEvent[]): string | undefined {

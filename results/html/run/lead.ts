@@ -7,7 +7,8 @@ import { trailPanel } from './panels/trail.ts'
 /** `report` is the address of the page with the diagram. Without it, the quoted messages have no links. */
 export function leadOf(headline: Omit<Headline, 'title'>, report: string | undefined): Html {
   const { example, cause, clues, isCircumstantial, output, trail } = headline
-  const label = isCircumstantial ? 'Clues, but no proven cause.' : 'Cause.'
+  // Older releases, which had no trail, also named events that were only near in time.
+  const label = trail.length > 0 ? 'Facts.' : isCircumstantial ? 'Clues, but no proven cause.' : 'Cause.'
   const items = clues.map(({ text, messageId }) =>
     messageId === undefined || report === undefined
       ? html`<li>${text}</li>`
