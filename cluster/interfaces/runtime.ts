@@ -182,7 +182,7 @@ export interface Observers {
   /** Receives the traffic between the nodes. */
   readonly wire?: Wire | undefined
   readonly inspect?: Inspection | undefined
-  /** Take the stacks and the tape of the user's programs, which makes the run slower. Default: false. */
+  /** Record the tape and the stacks of the user's programs, which makes the run slower. Default: false. */
   readonly takesStacks?: boolean | undefined
   /** Record which functions of the user's programs run. Default: false. */
   readonly coversFunctions?: boolean | undefined

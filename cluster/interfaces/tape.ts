@@ -9,8 +9,11 @@ import type { Stack } from './stacks.ts'
 export interface Tape {
   /** In the order of their ids. */
   readonly messages: readonly TapedMessage[]
-  /** Whether `messages` has every message that was sent in this period, each with its whole body. */
-  isComplete(fromUs: number, toUs: number): boolean
+  /**
+   * Whether `messages` has every message that was sent in this period, each with its whole body and its receipt. `only`
+   * narrows the question to what one node has sent, or to what one node has received.
+   */
+  isComplete(fromUs: number, toUs: number, only?: Ends): boolean
   /** The JSON of each entry of an append. Empty if they are unknown. */
   entriesOf(message: TapedMessage): readonly string[]
   /** Stores this message with the run, so that the report can open it. */
@@ -23,6 +26,11 @@ export interface Tape {
   }): ClientExchange | undefined
   /** In order. Absent unless the runtime has seen every call on the files of the nodes. */
   readonly disk?: readonly DiskStep[] | undefined
+}
+
+export interface Ends {
+  readonly from?: NodeId
+  readonly to?: NodeId
 }
 
 /** When a node did something. */
@@ -52,7 +60,7 @@ export interface TapedMessage {
   readonly from: NodeId
   readonly to: NodeId
   readonly sent: Instant
-  /** When the receiving process first read it. On real processes: when it reached the node's socket. */
+  /** When the receiving process first read it. On real processes: when it reached the node's socket, if that is certain. */
   readonly received?: Instant | undefined
   /** These are as in `NodeMessage`. */
   readonly type: string
@@ -104,4 +112,13 @@ export interface DiskState {
   readonly at: Instant
   readonly cause: 'start' | 'power-cut' | 'wipe' | 'corruption' | 'other'
   readonly files: readonly { readonly path: string; readonly inode: number; readonly bytes: Uint8Array }[]
+}
+
+/** A tape has no `disk` if its steps need more memory than this. */
+export const diskBytesAtMost = 256 * 2 ** 20
+const bytesPerStep = 400
+
+export function memoryOf(step: DiskStep): number {
+  if (step.type === 'state') return step.files.reduce((sum, { bytes }) => sum + bytesPerStep + bytes.length, 0)
+  return bytesPerStep + (step.type === 'write' ? step.bytes.length : 0)
 }

@@ -89,11 +89,16 @@ export interface Gap {
 /** Is called in the order of time. A message is reported as delivered before anything that its receiver then sends. */
 export interface WireListener {
   sent(message: WireMessage): void
-  /** The message may have reached its receiver. A duplicated message is delivered more than once. */
-  delivered(message: WireMessage, timeUs: number): void
+  /**
+   * The message may have reached its receiver. A duplicated message is delivered more than once. `isHalfClosed`: the
+   * receiver had ended its own stream of that connection.
+   */
+  delivered(message: WireMessage, timeUs: number, isHalfClosed?: boolean): void
   /** A simulated process has read the message with this id. A paused one does so long after the delivery. */
   readonly read?: ((id: number, timeUs: number) => void) | undefined
   /** The runtime knows that the message will never arrive, and says why in one word. Most runtimes do not know. */
   lost?(message: WireMessage, why: string): void
+  /** A packet filter may drop the traffic of this link from now on, or has certainly stopped to. It is reported at once. */
+  filtered?(link: Pick<Gap, 'from' | 'to'>, timeUs: number, isFiltered: boolean): void
   gap(gap: Gap): void
 }

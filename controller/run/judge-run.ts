@@ -35,7 +35,11 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
       kind,
       lagMs,
       logErrors: recording.logged.occurrences,
-      inside: { traffic: run.traffic.recorder.traffic(originUs), logLines: recording.logLines },
+      inside: {
+        traffic: run.traffic.recorder.traffic(originUs),
+        tape: run.traffic.tape(originUs),
+        logLines: recording.logLines,
+      },
       audited: run.nodes.system.audited?.(originUs) ?? {},
       rules: checkRules(result.events, kind.protocol, run.audit?.result(originUs), startUs !== undefined),
       kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,

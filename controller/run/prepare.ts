@@ -98,7 +98,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   try {
     const clock = realClock()
     unrecordedWarnings(plan, kind, audit).forEach(warn)
-    const traffic = new RunWire(kind, audit)
+    const traffic = new RunWire(kind, audit, { isSimulated: false })
     const places = { directory: stored.nodes, logDirectory: stored.logs }
     const system = await runtime.create({ ...setup, ...places, clock, recordsMessages, wire: traffic.wire })
     traffic.follow(system)

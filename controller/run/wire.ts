@@ -55,6 +55,7 @@ export class RunWire {
   follow(system: System, stacks?: Stacks): void {
     this.recorder.stacks = stacks
     system.subscribe((event) => {
+      this.recorder.blindSpots?.observe(event)
       if (isTurningPoint(event)) this.recorder.keepAround('event', event.timeUs)
     })
   }
@@ -114,11 +115,12 @@ function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
       recorder.sent(message)
       audit.sent(message)
     },
-    delivered(message, timeUs) {
-      recorder.delivered(message, timeUs)
+    delivered(message, timeUs, isHalfClosed) {
+      recorder.delivered(message, timeUs, isHalfClosed)
       audit.delivered(message, timeUs)
     },
     read: recorder.read,
+    filtered: (...change) => recorder.filtered(...change),
     lost: (...loss) => recorder.lost(...loss),
     gap(gap) {
       recorder.gap(gap)

@@ -62,7 +62,11 @@ function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 
     delivered: (sender, count, timeUs) => (sender === from ? forward : backward).delivered(count, timeUs),
     read: (sender, count, timeUs) => (sender === from ? forward : backward).read(count, timeUs),
     delayed: (sender, sinceUs) => (sender === from ? forward : backward).delayed(sinceUs),
-    ended: (sender, timeUs) => (sender === from ? forward : backward).end(timeUs),
+    ended(sender, timeUs) {
+      const [own, other] = sender === from ? [forward, backward] : [backward, forward]
+      own.end(timeUs)
+      other.isHalfClosed = true
+    },
     close(timeUs) {
       forward.end(timeUs)
       backward.end(timeUs)
@@ -87,6 +91,8 @@ const bytesPerMessage = 256
 
 /** One direction of a connection. */
 class Stream {
+  /** The opposite stream has ended. */
+  isHalfClosed = false
   readonly #connection: Connection
   readonly #link: Pick<WireMessage, 'from' | 'to'>
   readonly #side: Side
@@ -146,7 +152,7 @@ class Stream {
       this.#inFlight.shift()
       this.#held.inFlight -= next.heldBytes
       if (id !== undefined) run.requests.delivered(id, { message, bytes, connection: state })
-      run.listener.delivered(message, timeUs)
+      run.listener.delivered(message, timeUs, this.isHalfClosed)
       if (run.listener.read) this.#unread.push({ id: message.id, readableAt: next.readableAt })
     }
     this.read(0, timeUs)

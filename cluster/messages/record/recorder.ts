@@ -11,6 +11,7 @@ import { datedUs, type Gap, type WireListener, type WireMessage } from '../../in
 import { MessageMap } from '../message-map.ts'
 import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
+import { BlindSpots } from './blind-spots.ts'
 import { bodyMasker, cut, shortJson, wholeJson } from './bodies.ts'
 import { type Exchange, type Flow, Flows } from './flows.ts'
 import { type MomentKind, Moments } from './moments.ts'
@@ -24,8 +25,8 @@ export interface RecorderLimits {
 }
 
 export interface Taping {
-  /** The report of the runtime with which a message counts as received. */
-  readonly receivedWhen: 'read' | 'delivered'
+  /** A simulation reports when a process reads a message. On real processes, its delivery must do. */
+  readonly isSimulated: boolean
   readonly memoryBytes?: number
 }
 
@@ -72,6 +73,8 @@ export class MessageRecorder implements WireListener {
   /** Set if the runtime takes stacks. */
   stacks: Stacks | undefined
   readonly read: WireListener['read']
+  /** Present if real processes are taped. */
+  readonly blindSpots: BlindSpots | undefined
   readonly #reader: RaftReader
   readonly #reel: Reel<Entry> | undefined
   readonly #gaps: Gap[] = []
@@ -91,7 +94,8 @@ export class MessageRecorder implements WireListener {
   constructor(reader: RaftReader, limits: RecorderLimits = usualLimits, taping?: Taping) {
     this.#reader = reader
     this.#reel = taping && new Reel(taping.memoryBytes ?? usualTapeBytes)
-    this.read = taping?.receivedWhen === 'read' ? (id, timeUs) => this.#reel?.received(id, timeUs) : undefined
+    this.blindSpots = taping?.isSimulated === false ? new BlindSpots() : undefined
+    this.read = taping?.isSimulated ? (id, timeUs) => this.#reel?.received(id, timeUs) : undefined
     this.#summaries = new Summaries(reader)
     this.#limits = limits
   }
@@ -127,7 +131,9 @@ export class MessageRecorder implements WireListener {
       {
         entry,
         sent: call ? { timeUs: sentUs, order: call.order } : instantAt(sentUs),
+        openedUs: message.openedUs,
         received: undefined,
+        isHalfClosed: false,
         json: whole,
         logEntries: summary.raft?.entries && this.#reader.read(message).fields.entries,
       },
@@ -147,13 +153,13 @@ export class MessageRecorder implements WireListener {
     this.#add(entry)
   }
 
-  delivered(message: WireMessage, timeUs: number): void {
+  delivered(message: WireMessage, timeUs: number, isHalfClosed?: boolean): void {
     const entry = this.#entryOf.get(message)
     if (entry === undefined) return
     if (entry.receivedUs === undefined) {
       entry.receivedUs = timeUs
       this.#flows.delivered(message)
-      if (this.read === undefined) this.#reel?.received(entry.id, timeUs)
+      if (this.read === undefined) this.#reel?.received(entry.id, timeUs, isHalfClosed)
     } else entry.duplicatesUs = [...(entry.duplicatesUs ?? []), timeUs].slice(0, duplicatesAtMost)
     this.#summaries.delivered(message, entry.summary)
     this.#add(entry)
@@ -162,6 +168,10 @@ export class MessageRecorder implements WireListener {
   lost(message: WireMessage, why: string): void {
     const entry = this.#entryOf.get(message)
     if (entry) entry.lost = why
+  }
+
+  filtered(link: Pick<Gap, 'from' | 'to'>, timeUs: number, isFiltered: boolean): void {
+    this.blindSpots?.filtered(link, timeUs, isFiltered)
   }
 
   gap(gap: Gap): void {
@@ -199,7 +209,8 @@ export class MessageRecorder implements WireListener {
 
   /** `startUs` becomes time 0. `undefined` without `Taping`. */
   tape(startUs: number): MessageTape | undefined {
-    return this.#reel?.tape({ startUs, gaps: this.gaps, keep: (entry) => this.#quote(entry) })
+    const { gaps, blindSpots } = this
+    return this.#reel?.tape({ startUs, gaps, blindSpots, keep: (entry) => this.#quote(entry) })
   }
 
   /** `startUs` becomes time 0. */

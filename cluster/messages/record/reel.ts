@@ -1,6 +1,8 @@
 /** The latest messages of a run with their whole bodies, for its tape. Unlike the recorder's sample, they have no holes. */
-import { type Instant, instantAt, since, type Tape, type TapedMessage } from '../../interfaces/tape.ts'
+
+import { type Ends, type Instant, instantAt, since, type Tape, type TapedMessage } from '../../interfaces/tape.ts'
 import type { Gap } from '../../interfaces/wire.ts'
+import type { BlindSpots } from './blind-spots.ts'
 import { wholeJson } from './bodies.ts'
 import type { Summary } from './summaries.ts'
 
@@ -12,7 +14,9 @@ interface Heading extends Omit<TapedMessage, 'sent' | 'received' | 'json' | keyo
 interface Frame<Entry> {
   readonly entry: Entry
   readonly sent: Instant
+  readonly openedUs: number
   received: Instant | undefined
+  isHalfClosed: boolean
   readonly json: string | undefined
   readonly logEntries: readonly unknown[] | undefined
 }
@@ -21,6 +25,8 @@ interface Playing<Entry> {
   /** Becomes time 0. */
   readonly startUs: number
   readonly gaps: readonly Gap[]
+  /** Absent in a simulation. */
+  readonly blindSpots: BlindSpots | undefined
   keep(entry: Entry): void
 }
 
@@ -52,16 +58,29 @@ export class Reel<Entry extends Heading> {
     }
   }
 
-  received(id: number, timeUs: number): void {
+  received(id: number, timeUs: number, isHalfClosed = false): void {
     const frame = this.#frames.get(id)
-    if (frame) frame.received ??= instantAt(timeUs)
+    if (frame === undefined || frame.received) return
+    frame.received = instantAt(timeUs)
+    frame.isHalfClosed = isHalfClosed
   }
 
-  tape({ startUs, gaps, keep }: Playing<Entry>): MessageTape {
+  tape({ startUs, gaps, blindSpots, keep }: Playing<Entry>): MessageTape {
+    const frames = [...this.#frames.values()]
+    const doubtful = new Set(blindSpots && doubtfulIn(frames, blindSpots))
+    const isComplete = (fromUs: number, toUs: number, { from, to }: Ends = {}): boolean => {
+      if (fromUs < this.#incompleteUntilUs || gaps.some(({ timeUs }) => timeUs <= toUs)) return false
+      const isAsked = ({ entry, sent }: Frame<Entry>): boolean =>
+        (to ?? entry.to) === entry.to && fromUs <= sent.timeUs && sent.timeUs <= toUs
+      const lacksSends = to === undefined && blindSpots?.hidesSends({ fromUs, toUs }, from)
+      const lacksReceipts = from === undefined && [...doubtful].some(isAsked)
+      return !lacksSends && !lacksReceipts
+    }
     return {
-      messages: [...this.#frames.values()].map((frame) => messageOf(frame, startUs)),
-      isComplete: (fromUs, toUs) =>
-        this.#incompleteUntilUs <= startUs + fromUs && gaps.every(({ timeUs }) => timeUs > startUs + toUs),
+      messages: frames.map((frame) =>
+        messageOf(doubtful.has(frame) ? { ...frame, received: undefined } : frame, startUs),
+      ),
+      isComplete: (fromUs, toUs, only) => isComplete(startUs + fromUs, startUs + toUs, only),
       entriesOf: ({ id }) => this.#frames.get(id)?.logEntries?.map((each) => wholeJson(each) ?? '') ?? [],
       keep: ({ id }) => {
         const frame = this.#frames.get(id)
@@ -73,6 +92,16 @@ export class Reel<Entry extends Heading> {
   #miss({ sent, received = sent }: Frame<Entry>): void {
     this.#incompleteUntilUs = Math.max(this.#incompleteUntilUs, received.timeUs + 1)
   }
+}
+
+function doubtfulIn<Entry extends Heading>(frames: readonly Frame<Entry>[], blindSpots: BlindSpots): Frame<Entry>[] {
+  const isDoubtful = blindSpots.doubter(frames.map(({ entry, sent }) => ({ from: entry.from, timeUs: sent.timeUs })))
+  const answers = new Map(frames.map(({ entry, sent }) => [entry.requestId, sent.timeUs]))
+  return frames.filter(
+    ({ entry: { id, from, to }, openedUs, received, isHalfClosed }) =>
+      received &&
+      isDoubtful({ from, to, timeUs: received.timeUs, openedUs, isHalfClosed, answeredUs: answers.get(id) }),
+  )
 }
 
 /** The parsed entries of an append take about twice as much memory as its JSON. */

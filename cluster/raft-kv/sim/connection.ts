@@ -5,9 +5,11 @@ import type { ApiAnswer, ApiRequest } from '../../interfaces/program/program-api
 import { fromApi, toApi } from '../../interfaces/program/program-api.ts'
 import type { NodeId, Unreachable } from '../../interfaces/system.ts'
 import { type Connection, replyToUnreachable } from '../../interfaces/system.ts'
+import type { Instant } from '../../interfaces/tape.ts'
 import type { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { SimLink } from './network.ts'
 import type { SimNode } from './node.ts'
+import type { SimTape } from './tape.ts'
 
 type Lost = { readonly lost: Unreachable }
 
@@ -17,6 +19,7 @@ export interface ConnectionParts {
   readonly requests: SimLink
   readonly answers: SimLink
   readonly scheduler: Scheduler
+  readonly tape?: SimTape | undefined
   /** Called when the connection is closed. */
   onClose(connection: SimConnection): void
 }
@@ -38,7 +41,7 @@ export class SimConnection implements Connection {
 
   /** Like `call`, for any path of the API. */
   send(request: ApiRequest, timeoutMs: number, done: (end: ApiAnswer | Lost) => void): void {
-    const { node, requests, scheduler } = this.#parts
+    const { answers, node, requests, scheduler, tape } = this.#parts
     const finish = (end: ApiAnswer | Lost): void => {
       if (!this.#open.delete(finish)) return
       cancelTimeout()
@@ -51,20 +54,23 @@ export class SimConnection implements Connection {
       scheduler.after(100, () => finish({ lost: 'refused' }))
       return
     }
-    requests.send({
-      deliver: () => node.handle(request, (answer) => this.#answer(answer, finish)),
-      lose: (cause) => finish({ lost: cause }),
-    })
-  }
-
-  #answer(answer: ApiAnswer, finish: (end: ApiAnswer | Lost) => void): void {
-    this.#parts.answers.send({
-      deliver: () => {
-        finish(answer)
-        return true
-      },
-      lose: () => finish({ lost: 'reset' }),
-    })
+    let received: Instant | undefined
+    const onRead = (): void => {
+      received = tape?.now()
+    }
+    const sentUs = scheduler.monotonicUs()
+    const reply = (answer: ApiAnswer): void => {
+      const exchange = tape && received && { sentUs, received, responded: tape.now() }
+      answers.send({
+        deliver: () => {
+          if (exchange && this.#open.has(finish)) tape?.returned(node.id, exchange)
+          finish(answer)
+          return true
+        },
+        lose: () => finish({ lost: 'reset' }),
+      })
+    }
+    requests.send({ deliver: () => node.handle(request, reply, onRead), lose: (cause) => finish({ lost: cause }) })
   }
 
   /** Must be called when a node dies. Requests that are open on a connection to it end as indeterminate. */

@@ -8,16 +8,21 @@ import type { Random } from '../../base/random.ts'
 import type { Disk } from '../../interfaces/program/env.ts'
 import { Latency, type Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { Files } from './files.ts'
+import type { TapedDisk } from './tape.ts'
 
 interface Operation {
   /** For the trace, such as `append`. */
   readonly what: string
+  /** Its file, or `.` for the directory. */
+  readonly name: string
   /** Does the operation, and returns the call that tells the node. */
   perform(): () => void
   /** Does a part of it, as if the node was killed in the middle. */
   interrupt(): void
   fail(error: Error): void
 }
+
+type Call = Pick<Operation, 'what' | 'name'>
 
 /** Runs a callback in the node, unless that incarnation of the node has ended. */
 type Enter = (run: () => void) => void
@@ -30,7 +35,8 @@ export class SimDisk {
   readonly #crashRandom: Random
   readonly #flipRandom: Random
   readonly #onOperation: ((what: string) => void) | undefined
-  #files = new Files()
+  readonly #tape: TapedDisk | undefined
+  #files: Files
   #queue: { readonly operation: Operation; readonly enter: Enter }[] = []
   #isRunning = false
   /** Raised by each kill, so that an interrupted operation does not end the first one of the next incarnation. */
@@ -40,7 +46,9 @@ export class SimDisk {
   #hasReturnedFault = false
   #counts = { slowed: 0, failed: 0 }
 
-  constructor(scheduler: Scheduler, random: Random, onOperation?: (what: string) => void) {
+  constructor(scheduler: Scheduler, random: Random, onOperation?: (what: string) => void, tape?: TapedDisk) {
+    this.#tape = tape
+    this.#files = new Files(tape)
     this.#scheduler = scheduler
     this.#syncLatency = new Latency(random, () => 30_000)
     this.#crashRandom = random.fork('crash')
@@ -57,14 +65,21 @@ export class SimDisk {
   open(enter: Enter): Disk {
     this.#hasReturnedFault = false
     const files = this.#files
+    this.#tape?.state('start', files)
     const random = this.#crashRandom
     const push = (operation: Operation): void => {
       this.#queue.push({ operation, enter })
       this.#beginNext()
     }
-    const read = <T>(what: string, none: T, get: () => T, done: (error: Error | undefined, result: T) => void): void =>
+    const read = <T>(
+      { what, name }: Call,
+      none: T,
+      get: () => T,
+      done: (error: Error | undefined, result: T) => void,
+    ): void =>
       push({
         what,
+        name,
         perform() {
           const result = get()
           return () => done(undefined, result)
@@ -72,9 +87,10 @@ export class SimDisk {
         interrupt: () => undefined,
         fail: (error) => done(error, none),
       })
-    const change = (what: string, run: () => unknown, done: (error?: Error) => void): void =>
+    const change = ({ what, name }: Call, run: () => unknown, done: (error?: Error) => void): void =>
       push({
         what,
+        name,
         perform() {
           const result = run()
           return result instanceof Error ? () => done(result) : done
@@ -83,14 +99,15 @@ export class SimDisk {
         fail: done,
       })
     return {
-      list: (done) => read('list', [], () => files.list(), done),
-      size: (name, done) => read('size', 0, () => files.get(name)?.length ?? 0, done),
+      list: (done) => read({ what: 'list', name: '.' }, [], () => files.list(), done),
+      size: (name, done) => read({ what: 'size', name }, 0, () => files.get(name)?.length ?? 0, done),
       read: (name, offset, length, done) =>
         read(
-          'read',
+          { what: 'read', name },
           new Uint8Array(),
           () => {
             const file = files.get(name)
+            if (file) this.#tape?.called(name, file, { type: 'read' })
             if (file?.hasFlipIn(offset, length)) this.#hasReturnedFault = true
             return file?.read(offset, length) ?? new Uint8Array()
           },
@@ -99,6 +116,7 @@ export class SimDisk {
       append: (name, bytes, done) =>
         push({
           what: 'append',
+          name,
           perform() {
             files.append(name, bytes)
             return done
@@ -106,12 +124,18 @@ export class SimDisk {
           interrupt: () => files.append(name, bytes.subarray(0, random.below(bytes.length + 1))),
           fail: done,
         }),
-      truncate: (name, length, done) => change('truncate', () => files.get(name)?.truncate(length), done),
+      truncate: (name, length, done) => change({ what: 'truncate', name }, () => files.truncate(name, length), done),
       rename: (name, to, done) =>
-        change('rename', () => (files.rename(name, to) ? undefined : new Error(`no such file: ${name}`)), done),
-      remove: (name, done) => change('remove', () => files.remove(name), done),
+        change(
+          { what: 'rename', name },
+          () => (files.rename(name, to) ? undefined : new Error(`no such file: ${name}`)),
+          done,
+        ),
+      remove: (name, done) => change({ what: 'remove', name }, () => files.remove(name), done),
       sync: (what, done) =>
-        change('sync', () => (what === 'directory' ? files.syncDirectory() : files.get(what.file)?.sync()), done),
+        what === 'directory'
+          ? change({ what: 'sync', name: '.' }, () => files.syncDirectory(), done)
+          : change({ what: 'sync', name: what.file }, () => files.sync(what.file), done),
     }
   }
 
@@ -132,7 +156,8 @@ export class SimDisk {
 
   /** Deletes all files for good. The node must be dead. */
   wipe(): void {
-    this.#files = new Files()
+    this.#files = new Files(this.#tape)
+    this.#tape?.state('wipe', this.#files)
   }
 
   slow(latencyUs: number): void {
@@ -181,6 +206,12 @@ export class SimDisk {
       this.#counts.failed++
       // A full disk still writes what fits.
       if (this.#failure === 'enospc') operation.interrupt()
+      const { what: call, name } = operation
+      this.#tape?.called(name, this.#files.get(name), {
+        type: 'error',
+        call,
+        code: this.#failure === 'eio' ? 'EIO' : 'ENOSPC',
+      })
     }
     enter(error ? () => operation.fail(error) : operation.perform())
     // The node may have died in this call.

@@ -2,8 +2,10 @@
  * The files of one simulated disk by name, and the names that a power cut would leave. Created, renamed and removed
  * files are durable once the directory was synced. Until then a power cut may undo the latest of these changes.
  */
+
 import type { Random } from '../../base/random.ts'
 import { startOfLastRecord } from '../../machine/disk/records.ts'
+import type { TapedDisk } from './tape.ts'
 
 /** Creates, renames or removes a file. */
 type Change = (names: Map<string, File>) => void
@@ -13,6 +15,11 @@ export class Files {
   #durable = new Map<string, File>()
   /** Changes since the last sync of the directory. */
   #changes: Change[] = []
+  readonly #tape: TapedDisk | undefined
+
+  constructor(tape?: TapedDisk) {
+    this.#tape = tape
+  }
 
   list(): readonly string[] {
     return [...this.#names.keys()].sort()
@@ -24,8 +31,24 @@ export class Files {
 
   append(name: string, bytes: Uint8Array): void {
     const file = this.#names.get(name) ?? new File()
-    if (!this.#names.has(name)) this.#change((names) => names.set(name, file))
+    if (!this.#names.has(name)) {
+      this.#change((names) => names.set(name, file))
+      this.#tape?.called(name, file, { type: 'create' })
+    }
+    this.#tape?.called(name, file, { type: 'write', offset: file.length, bytes: new Uint8Array(bytes) })
     file.append(bytes)
+  }
+
+  truncate(name: string, length: number): void {
+    const file = this.#names.get(name)
+    file?.truncate(length)
+    if (file) this.#tape?.called(name, file, { type: 'truncate', size: file.length })
+  }
+
+  sync(name: string): void {
+    const file = this.#names.get(name)
+    file?.sync()
+    if (file) this.#tape?.called(name, file, { type: 'sync', began: this.#tape.now() })
   }
 
   /** Returns false if there is no such file. */
@@ -36,14 +59,19 @@ export class Files {
       names.delete(from)
       names.set(to, file)
     })
+    this.#tape?.called(from, file, { type: 'rename', to })
     return true
   }
 
   remove(name: string): void {
-    if (this.#names.has(name)) this.#change((names) => names.delete(name))
+    const file = this.#names.get(name)
+    if (!file) return
+    this.#change((names) => names.delete(name))
+    this.#tape?.called(name, file, { type: 'remove' })
   }
 
   syncDirectory(): void {
+    this.#tape?.called('.', undefined, { type: 'sync', began: this.#tape.now() })
     if (this.#changes.length === 0) return
     this.#durable = new Map(this.#names)
     this.#changes = []
@@ -59,6 +87,7 @@ export class Files {
     this.#names = names
     this.#durable = new Map(names)
     this.#changes = []
+    this.#tape?.state('power-cut', this)
     return hadUnsyncedData
   }
 
@@ -66,7 +95,9 @@ export class Files {
   flip(random: Random): string | undefined {
     for (const name of random.shuffle(this.list())) {
       const at = this.#names.get(name)?.flip(random)
-      if (at !== undefined) return `${name} byte ${at}`
+      if (at === undefined) continue
+      this.#tape?.state('corruption', this)
+      return `${name} byte ${at}`
     }
     return undefined
   }
@@ -74,6 +105,7 @@ export class Files {
   repair(): void {
     // Removed files are included, as a power cut may bring them back.
     for (const file of new Set([...this.#names.values(), ...this.#durable.values()])) file.repair()
+    this.#tape?.state('other', this)
   }
 
   #change(change: Change): void {

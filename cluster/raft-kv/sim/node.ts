@@ -15,6 +15,7 @@ import type { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { RaftEvent } from '../audit/events.ts'
 import type { Message } from '../raft/message.ts'
 import { SimDisk } from './disk.ts'
+import type { SimTape } from './tape.ts'
 
 /** Random crashes: the probability of one at each crash point. The simulator restarts these nodes by itself. */
 export interface CrashPointOptions {
@@ -44,6 +45,7 @@ export interface NodeContext {
   readonly crashPoints: CrashPointOptions | undefined
   /** Called for every event of the node; `undefined` if no trace is wanted. */
   readonly onTrace: ((timeUs: number, node: NodeId, what: string) => void) | undefined
+  readonly tape?: SimTape | undefined
   send(from: SimNode, to: NodeId, message: Message): void
   report(node: NodeId, event: ReportedEvent): void
   trace(node: NodeId, events: readonly RaftEvent[]): void
@@ -91,7 +93,7 @@ export class SimNode {
     this.#setup = setup
     this.#context = context
     this.#trace = onTrace && ((what) => onTrace(scheduler.monotonicUs(), id, what))
-    this.disk = new SimDisk(scheduler, random.fork(`disk ${id}`), this.#trace)
+    this.disk = new SimDisk(scheduler, random.fork(`disk ${id}`), this.#trace, context.tape?.diskOf(id))
     this.clock = new MachineClock(scheduler)
     this.#crashRandom = random.fork(`crash points ${id}`)
   }
@@ -172,11 +174,14 @@ export class SimNode {
     for (const run of deferred) this.#run(incarnation, run)
   }
 
-  /** Returns false if the node is dead. */
-  deliver(from: NodeId, message: Message): boolean {
+  /** Returns false if the node is dead. `onRead` is called right before its program gets the message. */
+  deliver(from: NodeId, message: Message, onRead?: () => void): boolean {
     if (!this.#isAlive) return false
     this.#trace?.(`${message.type} of term ${message.term} from ${from}`)
-    this.#run(this.#incarnation, () => this.#listener?.message(from, message))
+    this.#run(this.#incarnation, () => {
+      if (this.#listener) onRead?.()
+      this.#listener?.message(from, message)
+    })
     return true
   }
 
@@ -186,10 +191,13 @@ export class SimNode {
   }
 
   /** Returns false if the node is dead. If it dies before it answers, `reply` is never called. */
-  handle(request: ApiRequest, reply: (answer: ApiAnswer) => void): boolean {
+  handle(request: ApiRequest, reply: (answer: ApiAnswer) => void, onRead?: () => void): boolean {
     if (!this.#isAlive) return false
     this.#trace?.(`${request.method} ${request.path}`)
-    this.#run(this.#incarnation, () => this.#running?.handle(request, reply))
+    this.#run(this.#incarnation, () => {
+      onRead?.()
+      this.#running?.handle(request, reply)
+    })
     return true
   }
 

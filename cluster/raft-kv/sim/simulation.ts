@@ -7,6 +7,7 @@ import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { blackBox } from './black-box.ts'
 import { type Delivery, describedMessage } from './messages.ts'
 import { SimSystem } from './system.ts'
+import { SimTape } from './tape.ts'
 
 export interface SimulationOptions extends SimulatedSetup {
   readonly program: NodeProgram
@@ -23,6 +24,7 @@ export function simulation(setup: SimulationOptions): Simulation {
   const { program, links, nodes, options, sessions, seed, world, onTrace, onMessage } = setup
   const scheduler = new Scheduler()
   const random = (setup.random ?? seededRandom(seed)).fork('world')
+  const tape = setup.takesStacks ? new SimTape(scheduler) : undefined
   const nodesInSimulation = new SimSystem({
     program,
     links,
@@ -31,6 +33,7 @@ export function simulation(setup: SimulationOptions): Simulation {
     sessions,
     scheduler,
     random,
+    tape,
     listener: setup.wire?.listener,
     encodesMessages: world.encodesMessages ?? false,
     ...(world.crashPoints !== undefined && {
@@ -43,6 +46,7 @@ export function simulation(setup: SimulationOptions): Simulation {
   return {
     system,
     clock: scheduler,
+    tape: () => tape,
     runUntil(isOver) {
       while (!isOver())
         if (!scheduler.step() || scheduler.events > maxEvents)

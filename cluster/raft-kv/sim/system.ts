@@ -22,6 +22,7 @@ import { simControls } from './controls.ts'
 import type { Delivery } from './messages.ts'
 import { type Frame, SimLink } from './network.ts'
 import { type CrashPointOptions, type Death, type NodeContext, SimNode } from './node.ts'
+import type { SimTape } from './tape.ts'
 
 export interface SimSystemOptions {
   readonly program: NodeProgram
@@ -38,6 +39,7 @@ export interface SimSystemOptions {
   readonly onMessage?: (delivery: Delivery) => void
   /** Receives the same objects that real nodes send as lines of JSON. */
   readonly listener?: WireListener | undefined
+  readonly tape?: SimTape | undefined
   /** Kills nodes at random in the middle of their work, and restarts them. */
   readonly crashPoints?: CrashPointOptions
   /** Whether messages are copied as text, as in a real network, instead of being shared objects. */
@@ -67,6 +69,7 @@ export class SimSystem implements System {
   #sessions: SessionSettings | undefined
   #onMessage: ((delivery: Delivery) => void) | undefined
   #listener: WireListener | undefined
+  #tape: SimTape | undefined
   #messageCount = 0
   #holds = new MessageHolds({}, (event) => this.#emit(event))
   /** When the current process of each node began to run. */
@@ -79,6 +82,7 @@ export class SimSystem implements System {
     this.#events = new SystemEvents(scheduler)
     this.#onMessage = setup.onMessage
     this.#listener = setup.listener
+    this.#tape = setup.tape
     this.#encodesMessages = setup.encodesMessages ?? false
     this.#sessions = setup.sessions
     this.#restartRandom = random.fork('restarts')
@@ -88,6 +92,7 @@ export class SimSystem implements System {
       random,
       crashPoints: setup.crashPoints,
       onTrace: setup.onTrace,
+      tape: setup.tape,
       send: (from, to, message) => this.#send(from, to, message),
       report: (node, event) => this.#emit({ type: 'trace', node, event }),
       trace: (node, events) => {
@@ -166,6 +171,7 @@ export class SimSystem implements System {
       requests: request,
       answers: answer,
       scheduler: this.#scheduler,
+      tape: this.#tape,
       onClose: (closed) => this.#connections.delete(closed),
     })
     this.#connections.add(connection)
@@ -217,7 +223,8 @@ export class SimSystem implements System {
         // A dead node refuses the message. A moment later `lose` is called.
         if (receiver.isAlive) this.#onMessage?.({ ...sent, receivedUs: this.#scheduler.monotonicUs() })
         if (seen && receiver.isAlive) this.#listener?.delivered(seen, this.#scheduler.monotonicUs())
-        return receiver.deliver(from.id, received)
+        const onRead = seen ? () => this.#listener?.read?.(seen.id, this.#scheduler.monotonicUs()) : undefined
+        return receiver.deliver(from.id, received, onRead)
       },
       lose: (cause) => {
         reportLoss(cause)

@@ -19,6 +19,7 @@ import type { RunWithoutHistory } from '../../../results/store/run.ts'
 import { linkLatest, writeOutcome } from '../../../results/store/store.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
+import { needsStacks } from '../../run/simulate/isolated.ts'
 import type { OldCode } from '../../run/simulate/old-code.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
@@ -86,8 +87,11 @@ export async function simulatedExample(
   if (search.isForProof && !hasRecurred(shrunk)) return undefined
   const smallest = shrunk.hit?.plan ?? plan
   // The old code has repeated its run in this process already.
-  const again = { ...(!shrunk.hit && { signal }), ...(oldCode && { repeats: 'never' as const }) }
-  const run = search.forMs > 0 ? await runSimulated(smallest, again) : first
+  const again = {
+    ...(!shrunk.hit && { signal }),
+    ...(oldCode && { repeats: 'never' as const, takesStacks: needsStacks(first.outcome) }),
+  }
+  const run = search.forMs > 0 || oldCode ? await runSimulated(smallest, again) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const outcome = withFacts(run.outcome, shrunk, 'sim')

@@ -62,14 +62,13 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
   }
   const first = await simulator.simulate(job, options)
   const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
-  // The report of a runaway node has its lines already, and its storm would take millions of stacks.
-  const needsStacks = outcomes[first.run.outcome.outcome].exitCode === 1 && first.run.outcome.outcome !== 'runaway'
-  const lacksStacks = needsStacks && !isDiscarded && !takesStacks
+  const wantsStacks = needsStacks(first.run.outcome)
+  const lacksStacks = wantsStacks && !isDiscarded && !takesStacks
   const isRepeated = isWanted && !inspect && (lacksStacks || !repeated.has(hashOf(first)))
   const isCutShort = keepsInterrupted && signal?.aborted && first.run.cutoff !== undefined
   // A caller that keeps what it has seen also wants to store a new failure.
   const isKept = !isDiscarded || keepsInterrupted
-  const again = { ...job, cutoff: first.run.cutoff, isDiscarded: !isKept, takesStacks: isKept && needsStacks }
+  const again = { ...job, cutoff: first.run.cutoff, isDiscarded: !isKept, takesStacks: isKept && wantsStacks }
   const repetition = async (): Promise<Simulated> => {
     const unrepeatedFailure = failureText(plan, first.run.outcome)
     try {
@@ -105,6 +104,11 @@ export async function testResponsesIsolated(
   simulator.release()
   assert('findings' in response)
   return response.findings
+}
+
+/** The report of a runaway node has its lines already, and its storm would take millions of stacks. */
+export function needsStacks({ outcome }: Pick<Outcome, 'outcome'>): boolean {
+  return outcomes[outcome].exitCode === 1 && outcome !== 'runaway'
 }
 
 /** Endless loops and leaks are measured, not counted, so they need their repetition. */

@@ -133,8 +133,8 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
   const audit = auditOf(plan, kind)
   const isRecorded = !isDiscarded && (keepsMessages || keepsMessagesAt !== undefined || runtime.isolation !== undefined)
-  const isTaped = observers.takesStacks && runtime.isolation !== undefined
-  const traffic = isRecorded ? new RunWire(kind, audit, isTaped ? { receivedWhen: 'read' } : undefined) : undefined
+  const isTaped = runtime.isolation ? observers.takesStacks : isRecorded
+  const traffic = isRecorded ? new RunWire(kind, audit, isTaped ? { isSimulated: true } : undefined) : undefined
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation: Simulation = await runtime.create({
     ...setupOf(plan, workload, parts.faults),
@@ -142,6 +142,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     world,
     wire: traffic?.wire ?? (audit && wireTo(audit, kind)),
     ...observers,
+    takesStacks: isTaped,
     durationMs: plan.durationMs,
     random: branches?.random(seed),
     onTrace: (hash ?? branches ?? onTrace) && traced,

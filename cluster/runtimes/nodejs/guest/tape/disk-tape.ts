@@ -7,7 +7,15 @@ import { join } from 'node:path'
 import type { Clock } from '../../../../base/clock.ts'
 import { fileBelow } from '../../../../interfaces/disk-steps.ts'
 import type { Stack } from '../../../../interfaces/stacks.ts'
-import { type DiskState, type DiskStep, type FileEffect, type Instant, instantAt } from '../../../../interfaces/tape.ts'
+import {
+  type DiskState,
+  type DiskStep,
+  diskBytesAtMost,
+  type FileEffect,
+  type Instant,
+  instantAt,
+  memoryOf,
+} from '../../../../interfaces/tape.ts'
 import type { MachineClock } from '../../../node-clock.ts'
 import type { DiskCall } from '../../machine/disk.ts'
 import { Directory, type Entry, type File, SocketFile } from '../../machine/files.ts'
@@ -28,9 +36,6 @@ interface Target {
   readonly entry: Entry | undefined
 }
 
-const bytesAtMost = 256 * 2 ** 20
-const bytesPerStep = 400
-
 export class DiskTape {
   readonly #clock: Clock
   readonly #stack: () => Stack | undefined
@@ -46,7 +51,7 @@ export class DiskTape {
 
   /** `undefined` if they needed too much memory. */
   steps(): DiskStep[] | undefined {
-    if (this.#bytes > bytesAtMost) return undefined
+    if (this.#bytes > diskBytesAtMost) return undefined
     const all = [...this.#owners.values()].flatMap(({ steps }) => steps)
     return all.sort((a, b) => a.at.timeUs - b.at.timeUs || a.at.order - b.at.order)
   }
@@ -57,7 +62,7 @@ export class DiskTape {
   }
 
   starting(machine: Owner['machine'], directory: string): void {
-    if (this.#bytes > bytesAtMost) return
+    if (this.#bytes > diskBytesAtMost) return
     const { otherPaths = new Set<string>(), steps = [] } = this.#owners.get(machine) ?? {}
     this.#owners.set(machine, { machine, directory, otherPaths, steps, isRetired: false })
     this.state(machine, 'start')
@@ -82,7 +87,7 @@ export class DiskTape {
     // A wipe removes one file after the other.
     if (last?.type === 'state' && last.cause === cause && last.at.timeUs === at.timeUs) {
       owner.steps.pop()
-      this.#bytes -= bytesOf(last)
+      this.#bytes -= memoryOf(last)
     }
     const found = [owner.directory, ...owner.otherPaths].flatMap((path) =>
       machine.files.isReal(path) ? [] : filesIn({ path, entry: machine.files.find(path) }),
@@ -166,8 +171,8 @@ export class DiskTape {
   #add({ steps }: Owner, step: DiskStep): void {
     endBy(steps, step.at.timeUs)
     steps.push(step)
-    this.#bytes += bytesOf(step)
-    if (this.#bytes > bytesAtMost) this.#owners.clear()
+    this.#bytes += memoryOf(step)
+    if (this.#bytes > diskBytesAtMost) this.#owners.clear()
   }
 }
 
@@ -186,9 +191,4 @@ function filesIn({ path, entry }: Target): { path: string; entry: File }[] {
 
 function nameOf({ directory }: Owner, path: string): string {
   return fileBelow(directory, path) ?? path
-}
-
-function bytesOf(step: DiskStep): number {
-  if (step.type === 'state') return step.files.reduce((sum, { bytes }) => sum + bytesPerStep + bytes.length, 0)
-  return bytesPerStep + (step.type === 'write' ? step.bytes.length : 0)
 }
