@@ -46,19 +46,26 @@ test('a death ends a pause, and the node is down until it is ready', () => {
 })
 
 test.each([
-  ['onward', '20-70'],
-  ['first', '40-70'],
-] as const)('a hold with the extent %s, and then a partition, isolate a node for %s', (extent, period) => {
-  const link: Link = { from: 'n1', to: 'n2' }
-  const events: SystemEvent[] = [
-    ...started,
-    { timeUs: 20, type: 'message-held', id: 1, link, message: 'entries' },
-    { timeUs: 40, type: 'messages-released', id: 1, link, count: 5 },
-    ...partition(40, 70),
-  ]
-  const timeline = timelineOf(events, [fault('hold', 10, 40, { pick: 'entries', draw: 0, extent })])
-  expect(nodes.map((node) => isolationsOf(timeline, node).map(times))).toEqual([[period], [], []])
-})
+  ['entries', 'onward', '20-70'],
+  ['entries', 'each', '40-70'],
+  ['entries', 'first', '40-70'],
+  ['any', 'onward', '10-70'],
+  ['any', 'each', '10-70'],
+  ['any', 'first', '40-70'],
+] as const)(
+  'a hold of %s with the extent %s, and then a partition, isolate a node for %s',
+  (message, extent, period) => {
+    const link: Link = { from: 'n1', to: 'n2' }
+    const events: SystemEvent[] = [
+      ...started,
+      { timeUs: 20, type: 'message-held', id: 1, link, message },
+      { timeUs: 40, type: 'messages-released', id: 1, link, count: 5 },
+      ...partition(40, 70),
+    ]
+    const timeline = timelineOf(events, [fault('hold', 10, 40, { pick: message, draw: 0, extent })])
+    expect(nodes.map((node) => isolationsOf(timeline, node).map(times))).toEqual([[period], [], []])
+  },
+)
 
 test('the bar of a partition ends when its links have healed, unless another partition kept them cut', () => {
   const evidence = [fault('partition', 10, 30), fault('weather', 15, 60), fault('partition', 20, 50)]

@@ -148,20 +148,20 @@ function subjectOf(event: SystemEvent): string {
   return 'node' in event ? event.node : ''
 }
 
-/** From its first message on, a hold with the extent `onward` stops both directions of all its links. */
+/**
+ * From its first message on, a hold with the extent `onward` stops both directions of all its links. A hold of any message
+ * waits for no particular one. Like a partition, it counts from its beginning, even if the links are silent at first.
+ */
 function blockedBy(fault: FaultEvidence, holds: Timeline['holds']): LinkPeriod[] {
   const { planned, resolved, effect, beganUs = Infinity, endedUs = Infinity } = fault
   if (!isHold(planned) || resolved === undefined || effect === undefined) return []
   const { extent, message } = holdOf(planned.target)
-  if (extent !== 'onward') return []
+  if (extent === 'first' || (extent === 'each' && message !== 'any')) return []
   const reverse = ({ from, to }: Link): Link => ({ from: to, to: from })
   const held = holds
     .filter((each) => each.message === message && beganUs <= each.fromUs && endedUs <= each.toUs)
     .find(({ link }) => hasLink(fault, link) || hasLink(fault, reverse(link)))
   if (held === undefined) return []
-  return [...resolved.links, ...resolved.links.map(reverse)].map((link) => ({
-    link,
-    fromUs: held.fromUs,
-    toUs: held.toUs,
-  }))
+  const links = extent === 'onward' ? [...resolved.links, ...resolved.links.map(reverse)] : resolved.links
+  return links.map((link) => ({ link, fromUs: message === 'any' ? beganUs : held.fromUs, toUs: held.toUs }))
 }
