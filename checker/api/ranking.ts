@@ -11,8 +11,9 @@
 
 import { groupBy } from '../base/data/group-by.ts'
 import type { HistoryEvent } from '../base/history/history.ts'
-import type { Matched } from '../base/history/pairs.ts'
+import { type Matched, pairs } from '../base/history/pairs.ts'
 import type { CheckOptions } from '../engines/check/check.ts'
+import { isBehind } from '../explain/replicas.ts'
 import { eventsOf } from '../formats/events/batches.ts'
 import { type Anomaly, type AnyInput, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
@@ -42,10 +43,26 @@ function differing(history: WholeHistory): readonly [Anomaly] | undefined {
   for (const { key, lastChange, text } of differingReplicas(history.recorded)) {
     const illegal = illegalAfter(history, key, lastChange)
     if (illegal === undefined) continue
-    const { description, ...anomaly } = anomalyOf(illegal, history)
+    const { description, ...anomaly } = atWrongReplica(anomalyOf(illegal, history), history)
     return [{ ...anomaly, kind: 'replicas that differ', text: `${text} ${description ?? anomaly.text}` }]
   }
   return undefined
+}
+
+/** If an anomaly blames the healthy one of two replicas, returns one that blames the other. */
+function atWrongReplica(anomaly: Anomaly, history: WholeHistory): Anomaly {
+  const { focus, input, key, partition } = anomaly
+  const { operations } = pairs(eventsOf(history.recorded.filter(({ invocation }) => invocation.key === key)))
+  const reads = operations.filter((each) => each.input.f === 'read' && each.output !== undefined)
+  const [other, read] = [focus?.wrong, focus?.source].map((each) => reads.find(({ id }) => id === each?.id))
+  if (focus?.source === undefined || !read || !other || !isBehind({ read, other }, operations)) return anomaly
+  // The sentence about two orders of appends blames neither read.
+  if (focus.flaw === 'misplaced') return { ...anomaly, focus: { ...focus, wrong: focus.source, source: focus.wrong } }
+  const next = reads.find(({ node, call }) => node === read.node && call > other.return)
+  const named = focus.flaw === 'outdated' && next ? input.anomalyAt?.(next, input.operations) : undefined
+  if (named?.focus === undefined || named.focus.wrong.id !== next?.id) return anomaly
+  const whole = { ...partition, operations: input.operations }
+  return anomaliesOf({ input: { ...input, anomaly: () => named }, partition: whole }, history)[0]
 }
 
 /**

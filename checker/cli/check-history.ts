@@ -236,7 +236,7 @@ function decided(
     page(title, shown = verdict) {
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
       const explanation =
-        found === undefined ? {} : { kind: found.kind, cause: found.text, core: found.core, arrows: found.arrows ?? [] }
+        found === undefined ? {} : { kind: found.kind, cause: found.text, diagnosis: found, arrows: found.arrows ?? [] }
       const further = anomalies.slice(1).map(({ text }) => `Also: ${text}`)
       // The page draws the first illegal partition.
       const isNamed = (each: PartitionResult<AnyOperation>) =>

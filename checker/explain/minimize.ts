@@ -203,7 +203,7 @@ function removedOthers<S, I, O, Op extends Operation<I, O>>(
   return left
 }
 
-function weakened<S, I, O, Op extends Operation<I, O>>(model: Model<S, I, O>, operation: Op): Op {
+export function weakened<S, I, O, Op extends Operation<I, O>>(model: Model<S, I, O>, operation: Op): Op {
   if (operation.output === undefined || model.weaken === undefined) return operation
   return { ...operation, output: model.weaken(operation.output) }
 }

@@ -69,7 +69,9 @@ export function explainConditional(
     const { kind, operations, conclusion } = pair
     const text = `${operations.map((each) => `${sentenceOf(each, at)}. `).join('')}${conclusion}.`
     const proof = proofOf(model, history, pair, values)
-    return { ...namedText(kind, text), operations, ...(proof && { proof }) }
+    const [first, second] = operations
+    const focus = second === undefined ? { wrong: first } : { wrong: second, source: first }
+    return { ...namedText(kind, text), operations, focus, ...(proof && { proof }) }
   }
   return (
     described(firstOf((later, claim) => usedTwice(later, claim, history, claimsOf))) ??

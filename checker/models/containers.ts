@@ -8,6 +8,7 @@ import { hashOfData } from '../base/data/plain-data.ts'
 import type { Model } from '../base/model.ts'
 import {
   answerText,
+  type CoreExplanation,
   callText,
   type Item,
   isItem,
@@ -134,10 +135,10 @@ function container<Put extends string, Take extends string>(kind: ContainerKind<
 }
 
 /** Explains a core in which an item was taken more often than it was put in. */
-function takenTwice(
-  core: readonly Operation<{ readonly f: string; readonly value?: Item }, ContainerOutput>[],
+function takenTwice<Op extends Operation<{ readonly f: string; readonly value?: Item }, ContainerOutput>>(
+  core: readonly Op[],
   { put, take }: { readonly put: string; readonly take: string },
-): string | undefined {
+): CoreExplanation<Op> | undefined {
   const takers = core.filter(({ output }) => output !== undefined && output !== null)
   const [first] = takers
   const item = first?.output
@@ -146,7 +147,9 @@ function takenTwice(
   const names = takers.map(({ process }) => `c${process}`).join(' and ')
   const known =
     puts === 0 ? `no ${put} had added it` : `it was added ${puts === 1 ? 'only once' : `only ${puts} times`}`
-  return `${names} got ${JSON.stringify(item)} by ${take}, but ${known}.`
+  const wrong = takers.reduce((last, each) => (each.return > last.return ? each : last))
+  const focus = { wrong, flaw: puts === 0 ? 'unexpected' : 'repeated', value: item } as const
+  return { text: `${names} got ${JSON.stringify(item)} by ${take}, but ${known}.`, focus }
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { Model } from '../base/model.ts'
 import {
   answerText,
+  type CoreExplanation,
   callText,
   keyOf,
   type ObjectModel,
@@ -85,7 +86,7 @@ const [longCore, maxExamined] = [5000, 200]
 function explainSum(
   core: readonly Operation<CounterInput, CounterOutput>[],
   at: (time: number) => string,
-): string | undefined {
+): CoreExplanation<Operation<CounterInput, CounterOutput>> | undefined {
   // Each response takes a pass over the core. A long core ends where the history became illegal.
   for (const answered of core.length > longCore ? core.slice(-maxExamined) : core) {
     const { input, output, process } = answered
@@ -101,7 +102,8 @@ function explainSum(
     if (output >= least && output <= most) continue
     const expected = least === most ? `${least}` : `at least ${least} and at most ${most}`
     const name = callText({ ...input, f: 'the counter' })
-    return `c${process} got ${output} from ${name} ${at(answered.return)}, but it must have been ${expected}.`
+    const text = `c${process} got ${output} from ${name} ${at(answered.return)}, but it must have been ${expected}.`
+    return { text, focus: { wrong: answered } }
   }
   return undefined
 }

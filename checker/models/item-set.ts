@@ -123,6 +123,12 @@ function explainRead(
       return {
         text: `c${read.process} read ${name} ${at(read.return)} ${isSeen ? 'with' : 'without'} ${JSON.stringify(value)}, although ${cause}.`,
         operations,
+        focus: {
+          wrong: read,
+          flaw: isSeen ? 'unexpected' : 'missing',
+          value,
+          ...(last && !isSeen && { source: last }),
+        },
         proof: { model: itemSet, operations },
       }
     }

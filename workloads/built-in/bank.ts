@@ -91,7 +91,13 @@ function wrongTotal(reads: readonly Read[]): Violation | undefined {
   const text =
     `${first.node} showed c${first.client} balances that sum to ${totalOf(first)} instead of 0 at ` +
     `${seconds(first.endUs)}: ${listed.join(', ')}.`
-  return { kind: 'wrong total', text, damage: damageOf(wrong.length, reads.length, 'reads'), operations: [first] }
+  return {
+    kind: 'wrong total',
+    text,
+    damage: damageOf(wrong.length, reads.length, 'reads'),
+    operations: [first],
+    focus: { wrong: first },
+  }
 }
 
 /** One final read that fits is enough, as other nodes may be stale, unless all reads after it are wrong for long. */
@@ -116,7 +122,7 @@ function wrongFinalBalance(history: readonly BankOp[], reads: readonly Read[]): 
     `${last.node} showed ${balance} in account ${name} in the final read at ${seconds(last.endUs)}. The ` +
     `transfers add up to ${low === high ? low : `between ${low} and ${high}`}. ` +
     (isLost ? 'An acknowledged transfer was lost.' : 'A transfer took effect twice, or although it had failed.')
-  return { kind: isLost ? 'lost transfer' : 'extra transfer', text, operations: [last] }
+  return { kind: isLost ? 'lost transfer' : 'extra transfer', text, operations: [last], focus: { wrong: last } }
 }
 
 type Ranges = ReadonlyMap<string, { readonly low: number; readonly high: number }>

@@ -41,7 +41,13 @@ export function convergentSet(operations: readonly Op[]): Violation | undefined 
     if (phantom !== undefined) {
       const text = `${read.node} showed ${JSON.stringify(phantom)} at ${seconds(read.endUs)}. No client had added it.`
       const phantoms = [...shown].filter((element) => !added.has(element))
-      return { kind: 'phantom', text, damage: damageOf(phantoms.length, shown.size, 'elements'), operations: [read] }
+      return {
+        kind: 'phantom',
+        text,
+        damage: damageOf(phantoms.length, shown.size, 'elements'),
+        operations: [read],
+        focus: { wrong: read, flaw: 'unexpected', value: phantom },
+      }
     }
     const first = known.find(({ value }) => !found.has(value))
     if (first === undefined) continue
@@ -57,7 +63,13 @@ function lostElement(add: Op, read: Op, damage: string): Violation {
     ? `${node} acknowledged the add of ${value} at ${seconds(endUs)}`
     : `c${client} added ${value} on ${node} at ${seconds(startUs)}, and another node showed it`
   const text = `${why}. The final read on ${read.node} at ${seconds(read.endUs)} does not contain it.`
-  return { kind: 'lost element', text, damage, operations: [add, read] }
+  return {
+    kind: 'lost element',
+    text,
+    damage,
+    operations: [add, read],
+    focus: { wrong: read, flaw: 'missing', value: value ?? null, source: add },
+  }
 }
 
 /**
@@ -89,13 +101,16 @@ export function convergentCounter(operations: readonly Op[]): Violation | undefi
   if (wrong !== undefined) {
     const others = open.length === 0 ? '' : ' The indeterminate adds cannot explain the difference.'
     const text = `${showed(wrong)}. The acknowledged adds sum to ${sum}.${others}`
-    return { kind: 'wrong sum', text, operations: [wrong] }
+    return { kind: 'wrong sum', text, operations: [wrong], focus: { wrong } }
   }
   const [first] = reads
   const other = reads.find(({ result }) => result !== first?.result)
   if (first === undefined || other === undefined) return undefined
   const text = `${showed(first)}, but ${showed(other)}.`
-  return { kind: 'no convergence', text, operations: [first, other] }
+  // Both sums are possible, so only a majority of the nodes tells which one is wrong.
+  const isCommon = (read: Op): boolean => reads.filter(({ result }) => result === read.result).length > reads.length / 2
+  const odd = isCommon(first) ? other : isCommon(other) ? first : undefined
+  return { kind: 'no convergence', text, operations: [first, other], focus: odd && { wrong: odd } }
 }
 
 /** The first final read of a node, if it differs from the last one. The nodes of a valid run had not converged yet. */

@@ -26,6 +26,7 @@ export const echo = defineWorkload({
       text,
       damage: damageOf(allWrong.length, responses.length, 'responses'),
       operations: [wrong],
+      focus: { wrong },
     }
   },
   faults: ['pause'], // The nodes need not talk to each other, so a partition has no effect.

@@ -127,7 +127,12 @@ function twoHolders(holds: readonly Hold[]): Violation | undefined {
         : `c${grant.client} had not released it, and its lease of ${grant.value.leaseMs} ms had not expired`
     const text = `${grant.key} had two holders at once. ${granted(grant)}. ${granted(second.grant)}. ${proof}.`
     const releases = [first, second].flatMap((hold) => (hold.release?.result === true ? hold.release : []))
-    return { kind: 'two holders', text, operations: [grant, second.grant, ...releases] }
+    return {
+      kind: 'two holders',
+      text,
+      operations: [grant, second.grant, ...releases],
+      focus: { wrong: second.grant, source: grant },
+    }
   }
   return undefined
 }
@@ -145,7 +150,12 @@ function staleToken(holds: readonly Hold[]): Violation | undefined {
       const text =
         `the fencing tokens of ${later.grant.key} did not increase. ${granted(earlier.grant)} with token ` +
         `${earlier.token}. Then ${granted(later.grant)} with token ${later.token}.`
-      return { kind: 'stale fencing token', text, operations: [earlier.grant, later.grant] }
+      return {
+        kind: 'stale fencing token',
+        text,
+        operations: [earlier.grant, later.grant],
+        focus: { wrong: later.grant, source: earlier.grant },
+      }
     }
     if (later.grant.endIndex < (earliest?.grant.endIndex ?? Infinity)) earliest = later
   }

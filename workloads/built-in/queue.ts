@@ -117,5 +117,6 @@ function lostItem(operations: readonly Op[]): Finding {
   if (first === undefined || lost <= 0) return undefined
   const text = `${first.node} acknowledged item ${first.value} to c${first.client} at ${seconds(first.endUs)}. No dequeue returned it.`
   const damage = `${lost < missing.length ? 'at least ' : ''}${damageOf(lost, added.length, 'acknowledged items')}`
-  return { kind: 'lost item', text, damage, operations: [first] }
+  // No single dequeue had to return the item, so its acknowledgement is the wrong response.
+  return { kind: 'lost item', text, damage, operations: [first], focus: { wrong: first, value: first.value ?? null } }
 }

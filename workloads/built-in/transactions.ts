@@ -102,7 +102,12 @@ function lostCommit(operations: readonly Op[]): Violation | undefined {
     const text =
       `T${lost.index} appended ${item} to ${key} and was acknowledged. No final read shows it. ` +
       `T${reader.index} shows T${newest.index}, which began later.`
-    return { kind: 'lost commit', text, operations: [lost, newest, reader] }
+    return {
+      kind: 'lost commit',
+      text,
+      operations: [lost, newest, reader],
+      focus: { wrong: reader, flaw: 'missing', key: String(key), value: item ?? null, source: lost },
+    }
   }
   return undefined
 }

@@ -26,7 +26,13 @@ export const uniqueIds = defineWorkload({
       `${first.node} gave the id ${JSON.stringify(first.result)} to c${first.client} at ${seconds(first.endUs)}. ` +
       `${second.node} gave it again to c${second.client} at ${seconds(second.endUs)}.`
     const damage = damageOf(given.length - firstById.size, given.length, 'ids')
-    return { kind: 'duplicate id', text, damage, operations: earliest }
+    return {
+      kind: 'duplicate id',
+      text,
+      damage,
+      operations: earliest,
+      focus: { wrong: second, flaw: 'repeated', value: first.result ?? null, source: first },
+    }
   },
   trial: (key) => [{ request: { f: 'generate', key } }],
   // A client that retries only skips an id, so there is no `scratch` to find one.

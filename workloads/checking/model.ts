@@ -7,6 +7,7 @@ import {
   examine,
   longestPrefix,
   type Model,
+  mapFocus,
   nothingPolled,
   type Operation,
   unexaminedNote,
@@ -48,6 +49,7 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
   const violationOf = (found: Anomaly): Violation => {
     const { arrows, confirmed, damage, description, example, input, key, shown, text, times } = found
     const kind = kindOf(model, found)
+    const focus = mapFocus(found.focus, ({ id }) => ({ index: id }))
     if (!hasRules) {
       const ids = new Set(shown.map(({ id }) => id))
       return {
@@ -56,6 +58,7 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
         description,
         damage,
         operations: operations.filter(({ index }) => ids.has(index)),
+        focus,
         arrows,
         confirmed,
         ...(times.length > 1 && { timesUs: times }),
@@ -63,7 +66,7 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
     }
     const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
     // The whole text ends with the counts of all kinds, which the damage of each kind has too.
-    return { kind, text: example ?? text, description, damage, key, operations: described }
+    return { kind, text: example ?? text, description, damage, key, operations: described, focus }
   }
   const note = unexaminedNote(examined.unexamined)
   return {
@@ -192,7 +195,7 @@ function wrongResult(specification: Specification, operations: readonly Checked[
   const text = `${node} ${did} at ${seconds(endUs)}. No order of the operations explains that. ${before}, the model ${allowed}.${start}`
   const near = [...latest, ...blocked.filter(({ op }) => op.type === 'ok').slice(0, shownBefore), stuck]
   const ops = [...new Set(near.map(({ op }) => op))].sort((a, b) => a.index - b.index)
-  return { kind: `wrong result of ${f}`, text, operations: ops }
+  return { kind: `wrong result of ${f}`, text, operations: ops, focus: { wrong: stuck.op } }
 }
 
 function shown(value: unknown): string {

@@ -1,5 +1,5 @@
 /** An operation with its result, as the checks of workloads see it, and what these checks return. */
-import type { Arrow, IsolationLevel, LogRules } from 'porcupine-ts'
+import type { Arrow, Focus, IsolationLevel, LogRules } from 'porcupine-ts'
 import { type HistoryEvent, type Matched, matched } from 'porcupine-ts/formats'
 import { outputOf } from '../../cluster/definitions/clients/signatures.ts'
 import { resultOf } from '../../cluster/interfaces/operation.ts'
@@ -48,6 +48,8 @@ export interface Violation {
   readonly damage?: string | undefined
   /** The few operations that show the violation. `text` replaces the description of one in reports. */
   readonly operations: readonly (Pick<Op, 'index'> & { readonly text?: string | undefined })[]
+  /** The wrong one of these operations, and its value. Reports mark it, and follow the value through the nodes. */
+  readonly focus?: Focus<Pick<Op, 'index'>> | undefined
   /** The key that it is about. Default: that of the first operation. */
   readonly key?: string | undefined
   /** When violations of this kind occurred, in µs. Default: only this one, at the end of its operations. */

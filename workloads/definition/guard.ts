@@ -1,4 +1,5 @@
 /** Guards the code of a user's workload: if it throws, hangs or returns nonsense, the error names its file. */
+import { flaws } from 'porcupine-ts'
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
 import { isObject } from '../../cluster/base/schema.ts'
 import { describeThrown, describeValue, isOverTime, withinTime } from '../../cluster/interfaces/user-code.ts'
@@ -134,12 +135,25 @@ function findingProblem(found: unknown, history: readonly Op[]): string | undefi
   const isOp = (op: unknown): boolean => isObject(op) && indexes.has(op.index) && optional(isString)(op.text)
   const isArrow = (arrow: unknown): boolean =>
     isObject(arrow) && places.has(arrow.from) && places.has(arrow.to) && isString(arrow.text)
+  const isListed = (op: unknown): boolean =>
+    isObject(op) && Array.isArray(operations) && operations.some((each) => isObject(each) && each.index === op.index)
+  const isFocus = (focus: unknown): boolean =>
+    isObject(focus) &&
+    isListed(focus.wrong) &&
+    (focus.source === undefined || isListed(focus.source)) &&
+    (focus.flaw === undefined || (focus.value !== undefined && flaws.some((each) => each === focus.flaw))) &&
+    [focus.value, focus.found].every(optional(isJson)) &&
+    (focus.key === undefined || isString(focus.key))
   const isFurther = (other: unknown): boolean =>
     isObject(other) && other.others === undefined && findingProblem(other, history) === undefined
   const fields: Record<keyof Violation, readonly [Test, string]> = {
     kind: [isString, 'a string'],
     text: [isString, 'a string'],
     operations: [listOf(isOp), 'a list of operations of the history, each with an optional string as `text`'],
+    focus: [
+      optional(isFocus),
+      `{ wrong, source?, value?, flaw? }, with two of its operations, JSON, and one of ${flaws.join(', ')}`,
+    ],
     description: [optional(isString), 'a string'],
     damage: [optional(isString), 'a string'],
     key: [optional(isString), 'a string'],

@@ -3,19 +3,23 @@
  * the longest order found. The page is one file without scripts or network access. The same result always gives the same
  * page.
  */
+
 import type { Annotation } from '../../base/annotation.ts'
+import { type Focus, focusIn } from '../../base/focus.ts'
 import type { Model } from '../../base/model.ts'
 import { type Arrow, checksRules } from '../../base/object-model.ts'
 import { byCall, isPending, type Operation } from '../../base/operation.ts'
 import type { CheckResult, PartitionResult } from '../../base/result.ts'
 import { plural } from '../../base/text/plural.ts'
 import { longestPrefix } from '../../explain/longest-prefix.ts'
+import { type Diagnosed, focusedProof, markOf, orderFor } from './focused.ts'
 import { type Html, html, trusted } from './html.ts'
 import { type Bar, type Picture, picture, type Row } from './picture.ts'
 import { type ProofLine, proofOf, singleCopy, stateAfter } from './proof.ts'
 import { style } from './style.ts'
 import { transactionsPicture } from './transactions.ts'
 
+export { focusedProof } from './focused.ts'
 export { Html, html, type Part, trusted } from './html.ts'
 export type { Row } from './picture.ts'
 export { type ProofLine, proofOf } from './proof.ts'
@@ -36,6 +40,8 @@ export interface VisualizeOptions<Op> {
   readonly cause?: string
   /** The core of the illegal partition, from `minimize`. By default the core that the engine found, if there is one. */
   readonly core?: readonly Op[]
+  /** The result of `diagnose`, instead of `core`. The picture then also has the operations of its text, and marks the wrong one. */
+  readonly diagnosis?: Diagnosed<Op>
   /** Why operations of the core must come before others of it, by their places. They replace the proof. */
   readonly arrows?: readonly Arrow[]
   /** Sentences to show below the cause. */
@@ -105,16 +111,20 @@ function drawn<S, I, O, Op extends Operation<I, O>>(
     unit = { name: '', size: 1 },
     maxOperations = 300,
     annotations = result.annotations ?? [],
-    arrows = [],
+    diagnosis,
   } = options
   const { key, verdict, operations } = partition
   const at = (time: number) => timeText(time, unit)
   const core = (
     verdict === 'illegal'
-      ? (options.core ?? partition.core ?? (checksRules(model) ? partition.unconfirmedCore : undefined) ?? [])
+      ? (diagnosis?.shown ??
+        options.core ??
+        partition.core ??
+        (checksRules(model) ? partition.unconfirmedCore : undefined) ??
+        [])
       : []
   ).toSorted(byCall)
-  const corePart = core.length === 0 ? undefined : coreOf(model, core, arrows, at)
+  const corePart = core.length === 0 ? undefined : coreOf(model, core, options, at)
   if (corePart !== undefined && core.length === operations.length) return corePart
   const { linearization, stuck } = reachOf(model, partition)
   const ranks = new Map(linearization.map(({ id }, place) => [id, place + 1]))
@@ -147,19 +157,21 @@ ${picture({ label, at, rows: [...rowsOfAnnotations(annotations), ...rows, ...sta
 function coreOf<S, I, O>(
   model: Model<S, I, O>,
   core: readonly Operation<I, O>[],
-  arrows: readonly Arrow[],
+  { arrows = [], diagnosis }: VisualizeOptions<Operation<I, O>>,
   at: (time: number) => string,
 ): Html {
+  const focus = focusIn(core, diagnosis?.focus)
   const rows = core.map((each): Row => {
     const row = rowOf(model, each, at)
     return { ...row, kind: 'core', name: arrows.length === 0 ? row.name : `T${each.id}, ${row.name}` }
   })
   if (checksRules(model)) {
     const title = core.length === 1 ? 'The operation that proves it' : 'The operations that prove it'
-    return html`<h2>${title}</h2>${corePicture({ label: 'the proof', at, rows }, [])}`
+    return html`<h2>${title}</h2>${corePicture({ label: 'the proof', at, rows }, [], [], focus)}`
   }
+  const proof = () => (diagnosis ? focusedProof(model, diagnosis) : proofOf(model, core))
   return html`<h2>${plural(core.length, 'operation')} that no order fits</h2>
-${corePicture({ label: 'the core', at, rows }, arrows, arrows.length === 0 ? proofOf(model, core) : undefined)}`
+${corePicture({ label: 'the core', at, rows }, arrows, arrows.length === 0 ? proof() : undefined, focus)}`
 }
 
 /** Draws operations that contradict each other, with what a single copy would hold, and says why no order fits. The rows keep their order. */
@@ -167,16 +179,19 @@ export function corePicture(
   { rows, ...more }: Picture,
   arrows: readonly Arrow[],
   reasons: readonly ProofLine[] = [],
+  focus?: Focus<number>,
 ): Html {
   const core = rows.filter(({ kind }) => kind === 'core')
   const times = core.flatMap(({ bars }) => bars.map(({ start, end = start }) => ({ call: start, return: end })))
-  const { values, wrong } = singleCopy(reasons, times)
+  const { values, wrong: refused } = singleCopy(focus ? (orderFor(reasons, focus) ?? []) : reasons, times)
+  const wrong = focus ? { op: focus.wrong, text: markOf(focus, refused?.text) } : refused
+  const copy = copyRow(values).map((row) => ({ ...row, detail: 'after only these operations' }))
   const numbered = rows.map((row): Row => {
     const op = core.indexOf(row)
     return op < 0 ? row : { ...row, number: op + 1, wrong: wrong?.op === op ? wrong.text : undefined }
   })
   const cycle = arrows.length === 0 ? undefined : transactionsPicture(core, arrows)
-  return html`${picture({ ...more, rows: [...numbered, ...copyRow(values)] })}${cycle ?? proofList(reasons, core)}`
+  return html`${picture({ ...more, rows: [...numbered, ...copy] })}${cycle ?? proofList(reasons, core)}`
 }
 
 function rowOf<S, I, O>(

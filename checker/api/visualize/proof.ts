@@ -4,6 +4,7 @@
  * made sure.
  */
 
+import type { Json } from '../../base/data/json.ts'
 import type { KvInput, KvOutput, KvValue } from '../../base/history/kv-operations.ts'
 import type { Model } from '../../base/model.ts'
 import { isPending, type Operation } from '../../base/operation.ts'
@@ -191,7 +192,7 @@ function stateText<S>(state: S, model?: { describeState?(state: S): string }): s
   return version === undefined ? text : `${text} (version ${version})`
 }
 
-function valueText(value: KvValue): string {
+export function valueText(value: Json): string {
   return value === null ? 'absent' : shortened(JSON.stringify(value))
 }
 

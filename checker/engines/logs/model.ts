@@ -5,7 +5,7 @@ import { namedText } from '../../base/text/named.ts'
 import { plural } from '../../base/text/plural.ts'
 import { type CheckedLog, checkLog } from './check-log.ts'
 import { codec, functions, type LogInput, type LogOperation, type LogOutput } from './operations.ts'
-import { describeOperation, proofOf, sentenceOf } from './sentences.ts'
+import { describeOperation, focusOf, proofOf, sentenceOf } from './sentences.ts'
 import type { LogAnomalyKind } from './violation.ts'
 
 /** The reason of an unknown verdict if there is nothing to check. */
@@ -41,7 +41,8 @@ function logWith(rules: LogRules): ObjectModel<null, LogInput, LogOutput> {
       const result = checked(operations)
       const [first, ...others] = result.anomalies.map(({ kind, key, example, count }) => {
         const named = namedText(kind, sentenceOf(example, key, at))
-        return { ...named, key, operations: proofOf(example), extent: { count, of: result.entries } }
+        const focus = { ...focusOf(example), key }
+        return { ...named, key, focus, operations: proofOf(example), extent: { count, of: result.entries } }
       })
       if (first === undefined) return summaryOf(result)
       return { ...first, text: `${first.text} ${damageOf(result)}`, example: first.text, others }

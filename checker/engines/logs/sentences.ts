@@ -1,4 +1,5 @@
 /** Describes the operations of a log, and says in a sentence how two of them break a rule. */
+import type { Focus } from '../../base/focus.ts'
 import { type Entry, type Read, witnessOf } from './entries.ts'
 import type { Batch, LogInput, LogOperation, LogOutput, LogValue, Pair } from './operations.ts'
 import type { Violation } from './violation.ts'
@@ -15,6 +16,29 @@ export function proofOf(violation: Violation): readonly LogOperation[] {
     'read' in violation ? violation.read.poll : undefined,
   ]
   return [...new Set(operations.flatMap((each) => each ?? []))].sort((a, b) => a.call - b.call)
+}
+
+/** The wrong one of these operations, and the entry that the sentence is about. */
+export function focusOf(violation: Violation): Focus<LogOperation> {
+  if ('pair' in violation) {
+    const flaws = {
+      'duplicate entry': 'repeated',
+      'reordered entries': 'misplaced',
+      'unrequested key': 'unexpected',
+    } as const
+    return { wrong: violation.read.poll, flaw: flaws[violation.kind], value: violation.pair[1] }
+  }
+  const { entry, kind } = violation
+  const { value } = entry
+  if ('read' in violation) return { wrong: violation.read.poll, flaw: 'missing', value, source: sourceOf(entry) }
+  if ('write' in violation) {
+    const { write } = violation
+    return { wrong: entry.poll ?? sourceOf(entry), flaw: 'unexpected', value, ...(write && { source: write }) }
+  }
+  if (kind !== 'divergence' && kind !== 'duplicate entry') return { wrong: sourceOf(entry), flaw: 'misplaced', value }
+  const [first, second] = inOrderOfResponses(violation)
+  const flaw = kind === 'divergence' ? 'outdated' : 'repeated'
+  return { wrong: sourceOf(second), flaw, value: first.value, source: sourceOf(first) }
 }
 
 export function sentenceOf(violation: Violation, key: string, at: At): string {
@@ -58,8 +82,8 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
     }
     case 'divergence':
     case 'duplicate entry': {
-      const [first, second] = [entry, violation.other].sort((a, b) => sourceOf(a).return - sourceOf(b).return)
-      return `${shown(first ?? entry)}. ${shown(second ?? entry)}.`
+      const [first, second] = inOrderOfResponses(violation)
+      return `${shown(first)}. ${shown(second)}.`
     }
     case 'reordered writes':
     case 'order against real time': {
@@ -74,6 +98,10 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
       return `${shown(entry)}. ${still}. ${waited}, so it is lost or very late.`
     }
   }
+}
+
+function inOrderOfResponses({ entry, other }: { readonly entry: Entry; readonly other: Entry }): [Entry, Entry] {
+  return sourceOf(other).return < sourceOf(entry).return ? [other, entry] : [entry, other]
 }
 
 /** An acknowledgement is the better proof that an entry exists. */

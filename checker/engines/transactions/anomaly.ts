@@ -207,7 +207,7 @@ function kindOfBoth(first: string, second: string): string | undefined {
 }
 
 /** Whether the first transaction read a key without the change of the second one. */
-function isMissed({ kind }: Step): boolean {
+export function isMissed({ kind }: Step): boolean {
   return kind === 'rw' || kind === 'update'
 }
 

@@ -1,10 +1,12 @@
 /** Names the strongest isolation levels that a history keeps, and an anomaly that breaks the weakest of the other ones. */
 
+import { type Focus, mapFocus } from '../../base/focus.ts'
 import { type Arrow, type IsolationLevel, type Item, isolationLevels } from '../../base/object-model.ts'
 import { byCall } from '../../base/operation.ts'
 import { namedText } from '../../base/text/named.ts'
 import { anomalyOf } from './anomaly.ts'
 import { type Extent, extentOf } from './extent.ts'
+import { focusOf } from './focus.ts'
 import { Arranger, type Proof } from './graph/order.ts'
 import { describe, levelName, listOf, noOrder } from './sentences.ts'
 import { checkLevel, distinctLevels, implies } from './spec/levels.ts'
@@ -27,6 +29,8 @@ export interface IsolationExplanation {
   readonly description?: string | undefined
   /** The transactions of the anomaly, and those whose reads prove it. They break the level even without all others. */
   readonly operations: readonly Transaction[]
+  /** Absent if no single transaction is wrong. */
+  readonly focus?: Focus<Transaction>
   /** For a cycle: why each transaction must come before the next one. */
   readonly arrows?: readonly Arrow[]
   /** For a wrong read: how many of the transactions with a response have a read of this kind. */
@@ -81,6 +85,7 @@ export function explainIsolation(
   const operations = anomaly.members.flatMap((index) => transactions[index] ?? []).sort(byCall)
   const placeOf = (index: number) => operations.findIndex(({ id }) => id === anomaly.transactions[index]?.id)
   const arrows = reasons?.map(({ from, to, text }) => ({ from: placeOf(from), to: placeOf(to), text }))
+  const focus = mapFocus(focusOf(anomaly), (index) => operations[placeOf(index)])
   const isTangled = kind === noOrder || operations.length > maxPlain
   const hasOther = isTangled && !kept.includes(promised) && !implies(broken, promised)
   const sentences = [text, headline, ...(hasOther ? simplerAnomaly(history, arranger, promised) : [])]
@@ -88,6 +93,7 @@ export function explainIsolation(
     ...levels,
     ...(kind === noOrder ? { kind, text: sentences.join(' ') } : namedText(kind, sentences.join(' '))),
     operations,
+    ...(focus && { focus: withOwnKey(focus) }),
     ...(arrows && { arrows }),
     ...(extent && { extent }),
   }
@@ -112,6 +118,12 @@ function inOneStore<T extends FailedTransaction>(transaction: T): T {
     ...transaction,
     input: { key: store, parts: parts.map((part) => ({ ...part, key: `${store}/${part.key}` })) },
   }
+}
+
+/** Removes the prefix that `inOneStore` has added. */
+function withOwnKey(focus: Focus<Transaction>): Focus<Transaction> {
+  const store = focus.wrong.input.key
+  return store === undefined || focus.key === undefined ? focus : { ...focus, key: focus.key.slice(store.length + 1) }
 }
 
 /** Decides the levels from strong to weak. A level that is neither kept nor implies a broken one is undecided. */

@@ -1,5 +1,5 @@
 /** Checks the history of a run for the guarantee of its workload. The checker's `checkLiveness` decides its models. */
-import { appendDamage, type CheckOptions, lostAppends } from 'porcupine-ts'
+import { appendDamage, type CheckOptions, lostAppends, mapFocus } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { isModelName, traitsOf } from 'porcupine-ts/models'
 import { countsOf } from '../../../results/store/counts.ts'
@@ -91,6 +91,8 @@ function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly
     const op = byIndex.get(index)
     return op === undefined ? [] : { ...shownOperation(op), ...(described !== undefined && { text: described }) }
   })
+  const places = new Map(shown.map(({ index }, place) => [index, place]))
+  const focus = mapFocus(violation.focus ?? undefined, ({ index }) => places.get(index))
   return {
     key: violation.key ?? core[0]?.key ?? '',
     sentence: violation.text,
@@ -99,6 +101,7 @@ function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly
     class: kind,
     ...(damage && { damage }),
     core,
+    ...(focus && { focus }),
     guarantee: text,
     ...(arrows && { arrows }),
     confirmed: confirmed ?? false,

@@ -2,7 +2,7 @@
 
 import { adviseUnknown, type CheckOptions, type Examination, examine, focusIn, unexaminedNote } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
-import { proofOf } from 'porcupine-ts/visualize'
+import { focusedProof } from 'porcupine-ts/visualize'
 import { countsOf } from '../../../results/store/counts.ts'
 import { matchedOperations, type ShownOperation, shownOperation } from '../../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../../results/store/outcome.ts'
@@ -79,8 +79,8 @@ function occurrencesIn(found: Found | undefined, recorded: readonly Matched[]): 
 }
 
 function anomalyOf(found: Found, recorded: readonly Matched[]): Anomaly {
-  const { key = '', kind, text, description, damage, shown, mentioned, core, confirmed, weaker, input } = found
-  const proof = confirmed ? proofOf(input.model, core, shown) : undefined
+  const { key = '', kind, text, description, damage, shown, mentioned, confirmed, weaker, input } = found
+  const proof = confirmed ? focusedProof(input.model, found) : undefined
   const focus = focusIn(shown, found.focus)
   // In a core, part of a response may have been removed, so the operations are shown as recorded.
   const ids = new Set(shown.map(({ id }) => id))

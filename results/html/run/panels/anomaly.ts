@@ -1,4 +1,5 @@
 /** The picture of a failure, in order of time: the faults, the leaders, and the operations or events that show it. */
+import { mapFocus } from 'porcupine-ts'
 import { corePicture } from 'porcupine-ts/visualize'
 import { hasFailed } from '../../../../nemesis/plan/liveness-check.ts'
 import { duration, moment, momentsOf } from '../../../format/figures.ts'
@@ -64,7 +65,9 @@ function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const whole = { label: 'timeline of the anomaly', at, ...context, caption: `${ofBars} ${context.caption}`.trim() }
   const [heading, ...responses] = responseLines(core)
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
-  return html`${corePicture(whole, arrows, proof)}
+  const rows = anomaly.core.map((each) => core.indexOf(each))
+  const wrong = mapFocus(anomaly.focus, (place) => rows[place])
+  return html`${corePicture(whole, arrows, proof, wrong)}
 <p class="note">${guarantee === undefined ? '' : `This ${isAboutLiveness(anomaly.class) ? 'run' : 'workload'} checks that ${guarantee}.`}</p>
 ${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}
 ${heading && html`<details><summary>Raw responses</summary><pre class="output">${responses.map((line) => html`${line.trim()}\n`)}</pre></details>`}`
