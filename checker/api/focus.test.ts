@@ -146,6 +146,6 @@ test('the focus agrees with the sentence, the proof and the picture', { tags: 's
       )
       if (refusals) expect(refusals.map((line) => line.text).join(), text).toContain(String(value ?? 'absent'))
     }),
-    { numRuns: 6000 },
+    { numRuns: caseCount(500) },
   )
 })

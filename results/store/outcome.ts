@@ -72,7 +72,7 @@ export interface Anomaly {
   readonly mentioned?: readonly number[]
   /** The wrong operation and value, by places in `core`. Absent if no single operation is wrong, and in runs of older releases. */
   readonly focus?: Focus<number>
-  /** Proves step by step that no order of these ops is legal. Absent if the proof would be too long. */
+  /** Proves step by step that no order of these ops is legal. Absent if the proof would be too long, or would not agree with `focus`. */
   readonly proof?: readonly ProofLine[]
   /** Why each of these ops must come before another one, by their places in `core`. */
   readonly arrows?: readonly Arrow[]

@@ -86,7 +86,7 @@ export function readJudged(dir: string): LoadedRun {
   const { cause, state } = readRow(dirname(dir), basename(dir))
   if (state === 'damaged') throw new DamagedRunError(`${dir} is damaged: ${cause}`)
   const { anomaly } = outcome ?? {}
-  if (!header || !outcome || !anomaly || anomaly.proof || anomaly.guarantee) return run
+  if (!header || !outcome || !anomaly || anomaly.proof || anomaly.focus || anomaly.guarantee) return run
   const { proof, core = [] } = decideKeyValue(header.model, history).anomaly ?? {}
   const isSame = core.map(({ callUs }) => callUs).join() === anomaly.core.map(({ callUs }) => callUs).join()
   return proof && isSame ? { ...run, outcome: { ...outcome, anomaly: { ...anomaly, proof } } } : run
