@@ -109,12 +109,10 @@ function followerSentences({ response, leader }: Extract<Fact, { type: 'follower
 function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
   const { response, isLeader, wasLeader, successor, cutWithHolds: cut = fact.cut } = fact
   const before = (us: number): string => duration(response.timeUs - us)
-  // A hold is seen only from its first message on.
-  const atLeast = cut?.sinceUs === fact.cut?.sinceUs ? '' : 'at least '
   const cutText = ({ sinceUs, ...each }: Cut): string =>
     response.timeUs - sinceUs < 1000
       ? `was ${cutState(each)} just as it responded`
-      : `had been ${cutState(each)} for ${atLeast}${before(sinceUs)}`
+      : `had been ${cutState(each)} for ${before(sinceUs)}`
   const role = isLeader
     ? ['still acted as leader']
     : wasLeader && successor === undefined

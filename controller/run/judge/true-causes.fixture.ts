@@ -96,7 +96,7 @@ const forms: readonly (readonly [string, Check])[] = [
       usOf(bTime) <= failedUs + pollUs,
   ],
   [
-    'SUBJECT had been CUT for (?:at least )?SPAN( and still acted as leader)?',
+    'SUBJECT had been CUT for SPAN( and still acted as leader)?',
     ([node, cut, span, leads], r) =>
       about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, span) && (!leads || isSoleLeader(r.run, at))),
   ],
@@ -278,10 +278,13 @@ function isCut(run: Records, { node, us }: Moment, state = ''): boolean {
 }
 
 /** Whether a link of the node was cut this long ago, or a hold began. */
-function began({ events }: Records, { node, us }: Moment, span: string | undefined): boolean {
+function began({ events, evidence }: Records, { node, us }: Moment, span: string | undefined): boolean {
+  const ofAll = evidence.filter(({ planned }) => planned.fault === 'hold' && planned.target.pick === 'any')
+  if (ofAll.some(({ beganUs }) => beganUs !== undefined && isSpan(span, us - beganUs))) return true
   return events.some(
     (each) =>
-      (each.type === 'message-held' || (each.type === 'link-cut' && [each.link.from, each.link.to].includes(node))) &&
+      ((each.type === 'message-held' && each.message !== 'any') ||
+        (each.type === 'link-cut' && [each.link.from, each.link.to].includes(node))) &&
       isSpan(span, us - each.timeUs),
   )
 }

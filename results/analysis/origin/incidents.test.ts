@@ -55,7 +55,7 @@ test('the stored story of a crash has the last incident of each type, however ol
 
 test.each([
   ['n1 was isolated just as it responded.', []],
-  ['n1 had been isolated for at least 2 s.', [at(3, { type: 'message-held', id: 1, link, message: 'any' })]],
+  ['n1 had been isolated for 5 s.', [at(3, { type: 'message-held', id: 1, link, message: 'any' })]],
 ])('a partition begins with the response: %s', (why, held) => {
   const operations = [op(5, 'read', node)]
   const events = [...held, ...links.map((each) => at(5, { type: 'link-cut', link: each }))]
