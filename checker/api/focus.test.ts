@@ -45,7 +45,9 @@ function historyOf(model: string, rows: readonly Row[]): History {
 /** The marked rows of the first picture. */
 function marksOf(history: History): string[] {
   const [picture = ''] = checkHistory(history).page('title').split('</figure>')
-  const marks = [...picture.replace(/&quot;|&#34;/g, '"').matchAll(/<b>(?:T\d+, )?(c\d+)<\/b>.*<strong>✕ (.*?)<\/strong>/g)]
+  const marks = [
+    ...picture.replace(/&quot;|&#34;/g, '"').matchAll(/<b>(?:T\d+, )?(c\d+)<\/b>.*<strong>✕ (.*?)<\/strong>/g),
+  ]
   return marks.map(([, client, text]) => `${client} ${text}`)
 }
 

@@ -118,3 +118,12 @@ test.each<[Json, Json, string]>([
   const operations = [add(1, 7), add(2, 8), add(3, 9), read(9, 'n1', first), read(9, 'n2', second)]
   expect(convergentSet(operations)?.damage).toBe(damage)
 })
+
+test.each(['n1', 'n2', 'n3'])('the focus is on %s if only that node lacks an add', (node) => {
+  const history = (lacking: Json, whole: Json) => [
+    add(1, 7, 'info'),
+    ...['n1', 'n2', 'n3'].map((each) => read(9, each, each === node ? lacking : whole)),
+  ]
+  expect(convergentSet(history([], [7]))?.focus).toMatchObject({ wrong: { node }, flaw: 'missing', value: 7 })
+  expect(convergentCounter(history(0, 7))?.focus).toMatchObject({ wrong: { node } })
+})

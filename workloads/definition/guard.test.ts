@@ -12,6 +12,7 @@ const checked = (changes: object) =>
 
 test.each([
   {},
+  { focus: { wrong: { index: 2 }, source: { index: 0 }, flaw: 'repeated', value: 5 } },
   { key: 'k', damage: '1 of 2', notes: ['a'], confirmed: true, arrows: [{ from: 0, to: 1, text: 'before' }] },
   { key: null, notes: undefined, operations: [{ index: 2, text: 'the second' }] },
 ])('a violation with %j is accepted', (changes) => {
@@ -21,6 +22,9 @@ test.each([
 test.each<[string, unknown]>([
   ['kind', undefined],
   ['text', 5],
+  ['focus', { wrong: 0 }],
+  ['focus', { wrong: { index: 1 } }],
+  ['focus', { wrong: { index: 0 }, flaw: 'odd', value: 5 }],
   ['key', 5],
   ['damage', 3],
   ['notes', 'one'],

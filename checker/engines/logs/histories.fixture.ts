@@ -41,5 +41,11 @@ export function judged(history: History, rules?: LogRules) {
   const { verdict, partitions } = check(input.model, input.operations)
   const [partition] = partitions
   const found = partition?.verdict === 'illegal' ? diagnose(input, partition) : undefined
-  return { verdict, kind: found?.kind, text: found?.text ?? partition?.reason, proof: found?.shown.map(({ id }) => id) }
+  return {
+    verdict,
+    kind: found?.kind,
+    text: found?.text ?? partition?.reason,
+    focus: found?.focus,
+    proof: found?.shown.map(({ id }) => id),
+  }
 }

@@ -56,6 +56,12 @@ test.each(illegal)('%s is named, with the operations that prove it (%#)', (kind,
   expect(judged(historyOf(steps))).toMatchObject({ verdict: 'illegal', kind, proof: proof.map((step) => 2 * step) })
 })
 
+test.each(illegal)('the focus of %s is on a poll, and on the entry of the sentence (%#)', (_kind, steps) => {
+  const { focus, text = '' } = judged(historyOf(steps))
+  expect(focus).toMatchObject({ wrong: { input: { kind: 'poll' } }, key: 'k' })
+  if (focus?.source) expect(text).toContain(focus.value === null ? 'a delete' : JSON.stringify(focus.value))
+})
+
 test('each anomaly has a sentence and counts', async () => {
   const sentences = illegal.map(([, steps]) => `${judged(historyOf(steps)).text}\n`)
   await expect(sentences.join('')).toMatchFileSnapshot('../../tests/fixtures/log-sentences.txt')

@@ -405,6 +405,8 @@ test('the nodes of the operations are explained that the sentence is about', () 
   ] as const
   const { anomaly, why } = judge(plan, workloads.register, left({ history: stamped(lost), events }), calm)
   expect(anomaly).toMatchObject({ class: 'lost acknowledged write', mentioned: [1, 2] })
+  expect(anomaly?.focus).toEqual({ wrong: 2, flaw: 'outdated', value: 5, found: null, source: 1 })
+  expect(anomaly?.proof?.at(-1)).toMatchObject({ op: 2, text: 'expected 5, got absent' })
   expect(anomaly?.core.map(({ f }) => f)).toEqual(['delete', 'write', 'read'])
   expect(why).toBe(
     'The value was acknowledged via n2 at 0.003 s, and first missing via n3 at 0.005 s. ' + 'No fault had begun yet.',
