@@ -37,7 +37,6 @@ export interface LastWork {
   /** Where its uncaught error was made, or where it exited. */
   readonly crash?: Stack | undefined
   readonly input?: Input | undefined
-  readonly write?: DiskWrite | undefined
 }
 
 /** The bytes that the crashing callback had read, or the callback that began its work. */
@@ -46,15 +45,6 @@ export interface Input {
   readonly messageIds: readonly number[]
   /** The method and path of a client's request over HTTP. */
   readonly request?: string | undefined
-}
-
-export interface DiskWrite {
-  readonly call: 'open' | 'write' | 'sync' | 'rename' | 'removal'
-  /** The last part of its path. */
-  readonly file: string
-  /** Otherwise the call had returned, but its file was not synced when the power failed. */
-  readonly isInterrupted: boolean
-  readonly stack: Stack
 }
 
 /** `save (src/store.js:12)`. */

@@ -8,8 +8,7 @@ import { isOnlyStale } from '../store/origin.ts'
 import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
 import { isMembershipRule, logHeading, type Problem } from '../store/problems.ts'
 import type { Trail } from '../store/trail.ts'
-import { type ClueLine, clueLines } from './clues.ts'
-import { trailLines } from './trail.ts'
+import { type ClueLine, clueLines, sourceLine } from './clues.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -134,17 +133,13 @@ export interface StoredHeadline {
   readonly problemName?: string | undefined
 }
 
+/** A campaign stores and prints many of these, so the first place in the user's code stands for the trail. */
 export function storedHeadlineOf(judged: Judged): StoredHeadline {
   const { title, example, cause, clues, output, trail } = headlineOf(judged)
+  const sources = trail.length > 0 ? (judged.clues?.sources.slice(0, 1) ?? []) : []
+  const lines = [...clues.map(({ text }) => text), ...sources.map(sourceLine), ...output]
   const textOf = (...sentences: string[]): string =>
-    [
-      sentences.filter((part) => part !== '').join(' '),
-      ...clues.map(({ text }) => text),
-      ...output,
-      ...trailLines(trail),
-    ]
-      .join('\n')
-      .trimEnd()
+    [sentences.filter((part) => part !== '').join(' '), ...lines].join('\n').trimEnd()
   const problemName = headlineProblem(judged)?.name
   return { title, cause: textOf(`${title}.`, example, cause), details: textOf(example, cause), problemName }
 }

@@ -1,6 +1,6 @@
 /** What the messages, logs and stacks of the nodes add to the cause of a failure. None of it names or groups a finding. */
 
-import type { DiskWrite, Stack } from '../../cluster/interfaces/stacks.ts'
+import type { Stack } from '../../cluster/interfaces/stacks.ts'
 import type { QuotedLine } from '../../cluster/interfaces/system.ts'
 import type { Answer, Range } from '../../cluster/messages/record/flows.ts'
 import type { Trail } from './trail.ts'
@@ -102,3 +102,11 @@ export type Source = { readonly node: string; readonly timeUs: number; readonly 
   /** Only in runs of releases up to 0.6.0. */
   | ({ readonly type: 'write' } & DiskWrite)
 )
+
+interface DiskWrite {
+  readonly call: 'open' | 'write' | 'sync' | 'rename' | 'removal'
+  /** The last part of its path. */
+  readonly file: string
+  /** Otherwise the call had returned, but its file was not synced when the power failed. */
+  readonly isInterrupted: boolean
+}

@@ -21,6 +21,7 @@ import { count, plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
+import { trailLines } from '../../../results/headline/trail.ts'
 import {
   exitCodeOf,
   isFailure,
@@ -186,6 +187,7 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: F
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
   console.log(`${outcome}: ${explanationOf(again.outcome)}`)
+  for (const line of trailLines(again.outcome.clues?.trail ?? [])) console.log(line)
   return outcomes[outcome].exitCode
 }
 

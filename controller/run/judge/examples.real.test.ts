@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { readRun } from '../../../results/store/load.ts'
 import { launch } from '../../tests/fixtures/launch.ts'
 
 /** n1 holds the only copy, in memory. The other nodes pass requests on. */
@@ -26,7 +27,7 @@ operations:
 promises: { progress: false }`
 
 test.each(['v5-plain-2', 'v5-plain-5'])(
-  'among many kills, a lost write is blamed on that of the only copy, with the seed %s',
+  'among many kills, the trail of a lost write has the restart of the only copy, with the seed %s',
   { tags: ['long'] },
   async (seed) => {
     const cwd = mkdtempSync(join(tmpdir(), 'faultline-examples-'))
@@ -37,8 +38,34 @@ test.each(['v5-plain-2', 'v5-plain-5'])(
     const { stdout } = await launch(['simulate', '--system', 'store.yaml', '--seed', seed, ...flags.split(' ')], {
       cwd,
     })
-    const cause = /^The value was .*/m.exec(stdout)?.[0]
-    expect(cause).toContain('In that time, n1 died (SIGKILL)')
-    expect(cause).not.toMatch(/n[23] died|Before n[23]/)
+    const [, headline, trail] = stdout.split('\n\n')
+    expect(headline).toMatch(/^The value was /m)
+    expect(headline).not.toContain('died')
+    expect(trail).toContain('n1 starts, and reads no stored file')
+    expect(trail).not.toMatch(/n[23] (dies|starts)/)
   },
 )
+
+test.each([
+  {
+    title: 'a failed start shows the death that emptied its file',
+    flags:
+      '--system calibration/library/kv.yaml --nodes 3 --scenario stumble --clients 4 --time 10 --set bug=snapshot-in-place --set snapshotEvery=10 --with rate=8 --seed v5-2',
+    shown: /truncates snapshot to 0 bytes.*\n.* dies .*\n.* starts, .*snapshot \(0 bytes\)/,
+    source: { type: 'crash' },
+  },
+  {
+    title: 'a forwarded read shows the node that produced its result',
+    flags: '--plan calibration/pipelined/plans/sessions-only-on-leader.json',
+    shown: /The read, which n2 passed on, was open at n3/,
+    source: { type: 'message', node: 'n3', to: 'n2' },
+  },
+])('$title, and blames nothing', { tags: ['long'] }, async ({ flags, shown, source }) => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-examples-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const cwd = join(import.meta.dirname, '../../..')
+  const { stdout } = await launch(['simulate', '--root', root, ...flags.split(' ')], { cwd })
+  const { clues, why } = readRun(join(root, 'latest')).outcome!
+  expect(stdout).toMatch(shown)
+  expect([why, clues?.sources]).toMatchObject([undefined, [source]])
+})

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
-import { headlineOf } from '../../../results/headline/headline.ts'
+import { sourceLine } from '../../../results/headline/clues.ts'
+import { trailLines } from '../../../results/headline/trail.ts'
 import { readRun } from '../../../results/store/load.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -68,11 +69,11 @@ function planFor(system: string, options: Partial<PlanOptions> = {}) {
 const withStacks = (system: string, options?: Partial<PlanOptions>): Promise<SimulatedRun> =>
   runSimulated(planFor(system, options), { repeats: 'never', takesStacks: true })
 
-/** The lines below the cause, without directories and times. */
+/** The places in the code, without directories and times. */
 function clues({ outcome }: SimulatedRun): string[] {
-  return headlineOf(outcome).clues.map(({ text }) =>
-    text.replace(/\/[\w/-]*\/store-\w+\//g, '').replace(/ at [\d.]+ s/, ''),
-  )
+  return (outcome.clues?.sources ?? [])
+    .map(sourceLine)
+    .map((text) => text.replace(/\/[\w/-]*\/store-\w+\//g, '').replace(/ at [\d.]+ s/, ''))
 }
 
 const tells = {
@@ -96,6 +97,9 @@ test('the repetition of a failure takes the stack of the wrong response, and sta
   expect(clues(plain)).toEqual([])
   expect(clues(repeated)[0]).toMatch(
     /^The response of n\d to the \w+ was sent from reply \(store.mjs:11\) ← serve \(store.mjs:1[69]\)$/,
+  )
+  expect(trailLines(repeated.outcome.clues!.trail!).join('\n')).toMatch(
+    /responds.*reply store.mjs:11 ← serve store.mjs:1[69]/,
   )
   expect([repeated.digest, repeated.history]).toEqual([plain.digest, plain.history])
 })
@@ -176,11 +180,10 @@ test.each([
     durationMs: 8000,
   })
   const { origin } = run.outcome.problems!.find(({ type }) => type === 'crash')!
-  expect(origin?.clues?.sources).toMatchObject([
-    { type: 'crash', stack: [{ line: 6 }] },
-    { type: 'write', call: 'write', file: 'state', isInterrupted: true },
-  ])
-  expect(origin?.clues?.sources[1]?.stack[0]?.line).toBe(12)
+  expect(origin?.clues?.sources).toMatchObject([{ type: 'crash', stack: [{ line: 6 }] }])
+  expect(trailLines(origin!.clues!.trail!).join('\n')).toMatch(
+    /n1 (truncates|creates) state.*store.mjs:12.*\n.*n1 dies.*\n.*reads state \(0 bytes\)/,
+  )
 })
 
 const faultline = (cwd: string, words: string[], env = {}) =>

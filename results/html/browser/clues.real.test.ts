@@ -1,5 +1,5 @@
-/** The cause of a stall on the page, in Chromium. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+/** The cause and the trail on the page, in Chromium. */
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -14,21 +14,16 @@ const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)
 
 describe.skipIf(browserPath === undefined)(`the first screen of a report${missing}`, { tags: ['slow'] }, () => {
   test('names the loop of a stall, opens the diagram there, and leads to the code that sent it', async () => {
-    const plan = JSON.parse(
-      readFileSync(join(root, 'calibration/streaming/plans/compacted-position-refused.json'), 'utf8'),
-    )
-    writeFileSync(join(dir, 'plan.json'), JSON.stringify(plan))
-    const command = ['controller/launch.js', 'simulate', '--plan', join(dir, 'plan.json'), '--root', join(dir, 'runs')]
-    await execa(process.execPath, command, { cwd: root, reject: false })
+    const report = await reportOf('streaming/plans/compacted-position-refused')
     const browser = await launchBrowser()
     try {
       const { page, complaints } = await watchedPage(browser, { offline: true })
-      await page.goto(pathToFileURL(join(dir, 'runs', readdirSync(join(dir, 'runs'))[0]!, 'report.html')).href)
+      await page.goto(report)
       await reportReady(page)
       expect(await page.textContent('#cause')).toMatch(
-        /^Cause\. From .* appends after entry \d+, and n\d kept refusing them\./,
+        /^Facts\. From .* appends after entry \d+, and n\d kept refusing them\./,
       )
-      const box = await page.locator('#clues').boundingBox()
+      const box = await page.locator('#outcome .trail').boundingBox()
       expect(box!.y + box!.height).toBeLessThan(700)
       expect(await page.locator('.flow-scroller .flow-row.is-quoted').count()).toBe(2)
 
@@ -36,7 +31,10 @@ describe.skipIf(browserPath === undefined)(`the first screen of a report${missin
       await page.click('#circumstances summary')
       expect(await page.textContent('#circumstances li')).toContain('entries applied')
 
-      await page.click('#clues a >> nth=1')
+      await page
+        .locator('#outcome .trail a', { hasText: /success:false.*repeated/ })
+        .first()
+        .click()
       await page.waitForSelector('.message-details section:first-child[data-type=append-reply]')
       expect(await page.textContent('.message-details section')).toMatch(
         /Sent from transmit \(calibration\/streaming\/store\/transport.ts:\d+\) ← .*"success": false/s,
@@ -46,4 +44,38 @@ describe.skipIf(browserPath === undefined)(`the first screen of a report${missin
       await browser.close()
     }
   })
+
+  test('has the whole trail of a value, whose rows and cells open their messages', async () => {
+    const report = await reportOf('pipelined/plans/leader-counts-unsynced-entries')
+    const browser = await launchBrowser()
+    try {
+      const { page, complaints } = await watchedPage(browser, { offline: true, viewport: { width: 1280, height: 800 } })
+      await page.goto(report)
+      await reportReady(page)
+      const trail = page.locator('#outcome .trail')
+      const box = await trail.boundingBox()
+      expect(box!.y + box!.height).toBeLessThan(800)
+      expect(await trail.getByRole('rowheader').count()).toBe(3)
+      for (const part of ['td', 'li']) expect(await trail.locator(`${part} a`).count()).toBeGreaterThan(0)
+      // The page puts a fragment into its address only if it has that message.
+      for (const link of await trail.locator('a').all()) {
+        await link.click()
+        expect(await page.evaluate('location.hash')).toBe(await link.getAttribute('href'))
+        await page.waitForSelector('.message-details section')
+      }
+      await page.setViewportSize({ width: 375, height: 700 })
+      expect(await trail.evaluate((each) => each.scrollWidth - each.clientWidth)).toBe(0)
+      expect(complaints).toEqual([])
+    } finally {
+      await browser.close()
+    }
+  })
 })
+
+/** Simulates a plan of the calibration, and returns the address of its report. */
+async function reportOf(plan: string): Promise<string> {
+  const runs = join(dir, plan)
+  const command = ['controller/launch.js', 'simulate', '--plan', `calibration/${plan}.json`, '--root', runs]
+  await execa(process.execPath, command, { cwd: root, reject: false })
+  return pathToFileURL(join(runs, 'latest', 'report.html')).href
+}

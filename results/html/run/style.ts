@@ -16,12 +16,14 @@ html:has(.contents) { scroll-padding-top: 38px }
 .verdict > pre.output { display: flex; flex-direction: column-reverse; max-height: calc(8 * 1.6em + 16px); padding-block: 0; border-block: 8px solid transparent; overflow-y: auto; white-space: pre-wrap; overflow-wrap: anywhere }
 .clues { list-style: none; overflow-wrap: anywhere } .clues li { padding-left: 2ch; text-indent: -2ch } .clues a { text-decoration: none }
 .trail { margin: 8px 0; padding: 4px 14px 8px; border-radius: 9px; background: var(--ground); overflow-wrap: anywhere }
-.trail h2 { margin: 6px 0 2px; font: 600 13.5px/1.4 var(--sans); color: var(--ink); letter-spacing: 0; text-transform: none }
+.panel .trail > h2 { margin: 6px 0 2px; font: 600 13.5px/1.4 var(--sans); color: var(--ink); letter-spacing: 0; text-transform: none }
 .trail :is(li, th, td) { font: 12px/18px var(--mono) } .trail :is(time, small, thead th) { color: var(--soft); font-size: 12px }
 .trail ol { display: grid; grid-template-columns: max-content minmax(0, 1fr); column-gap: 14px; margin: 0; padding: 0; list-style: none } .trail li { display: contents } .trail time { text-align: right }
 .trail table { width: auto; margin: 0 } .trail :is(th, td) { padding: 0 22px 0 0; white-space: nowrap; letter-spacing: 0; text-transform: none } .trail tbody th { color: var(--ink) }
 .trail .copies { display: flex; flex-wrap: wrap; align-items: end; gap: 2px 24px; margin-bottom: 4px } .trail .wide { margin: 0; max-width: 100% } .trail .note { margin: 0; font-size: 12px }
 .trail :is(li, td) a:not(:hover) { text-decoration: none }
+.trail li div { display: flex; flex-wrap: wrap; column-gap: 14px } .trail small { flex: 1 0 30ch; min-width: 0 }
+@media screen { .trail small:not(:focus) { width: 0; overflow: hidden; white-space: nowrap; text-overflow: ellipsis; cursor: zoom-in } }
 #circumstances { margin: 8px 0; font-size: 14px } #circumstances ul { margin: 4px 0 }
 .repeat { display: flex; border: 1px solid var(--line); border-radius: 9px; background: var(--ground); overflow: hidden }
 .repeat pre { flex: 1; margin: 0; padding: 8px 14px; font: 13.5px/1.5 var(--mono); white-space: pre-wrap; overflow-wrap: anywhere }

@@ -5,6 +5,7 @@ import { issuesFile } from '../../findings/issues-file.ts'
 import { revisionsText } from '../../findings/revisions.ts'
 import {
   backText,
+  cluesOf,
   confirmationText,
   detailsOf,
   exampleText,
@@ -20,6 +21,7 @@ import { count, plural } from '../../format/figures.ts'
 import { visible } from '../../format/html.ts'
 import { commandOn } from '../../format/shell.ts'
 import { asSentence } from '../../headline/headline.ts'
+import { trailLines } from '../../headline/trail.ts'
 import { outcomes } from '../../store/outcome.ts'
 import { campaignIndex, files } from '../../store/run.ts'
 import { defaultRoot } from '../../store/store.ts'
@@ -87,6 +89,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       .flatMap((row) => [
         '',
         `**${escapeMarkdown(findingTitle(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
+        ...trailMarkdown(row),
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
         ...otherTexts(row).flatMap((text) => ['', `Also ${escapeMarkdown(text)}.`]),
         ...(row.status === 'back' ? ['', asSentence(backText(row))] : []),
@@ -111,6 +114,12 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(rows.length === 0 ? [] : ['', ...table(['workload and faults', 'runs', 'mean time', 'outcomes'], rows)]),
     ...(onlyCounted === 0 ? [] : ['', `Not in this table: ${plural(onlyCounted, 'more valid run')}.`]),
   ].join('\n')}\n`
+}
+
+/** An indented block keeps the columns, and no quoted text can end it. */
+function trailMarkdown(row: FindingRow): string[] {
+  const lines = trailLines(cluesOf(row)?.trail ?? []).map((line) => `    ${visible(line)}`)
+  return lines.length === 0 ? [] : ['', ...lines]
 }
 
 function overviewMarkdown(summary: CampaignSummary): string[] {

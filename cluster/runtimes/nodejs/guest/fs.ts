@@ -290,8 +290,7 @@ function begin(
   return {
     us: disk.latencyUs(call.kind, path, isBlocking) + retryUs,
     ...(endSync && { stall: (done: () => void) => disk.afterStall(path, done) }),
-    complete:
-      StackTaker.active?.calling(self, { syscall: call.syscall ?? '', kind: call.kind, path }, complete) ?? complete,
+    complete: StackTaker.active?.calling({ syscall: call.syscall ?? '', kind: call.kind, path }, complete) ?? complete,
   }
 }
 

@@ -5,13 +5,11 @@
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type Net from 'node:net'
-import { basename } from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
-import type { Act, Callback, DiskWrite, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
+import type { Act, Callback, Input, LastWork, Stack, Stacks } from '../../../interfaces/stacks.ts'
 import { type Instant, instantAt, type NodeTape } from '../../../interfaces/tape.ts'
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { DiskCall } from '../machine/disk.ts'
-import type { Machine } from '../machine/machine.ts'
 import type { Socket } from '../machine/socket.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
@@ -32,10 +30,6 @@ interface Write extends Call {
   readonly turn: Turn | undefined
   unreadBytes: number
   readonly messageIds: number[]
-}
-
-interface FileCall extends Omit<DiskWrite, 'isInterrupted'> {
-  readonly timeUs: number
 }
 
 interface Sending {
@@ -72,12 +66,8 @@ export class StackTaker implements Stacks {
   readonly #responses = new Map<string, Stack | undefined>()
   readonly #deaths = new Map<string, LastWork>()
   readonly #lastInputs = new WeakMap<Process, Input & Pick<Process, 'causes'>>()
-  /** By machine: the calls that have not returned. The one that takes effect now comes last. */
-  readonly #fileCalls = new Map<Machine, Set<FileCall>>()
   /** By path: the stack that opened it. */
   readonly #openers = new Map<string, Stack | undefined>()
-  /** By file: the last call that changed it. */
-  readonly #lastChanges = new WeakMap<object, FileCall>()
   readonly #callbacks = new Map<string, Callback>()
   readonly #cleanups: (() => void)[] = []
 
@@ -161,35 +151,17 @@ export class StackTaker implements Stacks {
   }
 
   /** Must be called when a call on the node's disk begins. Returns `run` in a form that may run later. */
-  calling<Result>({ machine }: Process, { syscall, kind, path }: Calling, run: () => Result): () => Result {
+  calling<Result>({ syscall, kind, path }: Calling, run: () => Result): () => Result {
     if (kind === 'name' && !/^(open|unlink|rm)/.test(syscall)) return run
-    const call = kind !== 'name' ? kind : syscall === 'open' ? 'open' : 'removal'
     // The later steps of `fs.writeFile` have no frame of the program.
     const stack = this.#frames.current() ?? this.#openers.get(path)
-    if (call === 'open') this.#openers.set(path, stack)
-    const complete = (): Result => {
+    if (kind === 'name' && syscall === 'open') this.#openers.set(path, stack)
+    return () => {
       this.#fileStack = stack
       try {
         return run()
       } finally {
         this.#fileStack = undefined
-      }
-    }
-    if (stack === undefined || call === 'read') return complete
-    const own: FileCall = { call, file: basename(path), stack, timeUs: this.#clock.monotonicUs() }
-    const calls = this.#fileCalls.get(machine) ?? new Set()
-    this.#fileCalls.set(machine, calls)
-    if (kind !== 'name') calls.add(own)
-    return () => {
-      calls.delete(own)
-      calls.add(own)
-      try {
-        const result = complete()
-        const file = kind === 'write' ? machine.files.find(path) : undefined
-        if (file) this.#lastChanges.set(file, own)
-        return result
-      } finally {
-        calls.delete(own)
       }
     }
   }
@@ -201,27 +173,9 @@ export class StackTaker implements Stacks {
     const last = this.#lastInputs.get(self)
     // Immediates and file operations share the causes of the callback that began them. A timer does not.
     const input = last?.causes === self.causes ? { messageIds: last.messageIds, request: last.request } : undefined
-    this.#note(self.machine, { crash: error instanceof Error ? this.#frames.of(error) : this.#frames.current(), input })
-  }
-
-  /** Must be called when a machine is killed, and before it loses its unsynced data. */
-  dying(machine: Machine, { isPowerCut }: { isPowerCut: boolean }): void {
-    this.disk.dying(machine)
-    const interrupted = [...(this.#fileCalls.get(machine) ?? [])].at(-1)
-    this.#fileCalls.delete(machine)
-    const unsynced = (isPowerCut ? machine.disk.unsyncedFiles() : [])
-      .flatMap((file) => this.#lastChanges.get(file) ?? [])
-      .sort((a, b) => a.timeUs - b.timeUs)
-    // A file whose sync is under way is in order. One that has waited longer for it is not.
-    const last = unsynced.find(({ file }) => file !== interrupted?.file) ?? interrupted
-    if (last === undefined) return
-    const { call, file, stack } = last
-    this.#note(machine, { write: { call, file, stack, isInterrupted: last === interrupted } })
-  }
-
-  #note({ id }: Machine, work: LastWork): void {
-    const key = `${id} ${this.#clock.monotonicUs()}`
-    this.#deaths.set(key, { ...work, ...this.#deaths.get(key) })
+    const crash = error instanceof Error ? this.#frames.of(error) : this.#frames.current()
+    const key = `${self.machine.id} ${timeUs}`
+    if (!this.#deaths.has(key)) this.#deaths.set(key, { crash, input })
   }
 
   /** Of equal actions at one instant, the first counts, so that a debugger stops before all of them. */

@@ -15,7 +15,7 @@ export function trailPanel(trail: Trail, report: string | undefined): Html | und
 
 type Linked = (part: TrailPart) => Html | string
 
-const legend = html`<p class="note"><code>-</code> certainly did not happen<br><code>?</code> unknown</p>`
+const legend = html`<p class="note"><code>-</code> certainly did not happen<br><code>?</code> unknown<span class="narrow-only"><br>A wide table scrolls sideways.</span></p>`
 
 function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html | undefined {
   if (names === undefined) return undefined
@@ -30,7 +30,7 @@ function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html
 function rowsOf({ rows }: ShownView, linked: Linked): Html | undefined {
   const items = rows.map(
     (row) =>
-      html`<li><time>${row.time}</time> <span>${linked(row)}${row.source && html` <small>[${row.source}]</small>`}</span></li>`,
+      html`<li><time>${row.time}</time> <div><span>${linked(row)}</span>${row.source && html` <small tabindex="0">${row.source}</small>`}</div></li>`,
   )
   return items.length === 0 ? undefined : html`<ol>${items}</ol>`
 }
