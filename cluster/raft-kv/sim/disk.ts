@@ -56,6 +56,11 @@ export class SimDisk {
     this.#onOperation = onOperation
   }
 
+  /** A wipe replaces them. */
+  get files(): Files {
+    return this.#files
+  }
+
   /** Whether the disk has returned an error or a flipped bit since it was last opened. */
   get hasReturnedFault(): boolean {
     return this.#hasReturnedFault

@@ -1,0 +1,131 @@
+/** The law of the trail: each of its cells and times agrees with what the simulated machines have done. */
+import { globSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { readPlan } from '../../controller/planning/inputs/read-plan.ts'
+import { plansOfCommand } from '../../controller/planning/planner/commands.fixture.ts'
+import type { Plan } from '../../nemesis/plan/plan.ts'
+import type { Copy, View } from '../../results/store/trail.ts'
+import type { Sought } from './formats.fixture.ts'
+import { falsehoodsIn } from './law.fixture.ts'
+import { witnessed } from './machines.fixture.ts'
+import type { Witnessed } from './witness.fixture.ts'
+
+const repository = join(import.meta.dirname, '../..')
+const columns = ['received', 'written', 'synced', 'confirmed', 'sawCommit', 'died'] as const
+
+function stored(pattern: string): Plan[] {
+  return globSync(join(repository, pattern))
+    .sort()
+    .map((file) => readPlan(file, { mode: 'sim' }))
+    .filter(({ workload }) => workload.name !== 'transactions')
+}
+
+/** This store blocks in its syncs, and sends its messages over HTTP. */
+function ofLibrary(bug: string, flags: string): Plan[] {
+  const words = `--seed v2-plain-1 --nodes 3 --clients 3 --with rate=10 --set snapshotEvery=10 --set bug=${bug} ${flags}`
+  return plansOfCommand(['simulate', '--system', join(repository, 'calibration/library/kv.yaml'), ...words.split(' ')])
+}
+
+/** The witness knows a built-in message by its identity, so it must not be copied. */
+function inWorld(plan: Plan, roll: number): Plan {
+  return {
+    ...plan,
+    world: { ...plan.world, encodesMessages: false, ...(roll > 0 && { seed: `${plan.seed}/${roll}` }) },
+  }
+}
+
+function viewsOf({ run }: Witnessed): { view: View; sought: Sought | undefined }[] {
+  return (run.outcome.problems ?? []).flatMap(({ anomaly, origin }) => {
+    const trail = origin?.clues?.trail ?? []
+    const table = trail.find((view) => view.type === 'value')
+    const sought = table && { key: anomaly!.key!, value: JSON.parse(table.value) }
+    return trail.map((view) => ({ view, sought }))
+  })
+}
+
+/** Each copy of a view has one wrong time, or a dash in the place of a fact. */
+function mutantsOf(view: View): View[] {
+  const ofRows = view.rows.map((row, at) => ({ ...view, rows: view.rows.with(at, { ...row, timeUs: row.timeUs + 1 }) }))
+  if (view.type === 'request') return [...ofRows, { ...view, fromUs: view.fromUs - 1 }]
+  if (view.type !== 'value') return ofRows
+  const changesOf = (copy: Copy): Partial<Copy>[] => [
+    ...columns.flatMap((column) => {
+      const cell = copy[column]
+      if (cell === 'never') return { [column]: { timeUs: view.write.timeUs } }
+      const isEarlier = typeof cell === 'object' && cell.timeUs < view.toUs
+      return isEarlier ? [{ [column]: 'never' }, { [column]: { timeUs: cell.timeUs + 1 } }] : []
+    }),
+    ...(typeof copy.files === 'object' && copy.files.length > 0 ? [{ files: [] }] : []),
+  ]
+  const ofCells = view.copies.flatMap((copy, at) =>
+    changesOf(copy).map((change) => ({ ...view, copies: view.copies.with(at, { ...copy, ...change }) })),
+  )
+  return [...ofRows, ...ofCells]
+}
+
+test.for<[string, () => Plan[]]>([
+  ['the built-in store', () => stored('regressions/bug-double-vote.json')],
+  [
+    'a store that syncs in the background',
+    () => stored('calibration/pipelined/plans/leader-counts-unsynced-entries.json'),
+  ],
+  ['a store that blocks', () => ofLibrary('read-counts-old-heartbeat', '--scenario late-ack --time 4')],
+])('the trail of %s is true, and the law refutes each change of it', { tags: ['slow'] }, async ([_store, plans]) => {
+  const seen = await witnessed(inWorld(plans()[0]!, 0))
+  const views = viewsOf(seen)
+  expect(views.map(({ view }) => view.type)).toContain('value')
+  for (const { view, sought } of views) {
+    expect(falsehoodsIn(view, sought, seen)).toEqual([])
+    expect(mutantsOf(view).filter((mutant) => falsehoodsIn(mutant, sought, seen).length === 0)).toEqual([])
+  }
+})
+
+test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_000 }, async ({ annotate }) => {
+  const inWorlds = (count: number, plans: Plan[]): Plan[] =>
+    plans.flatMap((plan) =>
+      Array.from({ length: Number(process.env.W ?? count) }, (_none, roll) => inWorld(plan, roll)),
+    )
+  // The stalls that are left out take up to twenty times as long as the other plans.
+  const plans = [
+    ...inWorlds(7, stored('regressions/bug-!(slow-*).json')),
+    ...inWorlds(2, stored('calibration/pipelined/plans/!(recovery-compares*|pipeline-hangs*|rejection*).json')),
+    ...inWorlds(4, [
+      ...ofLibrary('read-counts-old-heartbeat', '--scenario late-ack --time 4'),
+      ...ofLibrary('lease-on-wall-clock', '--scenario rewind --time 6 --set reads=lease'),
+      ...ofLibrary('vote-of-old-term-counts', '--scenario late-vote --time 4'),
+      ...ofLibrary('chunk-without-start', '--scenario after-snapshot --seed v2-plain-4 --time 12 --set chunks=3'),
+      ...ofLibrary(
+        'unwritten-entries-acknowledged',
+        '--scenario hiccup --seed v2-plain-2 --time 8 --set snapshotEvery=100',
+      ),
+    ]),
+  ]
+  const counts = { failures: 0, tables: 0, cells: 0, dashes: 0, unknown: 0, rows: 0 }
+  for (const plan of plans) {
+    const name = `${plan.system.bug ?? plan.system.options.bug} in the world ${plan.world?.seed ?? plan.seed}`
+    if (!new RegExp(process.env.ONLY ?? '').test(name)) continue // DEBUG
+    const seen = await witnessed(plan)
+    const views = viewsOf(seen)
+    const falsehoods = views.flatMap(({ view, sought }) => falsehoodsIn(view, sought, seen))
+    expect.soft(falsehoods, name).toEqual([])
+    const tables = views.flatMap(({ view }) => (view.type === 'value' ? view : []))
+    const cells = tables.flatMap(({ copies }) => copies).flatMap(({ node, ...others }) => Object.values(others))
+    counts.failures += Number(views.length > 0)
+    counts.tables += tables.length
+    counts.cells += cells.length
+    counts.dashes += cells.filter((cell) => cell === 'never' || String(cell) === '').length
+    counts.unknown += cells.filter((cell) => cell === 'unknown').length
+    counts.rows += views.flatMap(({ view }) => view.rows).length
+    process
+      .getBuiltinModule('fs')
+      .appendFileSync(
+        '/tmp/tape-law.log',
+        `${name} ${seen.run.outcome.outcome} ${Object.values(counts)} cpu ${(process.cpuUsage().user / 1e6) | 0} ${process.memoryUsage.rss() >> 20}\n${falsehoods.map((e) => `    ${e}\n`).join('')}`,
+      ) // DEBUG
+  }
+  await annotate(JSON.stringify(counts))
+  expect(counts.failures).toBeGreaterThanOrEqual(200)
+  expect(counts.tables).toBeGreaterThanOrEqual(100)
+  expect(counts.unknown).toBeLessThan(counts.cells / 4)
+})
