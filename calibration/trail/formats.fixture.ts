@@ -45,7 +45,7 @@ const bodies = new WeakMap<Seen, Body>()
 
 export function bodyOf(message: Seen): Body {
   if (!bodies.has(message)) bodies.set(message, JSON.parse(message.json || '{}'))
-  return bodies.get(message)!
+  return bodies.get(message) ?? {}
 }
 
 export function appendOf(message: Seen | undefined): Append | undefined {

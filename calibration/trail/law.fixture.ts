@@ -4,16 +4,16 @@ import { acceptedBy, appendOf, bodyOf, countIn, logsIn, type Sought } from './fo
 import type { Seen, Step, Witnessed } from './witness.fixture.ts'
 
 /** Returns the false statements of a view. `sought` is the value of its trail. */
-export function falsehoodsIn(view: View, sought: Sought | undefined, seen: Witnessed): string[] {
+export function falsehoodsIn(view: View, sought: Sought, seen: Witnessed): string[] {
   const rows = view.rows.filter((row) => !isTrueRow(row, sought, seen))
   const isOrdered = view.rows.every(({ timeUs }, at) => timeUs >= (view.rows[at - 1]?.timeUs ?? timeUs))
   const isTrueHeading =
-    view.type === 'request' ? isTrueRequest(view, seen) : view.type !== 'value' || isTrueWrite(view, sought!, seen)
+    view.type === 'request' ? isTrueRequest(view, seen) : view.type !== 'value' || isTrueWrite(view, sought, seen)
   return [
     ...rows.map((row) => JSON.stringify({ ...row, stack: undefined })),
     ...(isOrdered ? [] : ['the rows are out of order']),
     ...(isTrueHeading ? [] : [JSON.stringify({ ...view, rows: undefined, copies: undefined })]),
-    ...(view.type === 'value' ? view.copies.flatMap((copy) => falseCells(copy, view, sought!, seen)) : []),
+    ...(view.type === 'value' ? view.copies.flatMap((copy) => falseCells(copy, view, sought, seen)) : []),
   ]
 }
 
@@ -127,12 +127,12 @@ function isTrueRequest(
   )
 }
 
-function isTrueRow(row: Row, sought: Sought | undefined, seen: Witnessed): boolean {
+function isTrueRow(row: Row, sought: Sought, seen: Witnessed): boolean {
   const { node, timeUs } = row
   const steps = seen.steps.filter((step) => step.node === node && step.timeUs === timeUs)
   const before = (step: Step): Step['files'] =>
     seen.steps.slice(0, seen.steps.indexOf(step)).findLast((each) => each.node === node)?.files ?? new Map()
-  const holds = (files: Step['files']): boolean => [...files.values()].some((text) => countIn(text, sought!) > 0)
+  const holds = (files: Step['files']): boolean => [...files.values()].some((text) => countIn(text, sought) > 0)
   const fitsRemoval = (step: Step): boolean => !('removesValue' in row) || (holds(before(step)) && !holds(step.files))
   const events = seen.run.events.filter((event) => 'node' in event && event.node === node && event.timeUs <= timeUs)
   switch (row.type) {
@@ -169,7 +169,8 @@ function isTrueRow(row: Row, sought: Sought | undefined, seen: Witnessed): boole
           type === 'start' &&
           row.files.every(
             ({ path, size, times }) =>
-              files.get(path)?.length === size && (times === undefined || times === countIn(files.get(path)!, sought!)),
+              files.get(path)?.length === size &&
+              (times === undefined || times === countIn(files.get(path) ?? '', sought)),
           ),
       )
     default:
@@ -177,7 +178,7 @@ function isTrueRow(row: Row, sought: Sought | undefined, seen: Witnessed): boole
   }
 }
 
-function isTrueMessage(row: Row & MessageRow, message: Seen, sought: Sought | undefined, seen: Witnessed): boolean {
+function isTrueMessage(row: Row & MessageRow, message: Seen, sought: Sought, seen: Witnessed): boolean {
   const { type, node, peer, timeUs, peerUs = Infinity, answers, remark } = row
   const { from, to, sentUs, readUs, request } = message
   const told = type === 'sent' ? [node, peer, timeUs, peerUs] : [peer, node, peerUs, timeUs]
@@ -193,7 +194,7 @@ function isTrueMessage(row: Row & MessageRow, message: Seen, sought: Sought | un
         ({ index, term }) => index === remark.entry.index && term === remark.entry.term,
       )
     case 'has-value':
-      return countIn(message.json, sought!) === remark.times
+      return countIn(message.json, sought) === remark.times
     case 'repeated':
       return seen.messages.some((each) => each.from === from && each.to === to && each.sentUs === remark.untilUs)
     default:

@@ -35,11 +35,11 @@ function inWorld(plan: Plan, roll: number): Plan {
   }
 }
 
-function viewsOf({ run }: Witnessed): { view: View; sought: Sought | undefined }[] {
+function viewsOf({ run }: Witnessed): { view: View; sought: Sought }[] {
   return (run.outcome.problems ?? []).flatMap(({ anomaly, origin }) => {
     const trail = origin?.clues?.trail ?? []
     const table = trail.find((view) => view.type === 'value')
-    const sought = table && { key: anomaly!.key!, value: JSON.parse(table.value) }
+    const sought = { key: anomaly?.key ?? '', value: table ? JSON.parse(table.value) : '' }
     return trail.map((view) => ({ view, sought }))
   })
 }

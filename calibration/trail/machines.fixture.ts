@@ -56,7 +56,8 @@ function watchSockets(witness: Witness): void {
     const stream = streams.get(socket.peer)
     if (stream === undefined || typeof segment !== 'object' || Process.current === undefined) return
     stream.read += segment.length
-    while (stream.unread[0] && stream.unread[0][0] <= stream.read) stream.unread.shift()![1].readUs = witness.nowUs
+    const count = stream.unread.findLastIndex(([end]) => end <= stream.read) + 1
+    for (const [, message] of stream.unread.splice(0, count)) message.readUs = witness.nowUs
   })
 }
 
@@ -153,8 +154,8 @@ function watchBuiltIn(witness: Witness): void {
     witness.after(network, 'send', (_network, [to, body]) => inFlight.set(body, sent(id, to, JSON.stringify(body))))
     witness.after(network, 'listen', (_network, [listener]) =>
       witness.around(listener, 'message', (_listener, handle, [, body]) => {
-        const message = inFlight.get(body)!
-        message.readUs = Math.min(message.readUs, witness.nowUs)
+        const message = inFlight.get(body)
+        if (message) message.readUs = Math.min(message.readUs, witness.nowUs)
         handle()
       }),
     )
@@ -176,7 +177,9 @@ function watchBuiltIn(witness: Witness): void {
 function watchBuiltInFiles(witness: Witness): void {
   const [owners, texts] = [new Map<Files | SimDisk, string>(), new Map<unknown, string>()]
   const note = (all: Files, type: Step['type'], path = '', text = ''): void => {
-    for (const file of type === 'damage' || type === 'truncate' ? all.list().map((name) => all.get(name)!) : [])
+    for (const file of type === 'damage' || type === 'truncate'
+      ? all.list().flatMap((name) => all.get(name) ?? [])
+      : [])
       texts.set(file, textOf(file.read(0, file.length)))
     const files = new Map(all.list().map((name) => [name, texts.get(all.get(name)) ?? '']))
     witness.steps.push({ node: owners.get(all) ?? '', timeUs: witness.nowUs, type, path, text, files })

@@ -59,6 +59,7 @@ export interface TapedMessage {
   readonly id: number
   readonly from: NodeId
   readonly to: NodeId
+  /** On real processes: when the tester saw it, which a cut may delay until its heal. */
   readonly sent: Instant
   /** When the receiving process first read it. On real processes: when it reached the node's socket, if that is certain. */
   readonly received?: Instant | undefined

@@ -130,7 +130,8 @@ export class MessageRecorder implements WireListener {
     this.#reel?.add(
       {
         entry,
-        sent: call ? { timeUs: sentUs, order: call.order } : instantAt(sentUs),
+        // The date of a delayed connection is too early for all but its first message.
+        sent: call ? { timeUs: message.sentUs, order: call.order } : instantAt(message.sentUs),
         openedUs: message.openedUs,
         received: undefined,
         isHalfClosed: false,
