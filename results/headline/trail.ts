@@ -249,7 +249,13 @@ function positionText({ index, term }: Position): string {
   return `${index}/${term}`
 }
 
-/** `reply http.js:8 ← onRead store.js:40`. */
-function sourceOf(stack: Stack = []): string {
-  return stack.map(({ name = '', file, line }) => `${name} ${file.split('/').at(-1)}:${line}`.trim()).join(' ← ')
+/**
+ * The innermost frame, which is often a helper, and its first caller in another file: `write http.js:8 … onRead store.js:40`.
+ * An arrow joins them if no frame lies between.
+ */
+function sourceOf([inner, ...callers]: Stack = []): string {
+  const caller = callers.find(({ file }) => file !== inner?.file) ?? callers[0]
+  return [inner, caller]
+    .flatMap((frame) => (frame ? `${frame.name ?? ''} ${frame.file.split('/').at(-1)}:${frame.line}`.trim() : []))
+    .join(caller === callers[0] ? ' ← ' : ' … ')
 }
