@@ -1,4 +1,5 @@
 /** Writes the trail of a failure, line by line, for the terminal and the pages. */
+
 import type { Stack } from '../../cluster/interfaces/stacks.ts'
 import { count, duration, plural } from '../format/figures.ts'
 import type {
@@ -14,6 +15,7 @@ import type {
   ValueSubject,
   View,
 } from '../store/trail.ts'
+import { kindOfFile } from '../store/trail.ts'
 
 /** A piece of a line. The page links it to its message. */
 export interface TrailPart {
@@ -155,12 +157,8 @@ function rowText(row: Row): string {
       return `${callText(row)}${removal}`
     case 'damage':
       return `has ${row.path} changed by ${damages[row.cause]}, from ${bytes(row.sizeBefore)} to ${bytes(row.size)}${removal}`
-    case 'start': {
-      const files = row.files.map(
-        ({ path, size, times }) => `${path} (${bytes(size)}${times ? `, ${hasValue(times)}` : ''})`,
-      )
-      return `starts, and reads ${lastFew(files) || 'no stored file'}`
-    }
+    case 'start':
+      return startText(row)
     case 'event':
       return eventText(row.event)
     case 'response':
@@ -168,6 +166,16 @@ function rowText(row: Row): string {
     default:
       return `${row.type === 'log' ? 'logs: ' : ''}${row.text}`
   }
+}
+
+/** Names the files with the value, and the last two of each kind. */
+function startText({ files, unread }: Extract<Row, { type: 'start' }>): string {
+  const named = [...Map.groupBy(files, kindOfFile).values()]
+    .flatMap((all) => all.filter(({ times }, at) => times || at >= all.length - 2))
+    .slice(-6)
+    .map(({ path, size, times }) => `${path} (${plural(size, 'byte')}${times ? `, ${hasValue(times)}` : ''})`)
+  const others = files.length > named.length ? ` and ${plural(files.length - named.length, 'other file')}` : ''
+  return `starts, and reads ${named.join(', ') || 'no stored file'}${others}${unread ? `; not read: ${unread.join(', ')}` : ''}`
 }
 
 function messageText({ answers, peer, peerUs, remark, text, timeUs, type }: MessageRow & Pick<Row, 'timeUs'>): string {
@@ -192,7 +200,7 @@ function remarkText(remark: Remark): string {
     case 'other-entry':
       return `has another entry ${positionText(remark.entry)}`
     case 'has-value':
-      return hasValue(remark.times)
+      return `${hasValue(remark.times)}${remark.entry ? ` in ${remark.entry}` : ''}`
     default:
       return `repeated until ${time(remark.untilUs)}`
   }

@@ -98,6 +98,8 @@ export type Row = { readonly timeUs: number; readonly node: string; readonly sta
   | {
       readonly type: 'start'
       readonly files: readonly { readonly path: string; readonly size: number; readonly times?: number }[]
+      /** The last of its other files. */
+      readonly unread?: readonly string[]
     }
   | { readonly type: 'event'; readonly event: NodeEvent }
   | { readonly type: 'response' }
@@ -119,7 +121,8 @@ export interface MessageRow {
 export type Remark =
   | { readonly type: 'first-of-term' }
   | { readonly type: 'other-entry'; readonly entry: Position }
-  | { readonly type: 'has-value'; readonly times: number }
+  /** `entry` quotes the entry with the value. */
+  | { readonly type: 'has-value'; readonly times: number; readonly entry?: string }
   /** Later messages equal `text`, apart from its fields with an ellipsis. */
   | { readonly type: 'repeated'; readonly untilUs: number }
 
@@ -152,3 +155,8 @@ export type NodeEvent =
           | 'leadership-transferred'
       }
     >
+
+/** Files of one kind differ only in the numbers of their names, such as the segments of a log. */
+export function kindOfFile({ path }: { readonly path: string }): string {
+  return path.replace(/\d+/g, '')
+}

@@ -31,18 +31,28 @@ function startRows(node: string, life: { from: Instant; to: Instant }, evidence:
   const file = failed ?? start.read.at(-1)
   const changes = changesOf(evidence, node, life.to)
   const own = file ? changesOfFile(changes, file) : []
-  // Writes and syncs are the routine of a file. Each other change is shown with the write that followed it.
-  const unusual = own
-    .filter(({ type }) => type !== 'write' && type !== 'sync')
-    .slice(-3)
+  // Writes and syncs are the routine of a file. Each other kind of change is shown with the writes around it.
+  const older = own.filter(({ at }) => compare(at, start.at) < 0)
+  const writes = older.filter(({ type }) => type === 'write')
+  const unusual = lastOfEach(
+    older.filter(({ type }) => type !== 'write' && type !== 'sync'),
+    ({ type }) => type,
+  )
+    .slice(-2)
     .reverse()
   const shown = [
-    ...own.slice(-3).reverse(),
+    ...older.slice(-2).reverse(),
+    ...writes.slice(-2),
     ...unusual.flatMap((change) => [
       change,
-      own.slice(own.indexOf(change)).find(({ type }) => type === 'write') ?? change,
+      writes.findLast(({ at }) => compare(at, change.at) < 0) ?? change,
+      writes.find(({ at }) => compare(at, change.at) > 0) ?? change,
     ]),
   ]
+  // Later processes may have died before they touched the file.
+  const death =
+    deaths.findLast(({ at }) => at.timeUs >= (older.findLast(({ type }) => type !== 'sync')?.at.timeUs ?? Infinity)) ??
+    deaths[0]
   const lastWork = changes
     .filter(({ at }) => compare(at, start.at) < 0)
     .slice(-4)
@@ -50,6 +60,7 @@ function startRows(node: string, life: { from: Instant; to: Instant }, evidence:
   return [
     startRow(start),
     failed && callRow(failed),
+    death,
     deaths[0],
     ...[...shown, ...lastWork].map((each) => changeRow(each)),
     deaths[0] &&

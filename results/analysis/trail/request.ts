@@ -1,6 +1,8 @@
 /** The view of an open request: what its node had heard and said when it responded, and whether a newer leader existed. */
+import type { TapedMessage } from '../../../cluster/interfaces/tape.ts'
 import type { RequestSubject } from '../../store/trail.ts'
-import { before, isGrant, isKind, lastOfEach, sortOf } from './evidence/messages.ts'
+import { mentions } from './evidence/finder.ts'
+import { before, isGrant, isKind, isReply, lastOfEach, sortOf } from './evidence/messages.ts'
 import { type Draft, type Evidence, eventRows, leaderRow, type Placed, receivedRow, sentRow } from './evidence/rows.ts'
 import type { Service } from './evidence/service.ts'
 
@@ -26,9 +28,13 @@ export function requestView(service: Service, evidence: Evidence): Draft {
     ),
     to,
   }
-  const heard = (
-    inputs.length > 0 ? lastOfEach(inputs, sortOf) : lastOfEach(messages.inputsOf(node, process), (each) => each.from)
-  ).reverse()
+  // Beside Raft, a node also passes on the requests of other clients. Its last input counts in any case.
+  const usesRaft = messages.tape.messages.some(({ raft }) => raft)
+  const isOwn = (each: TapedMessage): boolean =>
+    !usesRaft || each.raft !== undefined || !isAboutOtherKey(messages.requestOf(each) ?? each, service, evidence)
+  const meanwhile = lastOfEach(inputs, sortOf).filter((each) => each === inputs.at(-1) || isOwn(each))
+  const earlier = messages.inputsOf(node, process).filter(({ raft }) => raft || !usesRaft)
+  const heard = (meanwhile.length > 0 ? meanwhile : lastOfEach(earlier, (each) => each.from)).reverse()
   // A pre-vote has a term that its sender has not reached.
   const said = messages
     .sentBy(node, { to })
@@ -45,15 +51,16 @@ export function requestView(service: Service, evidence: Evidence): Draft {
     relay ? sentRow(evidence, relay.reply) : responseRow(service),
     ...heard.slice(0, 2).map((each) => receivedRow(evidence, each)),
     leaderRow(evidence, newer),
+    ...otherRepliesOf(heard[0], service, evidence).map((each) => receivedRow(evidence, each)),
     sentRow(evidence, said && { ...said, stack: undefined }),
-    ...eventRows(evidence, node, { from: inputs.length > 0 ? from : (heard[0]?.received ?? process.from), to }).slice(
-      0,
-      2,
-    ),
+    ...eventRows(evidence, node, {
+      from: meanwhile.length > 0 ? from : (heard[0]?.received ?? process.from),
+      to,
+    }).slice(0, 2),
     ...(clock ? eventRows(evidence, node, { from: before(clock.timeUs), to: before(clock.timeUs) }) : []),
     sentRow(
       evidence,
-      sent.findLast(({ raft }) => !raft),
+      sent.slice(-20).findLast((each) => !each.raft && !(usesRaft && isReply(each)) && isOwn(each)),
     ),
     ...heard.slice(2, 4).map((each) => receivedRow(evidence, each)),
     ...votes.map((each) => sentRow(evidence, each)),
@@ -63,6 +70,43 @@ export function requestView(service: Service, evidence: Evidence): Draft {
     ),
   ]
   return { subject, rows }
+}
+
+function isAboutOtherKey(
+  { path = '', json = '', sent }: TapedMessage,
+  { key }: Service,
+  { operations }: Evidence,
+): boolean {
+  return operations.some(
+    ({ invocation, completion }) =>
+      invocation.timeUs <= sent.timeUs &&
+      sent.timeUs <= (completion?.timeUs ?? Infinity) &&
+      invocation.key !== key &&
+      mentions(`${path} ${json}`, invocation.key ?? ''),
+  )
+}
+
+/** If a reply answers a message from before the client's request, the oldest reply of each other peer that was still due. */
+function otherRepliesOf(
+  reply: TapedMessage | undefined,
+  { node, from }: Service,
+  { messages }: Evidence,
+): TapedMessage[] {
+  const request = reply && messages.requestOf(reply)
+  if (request === undefined || request.sent.timeUs >= from.timeUs) return []
+  const first = lastOfEach(
+    messages
+      .sentBy(node, { to: from })
+      .filter(
+        (each) =>
+          each.type === request.type &&
+          each.to !== request.to &&
+          (messages.replyTo(each)?.received?.timeUs ?? -Infinity) > from.timeUs,
+      )
+      .reverse(),
+    ({ to }) => to,
+  )
+  return first.flatMap((each) => messages.replyTo(each) ?? [])
 }
 
 function responseRow({ isOfClient, node, stack, to }: Service): Placed | undefined {

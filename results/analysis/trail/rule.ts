@@ -1,9 +1,19 @@
 /** The view of a broken rule: the messages that prove it, the inputs of its node, and a restart between those messages. */
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
-import type { Instant } from '../../../cluster/interfaces/tape.ts'
+import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import { kindOfFile } from '../../store/trail.ts'
 import { changeRow, changesOf, changesOfFile, lastStartOf, startRow } from './evidence/files.ts'
 import { after, compare, isGrant, isKind, isReply, isWithin, lastOfEach } from './evidence/messages.ts'
-import { type Draft, type Evidence, eventRows, isDeath, leaderRow, receivedRow, sentRow } from './evidence/rows.ts'
+import {
+  type Draft,
+  type Evidence,
+  eventRows,
+  isDeath,
+  lastInputRow,
+  leaderRow,
+  receivedRow,
+  sentRow,
+} from './evidence/rows.ts'
 
 export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, evidence: Evidence): Draft {
   const { messages } = evidence
@@ -32,6 +42,11 @@ export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, ev
       .map((each) => (each.to === node && isWithin(each.received, { to }) ? receivedRow : sentRow)(evidence, each)),
     ...votes.map((each) => receivedRow(evidence, each)),
     ...restartRows(node, { from, to }, evidence),
+    ...logRows(
+      quoted.findLast((each) => each.from === node),
+      to,
+      evidence,
+    ),
     ...[
       ...lastOfEach(inputs, (each) => each.from).reverse(),
       last && messages.requestOf(last),
@@ -44,6 +59,23 @@ export function ruleView({ node, lines = [], term, timeUs }: BrokenInvariant, ev
     ...leaders.map((each) => leaderRow(evidence, each)),
   ]
   return { subject: { type: 'rule', node }, rows }
+}
+
+/** What may shorten a log, between the node's first message of the proof and the end: lower appends, cuts and its own reigns. */
+function logRows(first: TapedMessage | undefined, to: Instant, evidence: Evidence): Draft['rows'] {
+  if (first === undefined || !isKind(first, 'append', 'append-reply')) return []
+  const { messages } = evidence
+  const { from: node, sent: from } = first
+  const reach = messages.reachOf(first) ?? 0
+  const lower = messages
+    .inputsOf(node, { from, to })
+    .findLast((each) => isKind(each, 'append') && (each.raft?.index ?? reach) < reach)
+  const cuts = changesOf(evidence, node, to).filter(
+    (each) => isWithin(each.at, { from, to }) && (each.type === 'error' || (each.type === 'truncate' && each.size > 0)),
+  )
+  const cut = cuts[0] && changeRow(cuts[0])
+  const reign = messages.firstsOfLeaders(to).findLast((each) => each.from === node && isWithin(each.sent, { from, to }))
+  return [receivedRow(evidence, lower), cut, cut && lastInputRow(evidence, cut), leaderRow(evidence, reign)]
 }
 
 /** What the node found on its disk, if it restarted between the first and the last message of the proof. */
@@ -59,6 +91,12 @@ function restartRows(node: string, window: { from: Instant; to: Instant }, evide
   const lasts = start.read.flatMap(
     (file) => changesOfFile(changes, file).findLast(({ type }) => type === 'write' || type === 'truncate') ?? [],
   )
-  const latest = [...harms.slice(0, 2), ...changes.slice(-2), ...lasts.sort((a, b) => compare(b.at, a.at)).slice(0, 3)]
-  return [death, startRow(start), ...latest.map((each) => changeRow(each))]
+  const ofKinds = lastOfEach(
+    lasts.sort((a, b) => compare(a.at, b.at)),
+    kindOfFile,
+  ).reverse()
+  const latest = [...harms.slice(0, 2), ...changes.slice(-2), ...ofKinds.slice(0, 3)]
+  // An earlier process may have made the last write.
+  const writerDeath = ofKinds[0] && eventRows(evidence, node, { from: ofKinds[0].at, to: window.to }).findLast(isDeath)
+  return [death, startRow(start), ...latest.map((each) => changeRow(each)), writerDeath]
 }

@@ -1,5 +1,6 @@
 /** The view of a stall: the exchange that the nodes repeat, and the last different messages and writes before it. */
 import type { Instant, TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import { kindOfFile } from '../../store/trail.ts'
 import type { Stall } from '../records/stalls.ts'
 import { changeRow, changesOf, lastStartOf, startRow } from './evidence/files.ts'
 import { after, compare, isKind, isReply, lastOfEach, type Messages, sortOf } from './evidence/messages.ts'
@@ -15,7 +16,7 @@ export function stallView(stall: Stall, evidence: Evidence): Draft {
   const { lagging, nodes, toUs } = stall
   const { messages } = evidence
   const end = after(toUs)
-  const own = messages
+  const between = messages
     .sent({ to: end })
     .filter(
       ({ from, to }) =>
@@ -23,6 +24,9 @@ export function stallView(stall: Stall, evidence: Evidence): Draft {
         nodes.includes(to) &&
         (lagging.length === 0 || lagging.includes(from) || lagging.includes(to)),
     )
+  // A request that a node passes on for a client belongs to the stall only if it gets no reply or an error.
+  const usesRaft = between.some(({ raft }) => raft)
+  const own = between.filter((each) => !usesRaft || each.raft || !hasSucceeded(each, messages))
   const all = repetitionsOf(own, stall)
   const working = all.filter(([first]) => isWork(first, messages))
   const main = (working.find(([first]) => !isReply(first)) ?? working[0] ?? all.find(([first]) => !isReply(first)))?.[0]
@@ -30,14 +34,18 @@ export function stallView(stall: Stall, evidence: Evidence): Draft {
     main === undefined || [from, to].every((node) => node === main.from || node === main.to)
   const shown = [...new Set([...working, ...all])].sort((a, b) => Number(isOnLink(b[0])) - Number(isOnLink(a[0])))
   const repeated = new Set(all.flat())
-  const earlier = own.filter((each) => isOnLink(each) && !repeated.has(each) && !each.isHeartbeat)
-  const onset = (working.length > 0 ? main : earlier.at(-1))?.sent ?? end
+  const reign = messages.firstsOfLeaders(end).at(-1)
+  const isSettled = (each: TapedMessage): boolean =>
+    isKind(each, 'vote', 'vote-reply', 'pre-vote', 'pre-vote-reply') && (each.term ?? Infinity) <= (reign?.term ?? 0)
+  const earlier = own.filter((each) => isOnLink(each) && !repeated.has(each) && !each.isHeartbeat && !isSettled(each))
+  const onsets = working.flatMap(([first]) => (isOnLink(first) ? first.sent : [])).sort(compare)
+  const onset = onsets.at(-1) ?? earlier.at(-1)?.sent ?? end
   const lasts = lastOfEach(earlier, sortOf).reverse()
   const involved = lagging.length > 0 ? lagging : main ? [main.to, main.from] : nodes
   const rows = [
     ...shown.slice(0, 4).map((each) => repetitionRow(each, evidence)),
     ...lasts.slice(0, 4).map((each) => sentRow(evidence, each)),
-    leaderRow(evidence, messages.firstsOfLeaders(end).at(-1)),
+    leaderRow(evidence, reign),
     ...involved.slice(0, 2).flatMap((node) => stateRows(node, { onset, end }, evidence)),
     ...shown.slice(4, 6).map((each) => repetitionRow(each, evidence)),
   ]
@@ -62,6 +70,11 @@ function repetitionsOf(own: readonly TapedMessage[], { fromUs, toUs }: Stall): R
     .sort((a, b) => b.length - a.length)
 }
 
+function hasSucceeded(message: TapedMessage, messages: Messages): boolean {
+  const reply = isReply(message) ? message : messages.replyTo(message)
+  return reply !== undefined && (reply.status ?? 0) < 400 && messages.requestOf(reply)?.raft === undefined
+}
+
 /** Whether a message of Raft is more than an accepted heartbeat. */
 function isWork(message: TapedMessage, messages: Messages): boolean {
   return message.raft !== undefined && (!message.isHeartbeat || messages.replyTo(message)?.raft?.isYes === false)
@@ -79,12 +92,12 @@ function repetitionRow(repetition: Repetition, evidence: Evidence): Draft['rows'
 
 /** Where the state of a node comes from: its last restart, its last disk error, and its last write to each kind of file. */
 function stateRows(node: string, { onset, end }: { onset: Instant; end: Instant }, evidence: Evidence): Draft['rows'] {
-  const events = eventRows(evidence, node, { to: end })
+  const events = eventRows(evidence, node, { from: after(0), to: end })
   const death = events.find(isDeath)
   const start = death && lastStartOf(evidence, node, end)
   const changes = changesOf(evidence, node, onset).filter(
-    ({ type }) => type === 'write' || type === 'error' || type === 'damage',
+    ({ type, at }) => at.timeUs > 0 && (type === 'write' || type === 'error' || type === 'damage'),
   )
-  const lasts = lastOfEach(changes, ({ type, path }) => `${type} ${path.replace(/\d+/g, '')}`).slice(-3)
+  const lasts = lastOfEach(changes, (each) => `${each.type} ${kindOfFile(each)}`).slice(-3)
   return [start && startRow(start), death, events[0], ...lasts.reverse().map((each) => changeRow(each))]
 }

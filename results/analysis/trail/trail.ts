@@ -2,6 +2,7 @@
  * Builds the trail of a failure. Each view chooses its rows by identity: this value, this request, this file. A fault
  * appears only if it touched one of those, and never because it was near in time.
  */
+
 import type { Matched } from 'porcupine-ts/formats'
 import { type Row, type Subject, type Trail, trailLinesAtMost, type ValueSubject } from '../../store/trail.ts'
 import { brokenBefore, type Records } from '../records/records.ts'
@@ -9,8 +10,9 @@ import { stallOf } from '../records/stalls.ts'
 import { recordedOf } from '../records/values.ts'
 import { crashView } from './crash.ts'
 import { wordOf, writesOf } from './evidence/finder.ts'
-import { after, compare, lastOfEach, Messages } from './evidence/messages.ts'
+import { after, before, compare, lastOfEach, Messages } from './evidence/messages.ts'
 import { printable } from './evidence/quote.ts'
+import { reloadRows } from './evidence/reloads.ts'
 import { type Draft, type Evidence, eventRows, type Placed } from './evidence/rows.ts'
 import { serviceOf } from './evidence/service.ts'
 import { requestView } from './request.ts'
@@ -48,23 +50,30 @@ function viewsOf(evidence: Evidence): Draft[] {
 }
 
 function anomalyViews(evidence: Evidence): Draft[] {
-  const { core, focus, operations } = evidence
+  const { core, example, focus, operations } = evidence
+  const requestViews = (some: readonly Matched[]): Draft[] =>
+    some
+      .filter(({ completion }) => completion?.type !== 'info')
+      .flatMap((each) => serviceOf(each, evidence) ?? [])
+      .map((each) => requestView(each, evidence))
   const operationAt = (place = -1): Matched | undefined => recordedOf(core.slice(place, place + 1), operations)[0]
   const [wrong, source] = [operationAt(focus?.wrong), operationAt(focus?.source)]
   const service = wrong && serviceOf(wrong, evidence)
-  if (focus === undefined || wrong === undefined || service === undefined) return []
+  // If the checker names no wrong operation, the last two of its example are shown alike.
+  if (focus === undefined || wrong === undefined || service === undefined)
+    return requestViews(recordedOf(example, operations).slice(-2))
   const { key = wrong.invocation.key, value = null } = focus
   const writes = writesOf(operations).filter((each) => each.key === key && wordOf(each.value) === wordOf(value))
   const written =
-    writes.length === 1 && focus.value !== undefined ? writes[0] : writes.find(({ operation }) => operation === source)
+    writes.length === 1 && value !== null ? writes[0] : writes.find(({ operation }) => operation === source)
+  const writer = written?.operation ?? source
   const ofValue = written && valueView(written, service, evidence)
-  const hasResponse =
-    written !== undefined && written.operation !== wrong && written.operation.completion?.type !== 'info'
-  const write =
-    hasResponse && !(ofValue && wasReplicated(ofValue.subject)) ? serviceOf(written.operation, evidence) : undefined
-  return [ofValue, write && requestView(write, evidence), requestView(service, evidence)].filter(
-    (each) => each !== undefined,
-  )
+  const ofWrong = requestView(service, evidence)
+  const ofWrite =
+    writer && writer !== wrong && !(ofValue && wasReplicated(ofValue.subject)) ? requestViews([writer]) : []
+  if (ofValue) return [ofValue, ...ofWrite, ofWrong]
+  const reloads = writer ? reloadRows({ ...service, from: before(writer.invocation.timeUs) }, evidence) : []
+  return [...ofWrite, { ...ofWrong, rows: ofWrong.rows.toSpliced(2, 0, ...reloads) }]
 }
 
 /** Whether a majority had the value when its write was acknowledged. That response then needs no view. */

@@ -87,6 +87,7 @@ export interface Start {
   readonly at: Instant
   /** The files of an earlier process that this one has read, in the order of their last reads. */
   readonly read: DiskState['files']
+  readonly unread: DiskState['files']
 }
 
 /** The last start of a node, if its disk was recorded. */
@@ -98,16 +99,22 @@ export function lastStartOf(evidence: Evidence, node: string, to: Instant): Star
   const read = lastOfEach(reads, ({ inode }) => inode).flatMap(
     ({ inode }) => start.files.find((file) => file.inode === inode) ?? [],
   )
-  return { node, at: start.at, read }
+  return {
+    node,
+    at: start.at,
+    read,
+    unread: start.files.filter(({ inode }) => !read.some((file) => file.inode === inode)),
+  }
 }
 
-export function startRow({ at, node, read }: Start, countIn?: (bytes: Uint8Array) => number): Placed {
+export function startRow({ at, node, read, unread }: Start, countIn?: (bytes: Uint8Array) => number): Placed {
   const files = read.map(({ path, bytes }) => ({
     path: pathText(path),
     size: bytes.length,
     ...(countIn && { times: countIn(bytes) }),
   }))
-  return { at, row: { type: 'start', timeUs: at.timeUs, node, files } }
+  const others = unread.slice(-3).map(({ path }) => pathText(path))
+  return { at, row: { type: 'start', timeUs: at.timeUs, node, files, ...(others.length > 0 && { unread: others }) } }
 }
 
 /** The changes of one file, under any of its names, and of the files that had its name before. */

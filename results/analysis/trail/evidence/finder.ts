@@ -1,8 +1,9 @@
 /**
  * Recognizes one written value in messages and files, whose formats are unknown.
  *
- * A value such as 400503 identifies itself. A value such as 3 may also be a term, so it counts only behind the characters
- * that precede the other values of the run, such as `"value":`, and with its own key.
+ * A value such as 400503 identifies itself, and so does an appended piece with its space, such as `2.52 `. The value 7003
+ * does so if the nodes use no numbers near it, which a counter would pass. A value such as 3 may also be a term, so it
+ * counts only behind the characters that precede the other values of the run, such as `"value":`, and with its own key.
  */
 import type { Json, Matched } from 'porcupine-ts/formats'
 import { writtenBy } from '../../records/values.ts'
@@ -26,6 +27,8 @@ export interface Written {
 /** The parts of one command are at most this many characters apart. */
 const commandLength = 60
 const distinctLength = 6
+const rareLength = 4
+const neighbourhood = 100
 const leadLength = 6
 const samplesAtMost = 5
 
@@ -36,12 +39,18 @@ export function finderOf(own: Written, evidence: Evidence): Finder | undefined {
   const equal = others.filter(({ value }) => wordOf(value) === word)
   if (word === '' || equal.some(({ key }) => key === own.key)) return undefined
   const samples = samplesFor(own, others).map((sample) => leadsOf(sample, evidence))
-  const leads = [...new Set(samples.flatMap(({ inFiles, inMessages }) => [...inMessages, ...inFiles]))]
-  const isDistinct = word.length >= distinctLength && equal.length === 0
+  // A single sample may equal an index by chance.
+  const leads = samples
+    .flatMap(({ inFiles, inMessages }) => [...new Set([...inMessages, ...inFiles])])
+    .filter((lead, at, all) => all.indexOf(lead) !== at)
+  const isDistinct =
+    equal.length === 0 && (word.length >= distinctLength || isPiece(own.value) || isLonely(own, others, evidence))
   if (!isDistinct && leads.length === 0) return undefined
   const keys = [...new Set([own.key, ...others.map(({ key }) => key)])]
   const isOwn = (text: string, at: number): boolean =>
-    isDistinct || (leads.some((lead) => text.endsWith(lead, at)) && nearestOf(keys, text, at)?.word === own.key)
+    isDistinct
+      ? !isPiece(own.value) || [' ', '%20', '+'].some((space) => text.startsWith(space, at + word.length))
+      : leads.some((lead) => text.endsWith(lead, at)) && nearestOf(keys, text, at)?.word === own.key
   const successors = others.flatMap((each) =>
     each.key === own.key && expects(each, own.value) ? wordOf(each.value) : [],
   )
@@ -56,8 +65,8 @@ export function finderOf(own: Written, evidence: Evidence): Finder | undefined {
   return {
     countIn: (content) => readingsOf(content).reduce((sum, text) => sum + countInText(text), 0),
     isDistinct,
-    readsMessages: samples.some(({ inMessages }) => inMessages.length > 0),
-    readsFiles: samples.some(({ inFiles }) => inFiles.length > 0),
+    readsMessages: samples.filter(({ inMessages }) => inMessages.length > 0).length > 1,
+    readsFiles: samples.filter(({ inFiles }) => inFiles.length > 0).length > 1,
   }
 }
 
@@ -74,6 +83,27 @@ export function wordOf(value: Json): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value).trim() : ''
 }
 
+function isPiece(value: Json): boolean {
+  return typeof value === 'string' && /^\d+\.\d+ $/.test(value)
+}
+
+/** Whether all numbers near a value that the nodes have sent or written since its call are values of clients. */
+function isLonely(own: Written, others: readonly Written[], { lastUs, messages: { tape } }: Evidence): boolean {
+  const word = wordOf(own.value)
+  if (word.length < rareLength || !/^\d+$/.test(word)) return false
+  const values = new Set([own, ...others].map(({ value }) => wordOf(value)))
+  const isSince = ({ timeUs }: { timeUs: number }): boolean =>
+    own.operation.invocation.timeUs <= timeUs && timeUs <= lastUs
+  const isNeighbour = (number: string): boolean =>
+    Math.abs(Number(number) - Number(word)) <= neighbourhood && !values.has(number)
+  const hasNeighbour = (content: string | Uint8Array | undefined): boolean =>
+    readingsOf(content).some((text) => text.match(/(?<![\da-f.])\d{3,6}(?![\da-f])/g)?.some(isNeighbour))
+  return (
+    !tape.messages.some(({ sent, json }) => isSince(sent) && hasNeighbour(json)) &&
+    !tape.disk?.some((step) => step.type === 'write' && isSince(step.at) && hasNeighbour(step.bytes))
+  )
+}
+
 function expects({ operation: { invocation } }: Written, value: Json): boolean {
   return invocation.f === 'cas' && Array.isArray(invocation.value) && invocation.value[0] === value
 }
@@ -84,7 +114,7 @@ function samplesFor(own: Written, others: readonly Written[]): Written[] {
     ({ operation: { invocation, completion }, value }) =>
       invocation.f === own.operation.invocation.f &&
       completion?.type === 'ok' &&
-      wordOf(value).length >= distinctLength,
+      (isPiece(value) || wordOf(value).length >= rareLength),
   )
   return all.filter((_each, at) => at % Math.ceil(all.length / samplesAtMost) === 0)
 }

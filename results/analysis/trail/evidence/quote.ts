@@ -1,4 +1,5 @@
 /** Quotes messages and the bytes of files in one masked line. A secret is masked before any cut, which would hide it. */
+import { isDeepStrictEqual } from 'node:util'
 import { isObject } from '../../../../cluster/base/schema.ts'
 import { isSecretName, masked } from '../../../../cluster/base/secrets.ts'
 import type { TapedMessage } from '../../../../cluster/interfaces/tape.ts'
@@ -7,9 +8,9 @@ import { bodyMasker } from '../../../../cluster/messages/record/bodies.ts'
 import { shortened } from '../../../format/figures.ts'
 import { isKind } from './messages.ts'
 
-const bodyLength = 130
+const bodyLength = 150
 const fieldLength = 60
-const bytesLength = 60
+const bytesLength = 70
 
 /** In the words of Raft, unless those omit fields that matter: the hint of a refusal, or the offset of a snapshot's chunk. */
 export function quoteMessage(message: TapedMessage): string {
@@ -22,15 +23,21 @@ export function quoteBriefly(message: TapedMessage): string {
   return raft ? `${raftText(raft)}${term === undefined ? '' : `, term ${term}`}` : quoteBodies([message])
 }
 
-/** Quotes what messages of one sort have in common. A field in which they differ is an ellipsis. */
+/** Quotes what messages of one sort have in common. A field in which they differ is an ellipsis, between its first and last number. */
 export function quoteBodies(messages: readonly [TapedMessage, ...TapedMessage[]]): string {
   const [{ from, to, path, raft, status }] = messages
-  const bodies = [...new Set(messages.map(({ json }) => json))].map((json): unknown => json && JSON.parse(json))
-  const body = bodyMasker()(bodies.reduce(commonPart))
+  const bodies = [...new Set(messages.map(({ json }) => json)), messages.at(-1)?.json].map(
+    (json): unknown => json && JSON.parse(json),
+  )
+  const body = bodyMasker()(commonPart(bodies))
   const isSamePath = messages.every((each) => each.path === path)
   const name = raft?.kind.replace('-reply', ' reply') ?? status ?? (isSamePath ? path?.split('?', 1)[0] : undefined)
   const fields = body === undefined ? '' : compact(body, [from, to])
   return printable(`${name ?? ''} ${fields}`.trim(), bodyLength)
+}
+
+export function quoteEntry(json: string): string {
+  return printable(compact(bodyMasker()(JSON.parse(json)), []), bodyLength)
 }
 
 export function quoteBytes(bytes: Uint8Array): string {
@@ -52,9 +59,12 @@ export function printable(text: string, length: number): string {
   )
 }
 
-function commonPart(a: unknown, b: unknown): unknown {
-  if (!isObject(a) || !isObject(b)) return JSON.stringify(a) === JSON.stringify(b) ? a : '…'
-  return Object.fromEntries(Object.entries(a).map(([name, value]) => [name, commonPart(value, b[name])]))
+function commonPart(values: readonly unknown[]): unknown {
+  const [first, last] = [values[0], values.at(-1)]
+  if (isObject(first) && values.every(isObject))
+    return Object.fromEntries(Object.keys(first).map((name) => [name, commonPart(values.map((each) => each[name]))]))
+  if (values.every((each) => isDeepStrictEqual(each, first))) return first
+  return typeof first === 'number' && typeof last === 'number' ? `${first}…${last}` : '…'
 }
 
 /** JSON without quotes. The row names both ends of the message, so fields that only repeat them are left out. */

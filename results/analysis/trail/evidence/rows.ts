@@ -47,6 +47,15 @@ export function receivedRow(
   return { at, row: { type: 'received', timeUs: at.timeUs, node, peer, ...content } }
 }
 
+/** The last message of Raft that the node of a row had read by then. */
+export function lastInputRow(evidence: Evidence, { at, row }: Placed): Placed | undefined {
+  const inputs = row.type === 'damage' ? [] : evidence.messages.inputsOf(row.node, { to: at })
+  return receivedRow(
+    evidence,
+    inputs.findLast(({ raft }) => raft),
+  )
+}
+
 /** The message is called the first of its term only if no earlier one can be missing. */
 export function leaderRow(evidence: Evidence, first: TapedMessage | undefined): Placed | undefined {
   const isFirst = first?.term !== undefined && evidence.messages.tape.isComplete(-Infinity, first.sent.timeUs)

@@ -10,6 +10,7 @@ import type { Evidence } from './rows.ts'
 
 export interface Service {
   readonly f: string
+  readonly key: string | undefined
   readonly node: string
   readonly from: Instant
   readonly to: Instant
@@ -26,16 +27,25 @@ interface Relay {
 
 export function serviceOf(operation: Matched, evidence: Evidence): Service | undefined {
   const { invocation, completion } = operation
-  const { f, timeUs: callUs } = invocation
+  const { f, key, timeUs: callUs } = invocation
   const node = completion?.node ?? invocation.node
   if (node === undefined || completion === undefined) return undefined
   const exchange = evidence.messages.tape.exchangeOf({ node, callUs, returnUs: completion.timeUs })
   const { received: from = before(callUs), responded: to = after(completion.timeUs), stack } = exchange ?? {}
-  const own: Service = { f, node, from, to, stack, isOfClient: exchange === undefined }
+  const own: Service = { f, key, node, from, to, stack, isOfClient: exchange === undefined }
   const relay = relayOf(operation, own, evidence)
   if (relay === undefined) return own
   const { request, reply } = relay
-  return { f, node: request.to, from: request.received, to: reply.sent, stack: reply.stack, isOfClient: false, relay }
+  return {
+    f,
+    key,
+    node: request.to,
+    from: request.received,
+    to: reply.sent,
+    stack: reply.stack,
+    isOfClient: false,
+    relay,
+  }
 }
 
 /**

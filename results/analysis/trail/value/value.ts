@@ -1,11 +1,22 @@
 /** The view of a value: which nodes received, stored and confirmed it, and what became of their copies. */
+
 import { describeValue, outcomeOf } from '../../../store/operations.ts'
 import type { Cell, Copy, ValueSubject } from '../../../store/trail.ts'
-import { changeRow, isMiss, lastStartOf, startRow, stepsOf } from '../evidence/files.ts'
+import { changeRow, isMiss, stepsOf } from '../evidence/files.ts'
 import { finderOf, type Written } from '../evidence/finder.ts'
 import { before, compare, isGrant, isKind, isWithin, termAt } from '../evidence/messages.ts'
-import { printable } from '../evidence/quote.ts'
-import { callRow, type Draft, type Evidence, eventRows, leaderRow, receivedRow, sentRow } from '../evidence/rows.ts'
+import { printable, quoteEntry } from '../evidence/quote.ts'
+import { reloadRows } from '../evidence/reloads.ts'
+import {
+  callRow,
+  type Draft,
+  type Evidence,
+  eventRows,
+  lastInputRow,
+  leaderRow,
+  receivedRow,
+  sentRow,
+} from '../evidence/rows.ts'
 import { type Service, serviceOf } from '../evidence/service.ts'
 import { copiesOf, type Travel, travelOf } from './copies.ts'
 
@@ -39,14 +50,14 @@ export function valueView(
   const holders = copies.filter(({ received }) => received !== 'never' && received !== 'unknown')
   const rows = [
     ...copies.flatMap((copy) => unstored(copy, travel, evidence)),
+    ...(entry ? [] : firstWrites(travel)),
     ...removals(travel).slice(0, 2),
+    ...removals(travel)
+      .slice(0, 1)
+      .map((each) => each && lastInputRow(evidence, each)),
     ...replacement(holders, travel, evidence),
-    ...reloads(wrong.node, travel, evidence),
-    ...travel.entries
-      .slice(1, 3)
-      .map(({ first }) =>
-        sentRow(evidence, first, { remark: { type: 'has-value', times: finder.countIn(first.json) } }),
-      ),
+    ...reloadRows({ ...travel.window, node: wrong.node, countIn: finder.countIn }, evidence),
+    ...repetitions(travel, evidence),
     ...holders.flatMap((copy) => shorterLog(copy, travel, evidence)),
     ...memberChanges(travel, evidence),
     ...removals(travel).slice(2),
@@ -68,6 +79,14 @@ function unstored({ node, confirmed, received, written, synced }: Copy, { window
     .filter((step) => step.type === 'error')
     .find((step) => !isMiss(step) && compare(from, step.at) <= 0 && step.at.timeUs < timeOf(synced))
   return [sentRow(evidence, evidence.messages.withId(early?.messageId)), error && callRow(error)]
+}
+
+/** For a value that no append shows, only its record on disk tells its position. */
+function firstWrites({ disks }: Travel): Rows {
+  return [...disks.values()]
+    .flatMap(({ writes }) => writes.slice(0, 1))
+    .slice(0, 2)
+    .map((each) => callRow(each))
 }
 
 function removals({ disks }: Travel): Rows {
@@ -102,28 +121,16 @@ function replacement(holders: readonly Copy[], { entries: [entry], rivals, windo
   ]
 }
 
-/** How the node that gave the wrong response has rebuilt its state since the write: from its files, or from a snapshot. */
-function reloads(node: string, { disks, finder, window }: Travel, evidence: Evidence): Rows {
-  const start = lastStartOf(evidence, node, window.to)
-  const isRestarted = start !== undefined && isWithin(start.at, window)
-  const snapshots = evidence.messages.inputsOf(node, window).filter((each) => isKind(each, 'snapshot'))
-  const { writes = [] } = disks.get(node) ?? {}
-  const loaded = isRestarted
-    ? start.read.flatMap(
-        (file) => writes.slice(1).findLast(({ inode, at }) => inode === file.inode && compare(at, start.at) < 0) ?? [],
-      )
-    : []
-  const restart = eventRows(evidence, node, window).find(
-    ({ row }) => row.type === 'event' && row.event.type === 'node-started',
-  )
-  return [
-    isRestarted ? startRow(start, finder.countIn) : restart,
-    ...loaded.map((each) => callRow(each)),
-    ...[...snapshots.filter(({ json }) => finder.countIn(json) > 0).slice(0, 1), ...snapshots.slice(-2)].map((each) => {
-      const times = finder.countIn(each.json)
-      return receivedRow(evidence, each, times > 0 ? { remark: { type: 'has-value', times } } : {})
-    }),
-  ]
+/** The entries of a value that has entered the log more than once. Their fields show whether they are one request. */
+function repetitions({ entries, finder }: Travel, evidence: Evidence): Rows {
+  if (entries.length < 2) return []
+  return entries.slice(0, 3).map(({ first }) => {
+    const entry = evidence.messages.tape.entriesOf(first).findLast((json) => finder.countIn(json) > 0)
+    const times = finder.countIn(first.json)
+    return sentRow(evidence, first, {
+      remark: { type: 'has-value', times, ...(entry && { entry: quoteEntry(entry) }) },
+    })
+  })
 }
 
 /** The first request for votes in which a node that had the entry states a log that ends before it. */
