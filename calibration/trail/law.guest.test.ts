@@ -83,9 +83,7 @@ test.for<[string, () => Plan[]]>([
 
 test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_000 }, async ({ annotate }) => {
   const inWorlds = (count: number, plans: Plan[]): Plan[] =>
-    plans.flatMap((plan) =>
-      Array.from({ length: Number(process.env.W ?? count) }, (_none, roll) => inWorld(plan, roll)),
-    )
+    plans.flatMap((plan) => Array.from({ length: count }, (_none, roll) => inWorld(plan, roll)))
   // The stalls that are left out take up to twenty times as long as the other plans.
   const plans = [
     ...inWorlds(7, stored('regressions/bug-!(slow-*).json')),
@@ -104,7 +102,6 @@ test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_
   const counts = { failures: 0, tables: 0, cells: 0, dashes: 0, unknown: 0, rows: 0 }
   for (const plan of plans) {
     const name = `${plan.system.bug ?? plan.system.options.bug} in the world ${plan.world?.seed ?? plan.seed}`
-    if (!new RegExp(process.env.ONLY ?? '').test(name)) continue // DEBUG
     const seen = await witnessed(plan)
     const views = viewsOf(seen)
     const falsehoods = views.flatMap(({ view, sought }) => falsehoodsIn(view, sought, seen))
@@ -117,12 +114,6 @@ test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_
     counts.dashes += cells.filter((cell) => cell === 'never' || String(cell) === '').length
     counts.unknown += cells.filter((cell) => cell === 'unknown').length
     counts.rows += views.flatMap(({ view }) => view.rows).length
-    process
-      .getBuiltinModule('fs')
-      .appendFileSync(
-        '/tmp/tape-law.log',
-        `${name} ${seen.run.outcome.outcome} ${Object.values(counts)} cpu ${(process.cpuUsage().user / 1e6) | 0} ${process.memoryUsage.rss() >> 20}\n${falsehoods.map((e) => `    ${e}\n`).join('')}`,
-      ) // DEBUG
   }
   await annotate(JSON.stringify(counts))
   expect(counts.failures).toBeGreaterThanOrEqual(200)

@@ -178,11 +178,20 @@ function startText({ files, unread }: Extract<Row, { type: 'start' }>): string {
   return `starts, and reads ${named.join(', ') || 'no stored file'}${others}${unread ? `; not read: ${unread.join(', ')}` : ''}`
 }
 
-function messageText({ answers, peer, peerUs, remark, text, timeUs, type }: MessageRow & Pick<Row, 'timeUs'>): string {
+function messageText({
+  answers,
+  isFateUnknown,
+  peer,
+  peerUs,
+  remark,
+  text,
+  timeUs,
+  type,
+}: MessageRow & Pick<Row, 'timeUs'>): string {
   const isLate = (us: number): boolean => Math.abs(timeUs - us) > promptUs
   const delivery =
     peerUs === undefined
-      ? 'never received'
+      ? !isFateUnknown && 'never received'
       : isLate(peerUs) && `${type === 'sent' ? 'received' : 'sent'} at ${time(peerUs)}`
   const parts = [
     `${type === 'sent' ? '→' : '←'} ${peer} ${text}`,

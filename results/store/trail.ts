@@ -114,6 +114,8 @@ export interface MessageRow {
   readonly text: string
   /** When the peer received or sent it. Absent if it was not received. */
   readonly peerUs?: number
+  /** `peerUs` is absent, but the peer may have received it. */
+  readonly isFateUnknown?: true
   readonly answers?: { readonly text: string; readonly sentUs: number }
   readonly remark?: Remark
 }

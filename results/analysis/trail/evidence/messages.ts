@@ -44,6 +44,11 @@ export class Messages {
     return (this.#inputs.get(node) ?? []).filter(({ received }) => isWithin(received, window))
   }
 
+  /** Whether a message has no time of receipt, but is not known to be lost. */
+  mayHaveArrived({ received, sent, to }: TapedMessage): boolean {
+    return received === undefined && !this.tape.isComplete(sent.timeUs, sent.timeUs, { to })
+  }
+
   /** The first message of each leader in each term. */
   firstsOfLeaders(to: Instant): TapedMessage[] {
     const ofLeaders = this.sent({ to }).filter((each) => isKind(each, 'append', 'heartbeat'))

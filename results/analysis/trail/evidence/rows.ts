@@ -32,7 +32,10 @@ export function sentRow(
 ): Placed | undefined {
   if (message === undefined) return undefined
   const { from: node, to: peer, sent: at, received, stack } = message
-  const content = { ...contentOf(message, messages), ...(received && { peerUs: received.timeUs }), ...extras }
+  const fate = received
+    ? { peerUs: received.timeUs }
+    : messages.mayHaveArrived(message) && { isFateUnknown: true as const }
+  const content = { ...contentOf(message, messages), ...fate, ...extras }
   return { at, row: { type: 'sent', timeUs: at.timeUs, node, peer, ...content, ...(stack && { stack }) } }
 }
 

@@ -1,5 +1,5 @@
 /** Fills the table of a value. A cell is `never` only if the tape would have shown the event, and otherwise `unknown`. */
-import type { Instant, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
+import type { Ends, Instant, TapedMessage } from '../../../../cluster/interfaces/tape.ts'
 import { entryCount } from '../../../../cluster/messages/raft/facts.ts'
 import type { Cell, Copy, Position } from '../../../store/trail.ts'
 import { stepsOf } from '../evidence/files.ts'
@@ -72,6 +72,8 @@ function receivedBy(node: string, travel: Travel, evidence: Evidence): Copy['rec
   const own = inputs.filter((each) => carriers.has(each))
   // A follower may also see the value in a request or a result that it only passes on.
   const first = (node === leader ? undefined : own.find(({ raft }) => raft)) ?? (node === origin ? undefined : own[0])
+  const isEarlier = (each: TapedMessage): boolean => each.to === node && each.id < (first?.id ?? 0)
+  if ([...carriers].some((each) => isEarlier(each) && evidence.messages.mayHaveArrived(each))) return 'unknown'
   if (first) return { timeUs: first.received.timeUs, messageId: first.id }
   if (node === origin) return 'client'
   const isReadable = entries.length > 0 || (finder.isDistinct && finder.readsMessages)
@@ -81,7 +83,10 @@ function receivedBy(node: string, travel: Travel, evidence: Evidence): Copy['rec
   }
   // A node that has stored or sent the value got it somehow, for example in an earlier attempt of the client.
   const hasHadIt = travel.disks.get(node)?.writes[0] ?? [...carriers].find(({ from }) => from === node)
-  return cellOf(undefined, isComplete(travel, evidence) && !inputs.some(mayHide) && hasHadIt === undefined)
+  return cellOf(
+    undefined,
+    isComplete(travel, evidence, { to: node }) && !inputs.some(mayHide) && hasHadIt === undefined,
+  )
 }
 
 function diskCells(node: string, { disks, finder, window }: Travel, evidence: Evidence): Partial<Copy> {
@@ -139,7 +144,9 @@ function logCells(node: string, travel: Travel, evidence: Evidence): Partial<Cop
   )
   const rivalReigns = new Set([...rivals].map(reignOf))
   const isUnderstood =
-    isComplete(travel, evidence) && messages.tape.messages.some((each) => isKind(each, 'append-reply'))
+    isComplete(travel, evidence, { from: node }) &&
+    isComplete(travel, evidence, { to: node }) &&
+    messages.tape.messages.some((each) => isKind(each, 'append-reply'))
   const cell = (possible: readonly TapedMessage[], isCertain: (each: TapedMessage) => boolean): Cell => {
     const first = possible.find((each) => reigns.has(reignOf(each)) && isCertain(each))
     if (first) return { timeUs: atNode(first).timeUs, messageId: first.id }
@@ -167,8 +174,8 @@ function logCells(node: string, travel: Travel, evidence: Evidence): Partial<Cop
   }
 }
 
-function isComplete({ window }: Travel, { messages }: Evidence): boolean {
-  return messages.tape.isComplete(window.from.timeUs, window.to.timeUs)
+function isComplete({ window }: Travel, { messages }: Evidence, only: Ends): boolean {
+  return messages.tape.isComplete(window.from.timeUs, window.to.timeUs, only)
 }
 
 function cellOf(event: { readonly timeUs: number } | undefined, isSure: boolean): Cell {
