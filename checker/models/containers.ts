@@ -8,7 +8,6 @@ import { hashOfData } from '../base/data/plain-data.ts'
 import type { Model } from '../base/model.ts'
 import {
   answerText,
-  type CoreExplanation,
   callText,
   type Item,
   isItem,
@@ -135,10 +134,10 @@ function container<Put extends string, Take extends string>(kind: ContainerKind<
 }
 
 /** Explains a core in which an item was taken more often than it was put in. */
-function takenTwice<Op extends Operation<{ readonly f: string; readonly value?: Item }, ContainerOutput>>(
-  core: readonly Op[],
+function takenTwice(
+  core: readonly Operation<{ readonly f: string; readonly value?: Item }, ContainerOutput>[],
   { put, take }: { readonly put: string; readonly take: string },
-): CoreExplanation<Op> | undefined {
+): string | undefined {
   const takers = core.filter(({ output }) => output !== undefined && output !== null)
   const [first] = takers
   const item = first?.output
@@ -147,9 +146,7 @@ function takenTwice<Op extends Operation<{ readonly f: string; readonly value?: 
   const names = takers.map(({ process }) => `c${process}`).join(' and ')
   const known =
     puts === 0 ? `no ${put} had added it` : `it was added ${puts === 1 ? 'only once' : `only ${puts} times`}`
-  const wrong = takers.reduce((last, each) => (each.return > last.return ? each : last))
-  const focus = { wrong, flaw: puts === 0 ? 'unexpected' : 'repeated', value: item } as const
-  return { text: `${names} got ${JSON.stringify(item)} by ${take}, but ${known}.`, focus }
+  return `${names} got ${JSON.stringify(item)} by ${take}, but ${known}.`
 }
 
 /**

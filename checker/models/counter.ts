@@ -3,7 +3,6 @@
 import type { Model } from '../base/model.ts'
 import {
   answerText,
-  type CoreExplanation,
   callText,
   keyOf,
   type ObjectModel,
@@ -86,7 +85,7 @@ const [longCore, maxExamined] = [5000, 200]
 function explainSum(
   core: readonly Operation<CounterInput, CounterOutput>[],
   at: (time: number) => string,
-): CoreExplanation<Operation<CounterInput, CounterOutput>> | undefined {
+): string | undefined {
   // Each response takes a pass over the core. A long core ends where the history became illegal.
   for (const answered of core.length > longCore ? core.slice(-maxExamined) : core) {
     const { input, output, process } = answered
@@ -102,8 +101,7 @@ function explainSum(
     if (output >= least && output <= most) continue
     const expected = least === most ? `${least}` : `at least ${least} and at most ${most}`
     const name = callText({ ...input, f: 'the counter' })
-    const text = `c${process} got ${output} from ${name} ${at(answered.return)}, but it must have been ${expected}.`
-    return { text, focus: { wrong: answered } }
+    return `c${process} got ${output} from ${name} ${at(answered.return)}, but it must have been ${expected}.`
   }
   return undefined
 }

@@ -264,9 +264,7 @@ test.each(['set', 'counter'] as const)('%s: no legal history is explained, and e
     if (found === undefined) continue
     explained++
     expect(isLegal(of.model, operations), JSON.stringify(operations)).toBe(false)
-    // An explanation that chooses its own operations needs a proof of them.
-    if (typeof found === 'object' && found.operations)
-      expect(isIllegalByBruteForce(found.proof!.model, found.proof!.operations)).toBe(true)
+    if (typeof found === 'object') expect(isIllegalByBruteForce(found.proof!.model, found.proof!.operations)).toBe(true)
   }
   expect(explained).toBeGreaterThan(caseCount(50))
 })
