@@ -1,0 +1,84 @@
+/** The trail of one lost write on hand-made tapes. `calibration/trail/` compares trails with whole simulations. */
+import { expect, test } from 'vitest'
+import { addSecret } from '../../../cluster/base/secrets.ts'
+import { instantAt, type Tape, type TapedMessage } from '../../../cluster/interfaces/tape.ts'
+import { trailLines } from '../../headline/trail.ts'
+import type { Records } from '../records/records.ts'
+import { quoteBodies, quoteBytes } from './evidence/quote.ts'
+import { trailOf } from './trail.ts'
+
+type Value = string | number
+
+function message(timeUs: number, to: string, body: unknown): TapedMessage {
+  const times = { sent: instantAt(timeUs), received: instantAt(timeUs + 100) }
+  return { id: timeUs, from: 'n1', to, ...times, type: 'copy', isHeartbeat: false, json: JSON.stringify(body) }
+}
+
+function operation(timeUs: number, node: string, f: string, value?: Value) {
+  const shared = { process: timeUs, node, f, key: 'k1', value }
+  return {
+    invocation: { ...shared, type: 'invoke', timeUs },
+    completion: { ...shared, type: 'ok', timeUs: timeUs + 900 },
+  }
+}
+
+interface Changes {
+  readonly value?: Value
+  readonly encode?: (value: Value) => Value
+  /** The body of a message to n3 after the write. */
+  readonly noise?: unknown
+  readonly isComplete?: boolean
+}
+
+/** n1 sends three writes to n2 alone, and n3 then misses the last one. */
+function trailWith({ value = 400503, encode = (each) => each, noise = {}, isComplete = true }: Changes, more = {}) {
+  const values = [100501, 200502, value]
+  const writes = values.map((each, at) => operation(1000 * (at + 1), 'n1', 'write', each))
+  const copies = values.map((each, at) => message(1000 * (at + 1) + 100, 'n2', { key: 'k1', value: encode(each) }))
+  const tape: Tape = {
+    messages: [...copies, message(4000, 'n3', noise)],
+    isComplete: () => isComplete,
+    entriesOf: () => [],
+    keep: () => undefined,
+    exchangeOf: () => undefined,
+  }
+  const core = [3000, 5000].map((callUs) => ({ process: callUs, callUs }))
+  const timeline = { events: [], dead: [], starting: [], clocks: [], reigns: [], nodes: ['n1', 'n2', 'n3'] }
+  const failure = { type: 'anomaly', kind: 'stale read', timesUs: [5900], lastUs: 5900, core, example: core }
+  const operations = [...writes, operation(5000, 'n3', 'read')]
+  const focus = { wrong: 1, source: 0, value }
+  return trailOf({ ...timeline, ...failure, operations, focus, tape: () => tape, ...more } as unknown as Records)
+}
+
+test.each<[string, Changes, string, string]>([
+  ['is plain', {}, '0.0032', '-'],
+  ['is in Base64', { encode: (each) => btoa(String(each)) }, '0.0032', '-'],
+  ['is encrypted', { encode: () => 'xyz' }, '?', '?'],
+  ['may be in a missing message', { isComplete: false }, '0.0032', '?'],
+  ['is a part of a longer number', { noise: { time: 14005039 } }, '0.0032', '-'],
+  // A short value may be in a message of an unknown kind, in surroundings that no other value has shown.
+  ['equals a term', { value: 3, noise: { key: 'k1', term: 3 } }, '0.0032', '?'],
+  ['equals an index', { value: 7003, noise: { index: 7003, commit: 7002 } }, '0.0032', '?'],
+  ['is short and in a snapshot', { value: 7003, noise: { state: [['k1', 7003]] } }, '0.0032', '0.0041'],
+  ['is a piece and equals a fraction', { value: '0.6 ', noise: { load: 0.6 } }, '0.0032', '-'],
+])('a value that %s is received only where that is certain', (_title, changes, atN2, atN3) => {
+  expect(trailLines(trailWith(changes)).slice(2, 5)).toEqual(['  n1  client', `  n2  ${atN2}`, `  n3  ${atN3}`])
+})
+
+test('without a wrong operation, the trail shows the requests of the example and follows no value', () => {
+  expect(trailWith({}, { focus: undefined })).toMatchObject([
+    { type: 'request', f: 'write', node: 'n1' },
+    { type: 'request', f: 'read', node: 'n3' },
+  ])
+})
+
+test('quoted bytes have no secret, not even at the cut, and no control character', () => {
+  addSecret('swordfish-0123456789', '{env.KEY}')
+  expect(quoteBytes(Buffer.from(`${'x'.repeat(62)}swordfish-0123456789`))).not.toContain('swo')
+  expect(quoteBytes(Buffer.from('{"password":"hunter2"}\n\u001b[2J'))).toBe('{"password":"PASSWORD"}⏎·[2J')
+})
+
+test('repeated messages are quoted with the first and the last value of a number that changes', () => {
+  const [first, ...others] = [9, 8, 7].map((hint) => message(hint, 'n2', { term: 2, hint, id: `r${hint}` }))
+  expect(quoteBodies([first!, ...others])).toBe('{term:2,hint:9…7,id:…}')
+})
