@@ -16,7 +16,12 @@ import { explain, explainResponse } from '../explain/explain.ts'
 import { eventFor, modelsKnowing } from '../formats/events/functions.ts'
 import { expandDrains } from '../formats/events/order.ts'
 import { Unchecked } from '../formats/events/unchecked.ts'
-import { asInstants, lacksInvocations, noInvocations, withInvocations } from '../formats/recorded/transactions.ts'
+import {
+  asInstants,
+  lacksInvocations,
+  noInvocations,
+  withInvocations,
+} from '../formats/recorded/values/transactions.ts'
 import { isModelName, isObjectName, modelNamed, objects, withInitial } from '../models/index.ts'
 import { UnknownModel } from './option-error.ts'
 import { addDroppedFields, withOpenRefusals } from './unchecked-outputs.ts'
@@ -157,6 +162,11 @@ export function objectCheckInput(
       },
     }),
     remark(partitions) {
+      if (model.remark)
+        return partitions?.reduce<string | undefined>(
+          (found, each) => found ?? model.remark?.(each.operations),
+          undefined,
+        )
       if (checksRules(model)) return explained([], partitions?.[0]?.operations ?? operations, String)?.text
       // Without invocations, the history cannot show whether it keeps a stronger level.
       return isolation === undefined || isUntimed ? undefined : explained([], operations, String)?.text
@@ -224,7 +234,7 @@ function refuseOtherFunctions(name: string, known: readonly string[], events: re
   const advice =
     knowing.length > 0
       ? `try --model ${knowing.join(' or --model ')}`
-      : `no included model knows all of ${functions.join(', ')}, so write a model and give its file, as --model ./my-model.ts`
+      : `no included model knows all of ${functions.join(', ')}, so write a model and give its file, as --model ./my-model.ts. If it is another name for one of these, pass --fields f:${f}=FUNCTION, or f:${f}=skip to leave it out`
   throw new HistoryError(`${name} knows ${known.join(', ')}, but not ${JSON.stringify(f)}; ${advice}`, index)
 }
 

@@ -30,6 +30,7 @@ export function check<S, I, O>(
   options?: CheckOptions,
 ): CheckResult<Operation<I, O>> {
   const result = checkInClientOrder(model, history as readonly Operation<I, O>[], options) // It takes both forms.
+  if (result.verdict === 'valid') return withCaveats(model, result)
   const illegal = result.partitions.find(({ verdict }) => verdict === 'illegal')
   if (illegal === undefined || illegal.core || illegal.unconfirmedCore || model.removable === undefined) return result
   // The core takes further checks, so it is only searched when it is read. Copies of the result leave it out.
@@ -39,6 +40,15 @@ export function check<S, I, O>(
     return found.core
   }
   Object.defineProperty(illegal, 'core', { get, configurable: true })
+  return result
+}
+
+/** The caveats of further partitions would differ only in their key. */
+function withCaveats<S, I, O>(model: Model<S, I, O>, result: CheckResult<Operation<I, O>>) {
+  for (const { operations } of result.partitions) {
+    const caveats = model.caveats?.(operations) ?? []
+    if (caveats.length > 0) return { ...result, notes: [...(result.notes ?? []), ...caveats] }
+  }
   return result
 }
 

@@ -8,9 +8,8 @@ import type { PartitionResult, Verdict } from '../base/result.ts'
 import { type CheckOptions, unattempted } from '../engines/check/check.ts'
 import { deadlineOf } from '../explain/deadline.ts'
 import type { NameOf } from '../explain/stuck.ts'
-import { batchesOf, eventsOf, opsPerBatch } from '../formats/events/batches.ts'
+import { eventBatchesOf, opsPerBatch } from '../formats/events/batches.ts'
 import { Unchecked } from '../formats/events/unchecked.ts'
-import { lacksInvocations } from '../formats/recorded/transactions.ts'
 import { isModelName, traitsOf } from '../models/index.ts'
 import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
@@ -123,16 +122,16 @@ type Batch = () => AnyInput
 
 function inputsOf(
   { events, model }: Subject,
-  { batchSize = opsPerBatch, customModel, recorded }: ExamineOptions,
+  { batchSize = opsPerBatch, customModel }: ExamineOptions,
   inputOf: (events: readonly HistoryEvent[]) => AnyInput,
 ): readonly [Batch, ...Batch[]] {
   const whole = [() => inputOf(events)] as const
   if (events.length <= batchSize || customModel !== undefined || !traitsOf(model).hasIndependentKeys) return whole
-  // These two kinds of history are read differently, and a batch might not show which kind it belongs to.
+  if (events.reduce((count, { type }) => count + Number(type === 'invoke'), 0) <= batchSize) return whole
+  // A history whose times decrease is read differently, and a batch might not show that they do.
   const isUnordered = events.some(({ timeUs }, place) => timeUs < (events[place - 1]?.timeUs ?? timeUs))
-  if (isUnordered || lacksInvocations(events)) return whole
-  const batches = batchesOf(recorded ?? matched(events), ({ invocation }) => invocation.key, batchSize)
-  const [first, ...rest] = batches.map((batch) => () => inputOf(eventsOf(batch)))
+  if (isUnordered) return whole
+  const [first, ...rest] = eventBatchesOf(events, batchSize).map((batch) => () => inputOf(batch))
   return first === undefined || rest.length === 0 ? whole : [first, ...rest]
 }
 

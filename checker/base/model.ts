@@ -78,6 +78,8 @@ export interface Model<S, I, O> extends ReleasedHints<I, O> {
    * operations. Used to find a small core.
    */
   shrinking?(operations: readonly Operation<I, O>[]): Shrinking<S, I, O> | undefined
+  /** Notes on a valid partition that is legal only because the model is lenient about something. */
+  caveats?(operations: readonly Operation<I, O>[]): readonly string[]
   /** Faster procedures for some histories of this model, tried in this order before the general search. */
   readonly procedures?: readonly Procedure<S, I, O>[]
   describeOperation?(input: I, output: O | undefined): string

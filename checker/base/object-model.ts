@@ -74,6 +74,8 @@ export function checksRules(model: object): boolean {
 
 /** A model that can be chosen by name to check a recorded history. */
 export interface ObjectModel<S, I, O> extends Model<S, I, O> {
+  /** Like `caveats`, but only for the report on a file. */
+  remark?(operations: readonly Operation<I, O>[]): string | undefined
   /** Describes the object and its functions in one line. */
   readonly summary: string
   /** The functions of the model. */

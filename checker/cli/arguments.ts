@@ -4,7 +4,8 @@ import type { ReadOptions } from '../base/history/history.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
 import { type IsolationLevel, isolationLevels } from '../base/object-model.ts'
 import { type FormatName, formats } from '../formats/guess.ts'
-import { roleNamed, roles } from '../formats/recorded/roles.ts'
+import { entriesIn, meanings } from '../formats/recorded/names/entries.ts'
+import { problemWithEntry, roles } from '../formats/recorded/names/roles.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { readScalar } from '../formats/text/value-reader.ts'
 import { type WriterName, writers } from '../formats/write.ts'
@@ -55,7 +56,7 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
       ...(values['separate-operations'] ? { separateOperations: true } : {}),
       ...(values['key-field'] === undefined ? {} : { keyField: values['key-field'] }),
       ...(values['ignore-field'] === undefined ? {} : { ignoredFields: values['ignore-field'] }),
-      ...(values.fields === undefined ? {} : { fields: toFields(values.fields) }),
+      ...(values.fields === undefined ? {} : { fields: toFields(values.fields.join()) }),
     },
     checking: {
       model: values.model,
@@ -113,7 +114,7 @@ function parsed(given: readonly string[]) {
         key: { type: 'string' },
         'key-field': { type: 'string' },
         'ignore-field': { type: 'string', multiple: true },
-        fields: { type: 'string' },
+        fields: { type: 'string', multiple: true },
         independent: { type: 'boolean' },
         'separate-operations': { type: 'boolean' },
         'adds-return-sums': { type: 'boolean' },
@@ -151,10 +152,10 @@ function isKeyOf<Name extends string>(known: Readonly<Record<Name, unknown>>, na
 
 /** Reads `client=worker,end=+took`. */
 function toFields(text: string): Readonly<Record<string, string>> {
-  const pairs = text.split(',').map((pair) => pair.split('='))
-  const odd = pairs.find(([role = '', name = '']) => roleNamed(role) === undefined || name === '')
-  if (odd === undefined) return Object.fromEntries(pairs)
-  throw new UsageError(`--fields ${text}: expected ROLE=NAME,… with the roles ${roles.join(', ')}`)
+  const entries = entriesIn(text)
+  const [problem] = Object.entries(entries).flatMap((entry) => problemWithEntry(...entry) ?? [])
+  if (problem !== undefined) throw new UsageError(`--fields ${text}: ${problem}`)
+  return entries
 }
 
 function toBudget(text: string): number {
@@ -202,6 +203,12 @@ Input
   --fields ROLE=NAME,… the field for each role, such as client=worker,begin=t0,end=+took (+: a duration);
                       begin_ms=t0 also gives the time unit: s, ms, us or ns. The roles are
                       ${roles.join(', ')}
+                      The report prints the whole mapping. Can be repeated, and also takes these entries:
+                      f:NAME=FUNCTION     a function of the model, write-if-absent, write-if-exists, head or skip
+                      status:NAME=MEANING ${meanings.status.join(', ')}
+                      field:NAME=KIND     ${meanings.field.join(', ')}
+                      result:NAME=MEANING what a function returns: ${meanings.result.join(', ')}
+                      read:empty=MEANING  what a read of "" means: ${meanings.read.join(', ')}
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: detected)
   --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)
@@ -232,7 +239,7 @@ Output
   --convert NAME      print the history in another format, instead of checking it: ${Object.keys(writers).join(', ')}
   --help, --version
 
-Exit codes: 0 valid, 1 illegal, 2 unknown (also if no operation succeeded), 254 an error in the arguments or the file,
+Exit codes: 0 valid, 1 illegal, 2 unknown (also if the history tested nothing), 254 an error in the arguments or the file,
 255 an internal error; with several files, the worst code wins, in the order 1, 254, 2, 0.
 `
 }

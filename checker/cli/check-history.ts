@@ -14,10 +14,10 @@ import { ModelError, wrapModelErrors } from '../base/model-error.ts'
 import type { IsolationLevel, LogRules } from '../base/object-model.ts'
 import type { PartitionResult, Verdict } from '../base/result.ts'
 import { hasTimes, timeFormatOf } from '../explain/evidence.ts'
-import type { NameOf } from '../explain/stuck.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
 import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
 import { isModelName, traitsOf } from '../models/index.ts'
+import { linesOf, namesByLine } from './lines.ts'
 
 export interface CheckHistoryOptions extends Pick<ExamineOptions, 'longestExaminedKey'> {
   /** The name of a model in `models` or `objects`. Default: the model of the history. */
@@ -78,11 +78,13 @@ export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confi
   /** How much of the history is affected, if that was counted. */
   readonly damage?: string
   readonly core: readonly DescribedOperation[]
+  /** The lines of the file with the operations that `text` mentions, if they are known. */
+  readonly lines?: readonly number[]
   /** Only for a log, whose core proves the anomaly without a search: one anomaly of each further kind. */
-  readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core'>[]
+  readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core' | 'lines'>[]
 }
 
-export interface CheckedKind extends Pick<Cause, 'key' | 'kind' | 'text'> {
+export interface CheckedKind extends Pick<Cause, 'key' | 'kind' | 'text' | 'lines'> {
   /** `text` without the kind at its start. Absent if `text` does not begin with the kind. */
   readonly description?: string | undefined
   /** How many occurrences were found. `key` and `text` are those of one of them. */
@@ -129,30 +131,8 @@ export function checkHistory(history: History, options: CheckHistoryOptions = {}
   return strict.verdict === 'illegal' ? { ...checked, notes: [...checked.notes, note] } : checked
 }
 
-/** A history in which no operation succeeded is linearizable, but a command must not report it as a pass. */
-export function withSuccessRequired(
-  checked: CheckedHistory,
-  { events }: History,
-  { key, failedCasObserves = false }: CheckHistoryOptions,
-): CheckedHistory {
-  // The polls of a log can cover several keys, and some checks of workloads ignore the key.
-  const selected = traitsOf(checked.model).hasRules ? [] : ofKey(events, key)
-  const hasSuccess = (selected.length > 0 ? selected : events).some(
-    (event) => event.type === 'ok' || (failedCasObserves && isRefusal(event)),
-  )
-  if (checked.verdict !== 'valid' || hasSuccess) return checked
-  const reason = 'no operation succeeded, so the history proves nothing'
-  return {
-    ...checked,
-    verdict: 'unknown',
-    partitions: checked.partitions.map((each) => ({ ...each, verdict: 'unknown', reason })),
-    advice: [`Undecided: ${reason}.`],
-    page: (title) => checked.page(title, 'unknown'),
-  }
-}
-
 /** Keeps the events of one key. Completions may leave out their key, so they are found by their process. */
-function ofKey(events: readonly HistoryEvent[], key: string | undefined): readonly HistoryEvent[] {
+export function ofKey(events: readonly HistoryEvent[], key: string | undefined): readonly HistoryEvent[] {
   if (key === undefined) return events
   const open = new Set<number>()
   return events.filter(({ process, type, key: given }) => {
@@ -196,16 +176,16 @@ function decided(
   const { verdict, anomalies, input, explored, checkMs, explainMs } = examined
   const [found] = anomalies
   const partitions = partitionsOf(examined)
-  const operations = partitions.flatMap((each) => each.operations)
+  const count = partitions.reduce((sum, { operations }) => sum + operations.length, 0)
   const others = traitsOf(input.name).hasRules ? anomalies.slice(1) : undefined
   const undecided = verdict === 'unknown' ? partitions.filter((each) => each.verdict === 'unknown') : []
-  const isAnswered = operations.some(({ return: end }) => end !== Number.POSITIVE_INFINITY)
+  const isAnswered = partitions.some(({ operations }) =>
+    operations.some(({ return: end }) => end !== Number.POSITIVE_INFINITY),
+  )
   const nothing =
-    operations.length === 0
-      ? 'the history has no operations that can be checked'
-      : 'no operation completed, so this proves nothing'
-  // A remark about one batch need not hold for the others.
-  const isWhole = input.operations.length === operations.length
+    count === 0 ? 'the history has no operations that can be checked' : 'no operation completed, so this proves nothing'
+  // A remark about one batch need not hold for the others, unless it is about a key.
+  const isWhole = input.operations.length === count || 'remark' in input.model
   const remark = verdict === 'valid' && isWhole && !options.isBrief ? input.remark?.(partitions) : undefined
   const allNotes = [
     history.notes,
@@ -218,7 +198,7 @@ function decided(
   return {
     verdict,
     model: input.name,
-    operations: operations.length,
+    operations: count,
     explored,
     checkMs,
     explainMs,
@@ -229,11 +209,12 @@ function decided(
       engine,
       reason,
     })),
-    cause: found && causeOf(found, others),
-    ...(found && { kinds: anomalies.map(checkedKind) }),
+    cause: found && causeOf(found, others, history),
+    ...(found && { kinds: anomalies.map((each) => ({ ...checkedKind(each), ...placeOf(each, history) })) }),
     advice: undecided.map((each) => adviseUnknown(each).text),
     notes: allNotes,
     page(title, shown = verdict) {
+      const operations = partitions.flatMap((each) => each.operations)
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
       const explanation =
         found === undefined ? {} : { kind: found.kind, cause: found.text, diagnosis: found, arrows: found.arrows ?? [] }
@@ -257,24 +238,6 @@ function decided(
   }
 }
 
-/** Names operations by their lines in the file. Returns `undefined` if these are unknown, or if there is only one. */
-function namesByLine({ events, header }: History): NameOf | undefined {
-  // In faultline's format, each event has a line after that of the header.
-  const lineOf = (event: HistoryEvent | undefined) => (event && header ? event.index + 2 : event?.line)
-  if (
-    events.every((each) => lineOf(each) === undefined) ||
-    (events.length > 2 && events.every(({ line }) => line === 1))
-  )
-    return undefined
-  return ({ id }) => {
-    const place = events.findIndex(({ index }) => index === id)
-    const next = events.find((each, at) => at > place && each.process === events[place]?.process)
-    const [first, last = first] = [lineOf(events[place]), next?.type === 'invoke' ? undefined : lineOf(next)]
-    if (first === undefined) return `event ${id}`
-    return first === last ? `line ${first}` : `lines ${first} and ${last}`
-  }
-}
-
 /** An anomaly can be on a key that the check had not reached. That key is illegal, too. */
 function partitionsOf({ partitions, anomalies }: Examination): readonly PartitionResult<AnyOperation>[] {
   const proven = new Map(
@@ -294,12 +257,18 @@ function checkedKind({ input, key, kind, text, description, time, times }: Anoma
   return { key, kind, text, description, count: times.length, first: timeFormatOf(input.operations)(times[0] ?? time) }
 }
 
-function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined): Cause {
-  const described = ({ key, kind, text, core, input }: Anomaly) => ({
+function placeOf({ mentioned, core }: Pick<Anomaly, 'mentioned' | 'core'>, history: History): Pick<Cause, 'lines'> {
+  const lines = linesOf(mentioned.length > 0 ? mentioned : core, history)
+  return lines.length === 0 ? {} : { lines }
+}
+
+function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined, history: History): Cause {
+  const described = ({ key, kind, text, core, mentioned, input }: Anomaly) => ({
     key,
     kind,
     text,
     core: describeCore(input, core),
+    ...placeOf({ mentioned, core }, history),
   })
   const { confirmed, damage, weaker } = anomaly
   return {

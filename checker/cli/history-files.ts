@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import type { History, ReadOptions } from '../base/history/history.ts'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
-import { seemsPlain } from '../formats/plain-operations.ts'
 import {
   decodeChunks,
   FormatError,
@@ -15,7 +14,7 @@ import {
   type Text,
 } from '../formats/text/text.ts'
 import { type Chunks, chunksOf } from './file-chunks.ts'
-import { collectSooner } from './memory.ts'
+import { collectSooner, tuneForLongFile } from './memory.ts'
 
 /** Names of the history in the folder of a run: faultline's, Jepsen's, and the plain text of Jepsen and Maelstrom. */
 const names = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log']
@@ -52,11 +51,14 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
-  if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)) await collectSooner()
+  if (isGeneral && chunks.bytes > longFileBytes && !hasLists(text)) await tuneForLongFile()
+  if (isGeneral && hasManyLines(text, chunks.bytes) && !hasLists(text)) await collectSooner()
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
   return { format: known, history: readHistory(isLog ? text : textWith('fail'), known, options) }
 }
+
+const longFileBytes = 1_000_000
 
 /** With fewer lines, the memory stays below 1 GB anyway. */
 const manyLines = 500_000

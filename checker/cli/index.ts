@@ -1,7 +1,7 @@
 /** The functions for command lines that check histories. */
 
 export { load, Misfit, UnknownModel } from '../api/released.ts'
-export { isWorkloadName } from '../formats/recorded/workloads.ts'
+export { isWorkloadName } from '../formats/recorded/jepsen/maelstrom.ts'
 export {
   type Cause,
   type CheckedHistory,

@@ -58,6 +58,7 @@ test('a verdict is printed with its facts and its cause, and sets the exit code'
   expect(bad.code).toBe(1)
   expect(bad.out.split('\n').slice(1)).toEqual([
     '  phantom: c0 read the register=3 at event 1, before any change was acknowledged. This is probably the initial value. Try --initial 3, or run the test on an empty store.',
+    '  in the file: lines 1, 2',
     '  confirmed on a core of 1 operation by an exhaustive search',
     '  The key is not even sequentially consistent.',
     '',
@@ -456,16 +457,17 @@ test('a line of gigabytes is refused, also in an archive', { tags: ['slow'] }, a
 describe("Jepsen's log", () => {
   const event = (text: string) => `INFO jepsen worker 0 - jepsen.print 0\t${text}\n`
   const core = (text: string) => `INFO jepsen test runner - jepsen.core ${text}\n`
-  const write = event(':invoke\t:write\t1') + event(':ok\t:write\t1')
+  const write =
+    event(':invoke\t:write\t1') + event(':ok\t:write\t1') + event(':invoke\t:read\tnil') + event(':ok\t:read\t1')
 
   // biome-ignore format: a table
   test.each([
     ['a byte that is not UTF-8 in another line', `caf\xe9\n${write}`, 0, 'valid'],
     ['such a byte in an error', write + event(':invoke\t:read\tnil') + event(':fail\t:read\tnil\tung\xfcltig'), 0, 'valid'],
-    ['such a byte in a value', write + event(':invoke\t:write\t"\xe9"'), 254, 'line 3, column 55: this is not valid UTF-8'],
+    ['such a byte in a value', write + event(':invoke\t:write\t"\xe9"'), 254, 'line 5, column 55: this is not valid UTF-8'],
     ['such a byte in a type', write + event(':inv\xe9ke\t:write\t2'), 254, 'this is not valid UTF-8'],
     ['an earlier test without events', core('Running test:').repeat(2) + write + core('Run complete, writing'), 0, 'valid'],
-    ['a second test after an aborted one', write + core('Running test:') + write, 254, 'line 4, column 37: this log holds two tests'],
+    ['a second test after an aborted one', write + core('Running test:') + write, 254, 'line 6, column 37: this log holds two tests'],
     ['events after the end of the test', write + core('Run complete, writing') + write, 254, 'this log holds two tests'],
   ])('with %s', async (_, text, wanted, message) => {
     const path = join(dir, 'one.log')

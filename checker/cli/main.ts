@@ -9,18 +9,13 @@ import type { History } from '../base/history/history.ts'
 import { HistoryError } from '../base/history/pairs.ts'
 import { ModelError } from '../base/model-error.ts'
 import { readHistory } from '../formats/guess.ts'
-import { isWorkloadName, linearizableModels } from '../formats/recorded/workloads.ts'
+import { isWorkloadName, linearizableModels } from '../formats/recorded/jepsen/maelstrom.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { type WriterName, writers } from '../formats/write.ts'
 import { isModelName } from '../models/index.ts'
 import { type Arguments, helpFor, readArguments, UsageError } from './arguments.ts'
-import {
-  type CheckedHistory,
-  type CheckHistoryOptions,
-  checkHistory,
-  type Headline,
-  withSuccessRequired,
-} from './check-history.ts'
+import { type CheckedHistory, type CheckHistoryOptions, checkHistory, type Headline } from './check-history.ts'
+import { withEvidenceRequired } from './evidence.ts'
 import { historyAt } from './history-files.ts'
 import { isOutOfMemory, outOfMemory } from './memory.ts'
 import { asJson, type Damage, damageLine, exitCodeOf, headline, type Report, reportLines } from './report.ts'
@@ -130,6 +125,7 @@ async function reportOn(
     const { format, history } = await historyAt(file, args.format, {
       ...args.reading,
       workload,
+      initial: args.checking.initial,
       keepsAllFields: args.checking.customModel !== undefined,
       otherModels: harness.models,
     })
@@ -138,9 +134,17 @@ async function reportOn(
       longestExaminedKey,
       onIllegal: (checked: Headline) => onIllegal?.({ ...checked, format }),
     }
-    const { page, ...facts } = withSuccessRequired(harness.check(file, history, options), history, args.checking)
+    const { page, ...facts } = withEvidenceRequired(harness.check(file, history, options), history, args.checking)
     const shown = args.page === undefined ? {} : written(args.page, () => page(file))
-    return { file, checked: { ...facts, format }, ...shown }
+    // Jepsen's own notations have fixed names.
+    const showsMapping =
+      args.isJson ||
+      (!args.checking.isBrief && (args.reading.fields !== undefined || /json|porcupine|csv/.test(format)))
+    return {
+      file,
+      checked: { ...facts, format, ...(showsMapping && history.mapping && { mapping: history.mapping }) },
+      ...shown,
+    }
   } catch (error) {
     return { file, damage: damageOf(error) }
   }

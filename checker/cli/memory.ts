@@ -26,12 +26,23 @@ const nativeReport = /\n*(?:<--- Last few GCs|FATAL ERROR|#\n# Fatal|terminate c
 const aboutMemory = /out of memory|\bOOM\b|bad_alloc|allocation failed|failed to reserve/i
 
 /**
- * Makes V8 collect garbage whenever the heap has grown by 15 %. By default it may wait until the heap is four times as
+ * Makes V8 collect garbage whenever the heap has grown by 45 %. By default it may wait until the heap is four times as
  * large, so the records of a file would stay in memory during the whole check.
  */
 export async function collectSooner(): Promise<void> {
   const { setFlagsFromString } = await import('node:v8')
-  setFlagsFromString('--heap-growing-percent=15')
+  setFlagsFromString('--heap-growing-percent=45')
+}
+
+/**
+ * Saves about a third of the processor time for 100,000 operations. Most loops over a history run once, so V8's best
+ * compiler would finish too late for them. Most new objects survive, so a small young generation would only copy them.
+ */
+export async function tuneForLongFile(): Promise<void> {
+  // V8 prints an error for a flag that it does not know.
+  if (!/^1[2-4]\./.test(process.versions.v8)) return
+  const { setFlagsFromString } = await import('node:v8')
+  setFlagsFromString('--invocation-count-for-turbofan=30000 --semi-space-growth-factor=16 --no-parallel-scavenge')
 }
 
 /** Whether JavaScript threw because it got no memory outside of its heap. */

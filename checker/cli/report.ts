@@ -1,8 +1,10 @@
 /** Formats the results of the command line, as text for a terminal and as JSON. */
 import { customModelName } from '../api/check-input.ts'
+import type { History } from '../base/history/history.ts'
 import type { Verdict } from '../base/result.ts'
 import { plural } from '../base/text/plural.ts'
 import { visible } from '../base/text/visible.ts'
+import { optionFor } from '../formats/recorded/names/entries.ts'
 import type { Cause, CheckedHistory, CheckedKind, Headline } from './check-history.ts'
 
 /** The version of the JSON output. It increases with every change that is not just an addition. */
@@ -12,7 +14,7 @@ export const schemaVersion = 1
 export type Report =
   | {
       readonly file: string
-      readonly checked: Omit<CheckedHistory, 'page'> & { readonly format: string }
+      readonly checked: Omit<CheckedHistory, 'page'> & Pick<History, 'mapping'> & { readonly format: string }
       readonly page?: string
       readonly pageError?: string
     }
@@ -25,6 +27,7 @@ export interface Damage {
 }
 
 const maxAdvice = 12
+const maxLines = 24
 const colours: Readonly<Record<Verdict, string>> = { valid: '32', illegal: '31', unknown: '33' }
 
 /** Returns the lines for a terminal. */
@@ -38,6 +41,7 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
     ...(!cause?.weaker?.text ? [] : [`  ${cause.weaker.text}`]),
     ...(cause?.others === undefined ? kindLines(checked.kinds ?? []) : []),
     ...advice.slice(0, maxAdvice).map((each) => `  ${each}`),
+    ...(checked.mapping === undefined ? [] : [`  read as: ${optionFor(checked.mapping)}`]),
     ...(page === undefined ? [] : [`  page: ${page}`]),
     ...(pageError === undefined ? [] : [`  the page could not be written: ${pageError}`]),
   ]
@@ -67,21 +71,34 @@ export function headline(file: string, checked: Headline & { readonly format: st
 function causeLines(cause: Cause): readonly string[] {
   const damage = cause.damage === undefined ? [] : [`  damage: ${cause.damage}`]
   if (cause.others === undefined)
-    return [`  ${cause.text}`, ...(cause.core.length === 0 ? [] : [...damage, `  ${confirmation(cause)}`])]
-  return [cause, ...cause.others].flatMap(({ text, core }) => [
+    return [
+      `  ${cause.text}`,
+      ...inFile(cause.lines, '  '),
+      ...(cause.core.length === 0 ? [] : [...damage, `  ${confirmation(cause)}`]),
+    ]
+  return [cause, ...cause.others].flatMap(({ text, core, lines }) => [
     `  ${text}`,
     ...core.map((each) => `    event ${each.id}, c${each.process}: ${each.text}`),
+    ...inFile(lines, '    '),
   ])
 }
 
 /** Lists all kinds of anomaly, unless the cause is the only occurrence. */
 function kindLines(kinds: readonly CheckedKind[]): readonly string[] {
   if (kinds.length < 2 && kinds.every(({ count }) => count === 1)) return []
-  const lines = kinds.flatMap(({ kind = 'anomaly', count, first, text, description = text }, place) => [
+  const all = kinds.flatMap(({ kind = 'anomaly', count, first, text, description = text, lines }, place) => [
     `    ${kind} (${count > 1 ? `${plural(count, 'time')}, first ` : ''}at ${first})`,
-    ...(place === 0 ? [] : [`      ${description}`]),
+    ...(place === 0 ? [] : [`      ${description}`, ...inFile(lines, '      ')]),
   ])
-  return ['  all anomalies:', ...lines]
+  return ['  all anomalies:', ...all]
+}
+
+function inFile(lines: Cause['lines'], indent: string): readonly string[] {
+  if (lines === undefined) return []
+  const more = lines.length > maxLines ? ` and ${lines.length - maxLines} more` : ''
+  return [
+    `${indent}in the file: ${lines.length === 1 ? 'line' : 'lines'} ${lines.slice(0, maxLines).join(', ')}${more}`,
+  ]
 }
 
 function confirmation(cause: Cause): string {

@@ -419,7 +419,7 @@ describe('an unknown field', () => {
 
   test('may have any value if it is ignored or belongs to an op of the nemesis', () => {
     const odd = '{:a 1 :a 99999999999999999999 :b #object[x.Y 0x1f "]"]}'
-    const text = (process: string) => `{:process ${process} :type :info :f :start :value nil :odd ${odd}}`
+    const text = (process: string) => `{:process ${process} :type :invoke :f :start :value nil :odd ${odd}}`
     expect(readHistory(text(':nemesis')).events).toEqual([])
     expect(() => readHistory(text('0'))).toThrow('the field "odd" is not understood')
     expect(readHistory(text('0'), undefined, { ignoredFields: ['odd'] }).events).toHaveLength(1)

@@ -5,9 +5,11 @@
 import { expect, test } from 'vitest'
 import { type Fields, isFields, type Json } from '../base/data/json.ts'
 import { HistoryError } from '../base/history/pairs.ts'
-import { checkHistory, withSuccessRequired } from '../cli/check-history.ts'
+import { checkHistory } from '../cli/check-history.ts'
+import { withEvidenceRequired } from '../cli/evidence.ts'
 import { readHistory } from './guess.ts'
 import * as law from './law.fixture.ts'
+import { del, get, lines, outcomeOf, put } from './recorded/records.fixture.ts'
 import { FormatError } from './text/text.ts'
 
 type Case = readonly [model: string, format: string, history: readonly law.Step[], write: law.Writer]
@@ -30,7 +32,14 @@ test.for(cases.filter((each) => !isQuick(each)))(title, { tags: ['slow'] }, (eac
 test("Jepsen's bookkeeping needs no note", () => {
   const op = (type: string) =>
     `{:type ${type} :f :enqueue :value 1 :process 0 :time 5 :node "n1" :debug {:tries 2} :id 3}`
-  expect(resultOf(op(':invoke') + op(':ok'), 'queue')).toMatchObject({ verdict: 'valid', notes: [] })
+  expect(
+    resultOf(
+      op(':invoke') +
+        op(':ok') +
+        '{:type :invoke :f :dequeue :process 0 :time 5} {:type :ok :value 1 :process 0 :time 5}',
+      'queue',
+    ),
+  ).toMatchObject({ verdict: 'valid', notes: [] })
 })
 
 test('a full queue is not blamed for an item that it refused', () => {
@@ -47,6 +56,60 @@ test('the notes of the reader and of the model reach the page', () => {
   const { notes, page } = checkHistory(history, { isBrief: true })
   expect(notes).toEqual(['not checked: "seq"', 'not checked: the response of enqueue'])
   expect(page('h')).toContain('not checked: the response of enqueue')
+})
+
+/** A write, a read and a delete, with further fields in one of them. */
+function withFields(op: string, more: Fields): string {
+  const records = [put('a'), get('a'), put('b'), del(), put('c'), get('c')]
+  const place = op === 'put' ? 2 : records.findIndex((each) => each.op === op)
+  return lines(...records.map((each, at) => (at === place ? { ...each, ...more } : each)))
+}
+
+const parents = ['options', 'headers', 'conditions', 'request', 'response', 'value']
+
+test.each(parents)('an unknown field at any depth below %s is refused or reported', { tags: ['slow'] }, (outer) => {
+  const nested = [{ ttl: 1 }, ...parents.map((inner) => ({ [inner]: { ttl: 1 } }))]
+  const texts = ['put', 'get', 'delete'].flatMap((op) => nested.map((each) => withFields(op, { [outer]: each })))
+  expect(texts.filter((text) => outcomeOf(text).says === '')).toEqual([])
+})
+
+test.each<[op: string, one: Fields, other: Fields]>([
+  ['put', { status: 412, if_match: 'x' }, { ok: true }],
+  ['put', { status: 200 }, { error: 'PreconditionFailed' }],
+  ['put', { status: 200 }, { failed: true }],
+  ['put', { status: 200 }, { response: { status: 500 } }],
+  ['put', { status: 200 }, { result: 'timeout' }],
+  ['put', { status: 'ok' }, { timeout: true }],
+  ['put', { status: 'fail' }, { ok: true }],
+  ['put', { status: 'fail' }, { error: 'timeout' }],
+  ['put', { status: 'ok' }, { ok: false }],
+  ['put', { op: 'cas', from: 'a', swapped: true }, { result: false }],
+  ['put', { op: 'cas', from: 'a', to: 'b', swapped: true }, { value: 'z' }],
+  ['put', { if_match: 'x' }, { if_none_match: '*' }],
+  ['put', { if_match: 'x' }, { expected_etag: 'y' }],
+  ['put', { if_match: 'x' }, { headers: { 'If-Match': 'y' } }],
+  ['put', { if_match: 'x' }, { op: 'putIfAbsent' }],
+  ['put', { nx: true }, { xx: true }],
+  ['put', {}, { nx: 'perhaps' }],
+  ['get', { value: 'a' }, { found: false }],
+  ['get', { value: 'a' }, { status: 404 }],
+  ['get', { value: 'a' }, { error: 'NoSuchKey' }],
+  ['get', { status: 200 }, { ok: false }],
+  ['get', { value: null, status: 404 }, { found: true }],
+  ['get', { value: null, version: 1, output: { value: 'a' } }, { output: { value: 'a', version: 2 } }],
+  ['delete', { status: 404 }, { deleted: true }],
+  ['delete', { found: true }, { deleted: 0 }],
+])('a %s with %j that also has %j is refused or reported', (op, one, other) => {
+  const { says } = outcomeOf(withFields(op, { ...one, ...other }))
+  expect(says).not.toBe(outcomeOf(withFields(op, one)).says)
+  expect(says).toMatch(/contradict|not checked: |^line \d/)
+})
+
+test('a duration that contradicts the end is reported', () => {
+  const saysWith = (took: number) =>
+    outcomeOf(lines(put('a', { took: 1 }), put('b', { took }), get('b', { took: 1 }))).says
+  expect(saysWith(1)).toBe('')
+  expect(saysWith(9)).toContain('"end" and "took" contradict each other in line 2')
 })
 
 function holdsFor(...[model, format, history, write]: Case): void {
@@ -69,7 +132,7 @@ function holdsFor(...[model, format, history, write]: Case): void {
 function resultOf(text: string, model: string): { readonly verdict: string; readonly notes: readonly string[] } {
   try {
     const history = readHistory(text)
-    return withSuccessRequired(checkHistory(history, { model, isBrief: true }), history, {})
+    return withEvidenceRequired(checkHistory(history, { model, isBrief: true }), history, {})
   } catch (error) {
     // Any other error would not say where the history is wrong.
     if (error instanceof FormatError || error instanceof HistoryError) return { verdict: String(error), notes: [] }

@@ -5,8 +5,8 @@ import type { History, HistoryEvent } from '../base/history/history.ts'
 import { HistoryError, inRealTime, matched } from '../base/history/pairs.ts'
 import { isStoreName } from '../models/index.ts'
 import { encodeEvent, encodeHeader } from './events/jsonl.ts'
-import { isOpaque } from './recorded/answers.ts'
-import { lacksInvocations, noInvocations, withoutAnyValues } from './recorded/transactions.ts'
+import { isOpaque } from './recorded/values/answers.ts'
+import { lacksInvocations, noInvocations, withoutAnyValues } from './recorded/values/transactions.ts'
 
 /** The writers, by the name of their format. */
 export const writers = {
@@ -137,6 +137,7 @@ const neverReturned = '9223372036854775807'
 export function writeJsonl({ events, header, model, initial }: History): string {
   const first = header ?? { 'faultline-history': 1, workload: model, model, ...(initial === null ? {} : { initial }) }
   return (
-    encodeHeader(first) + events.map(({ isPipelined: _, ...event }, index) => encodeEvent({ ...event, index })).join('')
+    encodeHeader(first) +
+    events.map(({ isPipelined: _, line: __, ...event }, index) => encodeEvent({ ...event, index })).join('')
   )
 }

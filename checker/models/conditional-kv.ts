@@ -4,6 +4,7 @@ import { type Fields, isFields, type Json } from '../base/data/json.ts'
 import type { KvValue } from '../base/history/kv-operations.ts'
 import { isItem, keyOf, type ObjectModel, type RecordedOp, throwUnexpected } from '../base/object-model.ts'
 import { explainConditional } from './conditional-anomalies.ts'
+import { aboutAbsentDeletes, aboutRestartedTags } from './conditional-caveats.ts'
 import { decideConditional } from './conditional-search.ts'
 import {
   type ConditionalInput,
@@ -43,6 +44,13 @@ export const conditionalKv: ConditionalKv = {
         model.step === step ? decideConditional(model, operations, limits) : undefined,
     },
   ],
+  caveats(operations) {
+    return this.step === step ? aboutAbsentDeletes(this, operations) : []
+  },
+  // Many correct stores restart their versions, so this must not fail an assertion as a caveat would.
+  remark(operations) {
+    return aboutRestartedTags(this, operations)[0]
+  },
   describeOperation: describe,
   describeState: ({ value, tag }) => `${JSON.stringify(value)}${tag === undefined ? '' : ` (${tagText(tag)})`}`,
   explain(core, at, context) {

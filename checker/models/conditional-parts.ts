@@ -29,7 +29,7 @@ const enoughLives = 8
  */
 export function tagsIn(operations: readonly Op[]): Tags {
   const all = tagsAmong(operations)
-  if (!operations.some(isDelete)) return all
+  if (!mayRestart(operations)) return all
   let [lives, isLive] = [0, false]
   for (const each of operations) {
     if (each.output?.tag !== undefined && !isLive) lives++
@@ -40,7 +40,16 @@ export function tagsIn(operations: readonly Op[]): Tags {
   return tagsAmong(operations.filter(({ output }) => isHash(output?.tag)))
 }
 
-function tagsAmong(operations: readonly Op[]): Tags {
+/** A delete before the first use of a tag, or after the last one, cannot separate two uses. */
+function mayRestart(operations: readonly Op[]): boolean {
+  const uses = operations.filter(({ input, output }) => (input.ifMatch ?? output?.tag) !== undefined)
+  const first = uses.reduce((least, { call }) => Math.min(least, call), Number.POSITIVE_INFINITY)
+  const last = uses.reduce((most, each) => Math.max(most, each.return), Number.NEGATIVE_INFINITY)
+  return operations.some((each) => isDelete(each) && each.return >= first && each.call <= last)
+}
+
+/** The value of each tag, if tags never restart. */
+export function tagsAmong(operations: readonly Op[]): Tags {
   const values = new Map<Tag, KvValue>()
   for (const each of operations) {
     const [tag, value = null] = [each.output?.tag, valueAfter(each)]

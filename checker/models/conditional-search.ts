@@ -15,6 +15,7 @@ import {
   isWrite,
   plainModel,
   simplified,
+  type Tags,
   tagsIn,
   windowOf,
   windowsBefore,
@@ -34,8 +35,8 @@ export function decideConditional(
   given: readonly Op[],
   limits: Limits,
   segmentSize = 200,
+  { values, conflict }: Tags = tagsIn(given),
 ): Decision {
-  const { values, conflict } = tagsIn(given)
   if (conflict !== undefined) {
     return { verdict: 'illegal', order: [], explored: 0, unconfirmedCore: conflict.map((op) => given.indexOf(op)) }
   }

@@ -209,7 +209,10 @@ const talkative = `export const model = {
 test.runIf(existsSync('/dev/full'))(
   'output that cannot be written is reported, and changes every exit code except that of an illegal history (needs /dev/full)',
   async () => {
-    writeFileSync(join(project, 'valid.edn'), '[0 :invoke :write 3]\n[0 :ok :write 3]\n')
+    writeFileSync(
+      join(project, 'valid.edn'),
+      '[0 :invoke :write 3]\n[0 :ok :write 3]\n[0 :invoke :read nil]\n[0 :ok :read 3]\n',
+    )
     writeFileSync(join(project, 'illegal.edn'), '[0 :invoke :read nil]\n[0 :ok :read 3]\n')
     const command = `${process.execPath} ${join(installed(), 'dist/cli/porcupine-ts.js')}`
     for (const [given, expected] of [

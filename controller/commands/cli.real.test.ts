@@ -292,7 +292,7 @@ describe('check', () => {
     const illegal = await typed(['check', file])
     expect(illegal.code).toBe(1)
     expect(illegal.out).toMatch(
-      /zero\.edn: illegal as cas-register \(jepsen; 1 operation, \d+ ms\)\n {2}phantom: c0 read 1=0 .* Try --initial 0, .*\n {2}confirmed on a core of 1 operation by an exhaustive search\n {2}The key is not even sequentially consistent\.$/,
+      /zero\.edn: illegal as cas-register \(jepsen; 1 operation, \d+ ms\)\n {2}phantom: c0 read 1=0 .* Try --initial 0, .*\n {2}in the file: lines 1, 2\n {2}confirmed on a core of 1 operation by an exhaustive search\n {2}The key is not even sequentially consistent\.$/,
     )
     expect(await typed(['check', '--initial', '0', file])).toMatchObject({ code: 0 })
     expect(await typed(['check', '--failed-cas-observes', '--initial', '2', '--key', '1', file])).toMatchObject({
@@ -310,7 +310,7 @@ describe('check', () => {
     ['false', 'false', 0],
   ])('with --initial %s and a first read of %s exits with %i', async (initial, read, code) => {
     const file = join(cwd, `initial-${code}-${read.length}-${initial.length}.edn`)
-    writeFileSync(file, `[0 :invoke :read nil]\n[0 :ok :read ${read}]\n`)
+    writeFileSync(file, `[0 :invoke :read nil]\n[0 :ok :read ${read}]\n[0 :invoke :write 1]\n[0 :ok :write 1]\n`)
     expect((await typed(['check', '--initial', initial, file])).code).toBe(code)
   })
 

@@ -76,10 +76,8 @@ export const rows: readonly Row[] = [
       return { ...command(path), peer: ['register', path] }
     },
   },
-  written('large-jsonl', "1,000,000 operations on 100 keys, as JSON Lines with a user's fields", (path) =>
-    writeRecords(path, 'jsonl', { operations: 1_000_000, keys: 100 }),
-  ),
-  written('large-csv', 'the same as CSV', (path) => writeRecords(path, 'csv', { operations: 1_000_000, keys: 100 })),
+  ...records('medium', 100_000),
+  ...records('large', 1_000_000),
   explained('explain-short', 100_000),
   explained('explain-long', 1_000_000),
   registersAt('strict-serializable', 'strict'),
@@ -139,6 +137,18 @@ function written(name: string, title: string, write: (path: string) => void): Ro
       return command(path)
     },
   }
+}
+
+/** Flat records with a user's own field names, as JSON Lines and as CSV. */
+function records(size: string, operations: number): readonly Row[] {
+  return (['jsonl', 'csv'] as const).map((format) => ({
+    name: `${size}-${format}`,
+    title: `${operations.toLocaleString('en-US')} operations on 100 keys, as ${format === 'csv' ? 'CSV' : 'JSON Lines'} with a user's fields`,
+    prepare(path) {
+      writeRecords(path, format, { operations, keys: 100 })
+      return { ...command(path), peer: ['records', path] }
+    },
+  }))
 }
 
 function explained(name: string, operations: number): Row {

@@ -1,4 +1,4 @@
-/** Writes histories of registers as users record them: one flat record for each operation, which the general reader reads. */
+/** Writes histories of registers as users record them: one flat record for each operation. */
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { randomFrom } from './histories.ts'
 

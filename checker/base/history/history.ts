@@ -22,6 +22,8 @@ export interface History {
   readonly initial: KvValue
   /** Sentences about data that was left out or converted while reading. */
   readonly notes: readonly string[]
+  /** What each field, function and status of the file was taken to mean. It can be passed as `ReadOptions.fields`. */
+  readonly mapping?: Readonly<Record<string, string>>
   /** Only in faultline's own format. */
   readonly header?: Header
 }
@@ -51,14 +53,14 @@ export interface HistoryEvent {
   readonly isPipelined?: boolean
   /** The further recorded fields of an invocation, if it was read with `keepsAllFields`. */
   readonly fields?: Fields
-  /** The line of its record, from 1, if it was read with `keepsAllFields`. */
+  /** The line of its record, from 1. Absent in faultline's own format and in the reports of etcd. */
   readonly line?: number
 }
 
 export interface ReadOptions {
   /**
-   * The field for each role, such as `{ client: 'worker', end_ms: '+took' }`. A `+` marks a duration; `_ms`, `_s`, `_us`
-   * and `_ns` say the unit of a time. See `roles.ts`.
+   * Any part of the mapping, such as `{ client: 'worker', end_ms: '+took', 'f:store': 'write', 'status:409': 'fail' }`.
+   * A `+` marks a duration; `_ms`, `_s`, `_us` and `_ns` say the unit of a time. The README lists all entries.
    */
   readonly fields?: Readonly<Record<string, string>>
   /** Whether the values of a Jepsen history are `[key value]`. Detected by default. */
@@ -81,6 +83,8 @@ export interface ReadOptions {
    * model, so names such as `putIfAbsent` become writes. By default, that needs a field such as `if_match` or a status.
    */
   readonly keepsAllFields?: boolean
+  /** The initial value that the check will use. It can decide whether the verdict depends on an ambiguous name. */
+  readonly initial?: KvValue | undefined
   /** Fields to skip. */
   readonly ignoredFields?: readonly string[]
   /**

@@ -104,11 +104,20 @@ function forEachPair(
   events: readonly HistoryEvent[],
   visit: (invocation: HistoryEvent, completion: HistoryEvent | undefined) => void,
 ): void {
+  const ends = completionPlaces(events)
+  events.forEach((event, place) => {
+    const end = ends[place] ?? noInvocation
+    if (end !== noInvocation) visit(event, end === noCompletion ? undefined : events[end])
+  })
+}
+
+const [noInvocation, noCompletion] = [0, -1]
+
+/** For each invocation, the place of its completion, or -1. Other events have 0. Throws the same errors as `pairs`. */
+export function completionPlaces(events: readonly HistoryEvent[]): Int32Array {
   /** For each process, the place of its open invocation. */
   const states = new Map<number, number | 'idle' | 'crashed'>()
-  /** For each invocation, the place of its completion. */
   const ends = new Int32Array(events.length)
-  const [noInvocation, noCompletion] = [0, -1]
   events.forEach((event, place) => {
     const { type, process } = event
     const state = states.get(process)
@@ -126,10 +135,7 @@ function forEachPair(
     ends[Number(state)] = place
     states.set(process, type === 'info' ? 'crashed' : 'idle')
   })
-  events.forEach((event, place) => {
-    const end = ends[place] ?? noInvocation
-    if (end !== noInvocation) visit(event, end === noCompletion ? undefined : events[end])
-  })
+  return ends
 }
 
 type Mutable<T> = { -readonly [field in keyof T]: T[field] }

@@ -97,7 +97,8 @@ describe.each<[string, Row[], string, boolean]>([
 
   test(`is ${verdict} in a file`, () => {
     const result = checkHistory(fileOf(history))
-    expect([result.verdict, result.notes]).toEqual([verdict, notes])
+    const aboutUnit = history.some(({ call }) => call > 1e12) ? [expect.stringContaining('ms since 1970')] : []
+    expect([result.verdict, result.notes]).toEqual([verdict, [...aboutUnit, ...notes]])
   })
 })
 

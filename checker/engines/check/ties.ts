@@ -178,8 +178,7 @@ function tieWithinTick<Op extends Timed>(
   const ofClients = new Map<string, Op>()
   for (const { operations } of partitions) {
     let ofPartition: Map<number, Op> | undefined
-    for (const operation of operations) {
-      if (operation.call !== operation.return) continue
+    for (const operation of operations.filter((each) => each.call === each.return)) {
       const clientAndTick = `${clientOf(operation)} ${operation.call}`
       const others = [ofClients.get(clientAndTick), ofPartition?.get(operation.call)]
       const other = others.find((each) => each !== undefined && !(isRead(each) && isRead(operation)))

@@ -64,6 +64,7 @@ interface Texts {
 
 /** Returns `undefined` if the history has no appends, a repeated token, or an operation that is not supported. */
 function textsOf(initial: KvValue, operations: readonly KvOperation[]): Texts | undefined {
+  if (!operations.some(({ input }) => input.f === 'append')) return undefined
   const roots = new Map([[initial, 0]])
   const tokens = new Map<string, number>()
   const reads = new Set<KvValue>()
@@ -78,7 +79,7 @@ function textsOf(initial: KvValue, operations: readonly KvOperation[]): Texts | 
     }
     if (output?.value !== undefined && !isPending(operation)) reads.add(output.value)
   }
-  return tokens.size === 0 ? undefined : { roots, tokens, reads }
+  return { roots, tokens, reads }
 }
 
 /** The result of the append at an index has the place `roots.size + index`. */

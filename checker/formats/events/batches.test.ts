@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { HistoryEvent } from '../../base/history/history.ts'
 import type { Matched } from '../../base/history/pairs.ts'
-import { batchesOf, eventsOf } from './batches.ts'
+import { batchesOf, eventBatchesOf, eventsOf } from './batches.ts'
 
 function readOf(key: string, place: number): Matched {
   const invocation: HistoryEvent = { index: 2 * place, timeUs: 2 * place, process: 0, type: 'invoke', f: 'read', key }
@@ -19,6 +19,7 @@ test('each key is in one batch with all its events in order, and only a single k
         const operations = keys.map((key, place) => readOf(key, place))
         const batches = batchesOf(operations, ({ invocation }) => invocation.key, size)
         expect(batches.flat()).toHaveLength(operations.length)
+        if (keys.length > 0) expect(eventBatchesOf(eventsOf(operations), size)).toEqual(batches.map(eventsOf))
         for (const batch of batches) {
           const own = new Set(batch.map(({ invocation }) => invocation.key))
           expect(eventsOf(batch)).toEqual(eventsOf(operations).filter(({ key }) => own.has(key)))

@@ -3,12 +3,39 @@
  * Keys are independent, so a history is linearizable exactly if the history of each group of keys is.
  */
 import type { HistoryEvent } from '../../base/history/history.ts'
-import type { Matched } from '../../base/history/pairs.ts'
+import { completionPlaces, type Matched } from '../../base/history/pairs.ts'
 
 /** A shorter history is checked as a whole. */
 export const opsPerBatch = 100_000
 
-/** Returns the operations of some keys at a time, in the order of their invocations. There is at least one batch. */
+/** Returns the events of some keys at a time, in their order. Throws a `HistoryError` if events do not fit together. */
+export function eventBatchesOf(
+  events: readonly HistoryEvent[],
+  size: number = opsPerBatch,
+): readonly (readonly HistoryEvent[])[] {
+  const ends = completionPlaces(events)
+  const keys = new Map<string | undefined, { readonly number: number; count: number }>()
+  /** The number of the key of each event. A completion may leave out its key. */
+  const numbers = new Int32Array(events.length)
+  ends.forEach((end, place) => {
+    if (end === 0) return
+    const key = events[place]?.key
+    const known = keys.get(key) ?? { number: keys.size, count: 0 }
+    if (known.count++ === 0) keys.set(key, known)
+    numbers[place] = known.number
+    if (end > 0) numbers[end] = known.number
+  })
+  const batchOf = packed<HistoryEvent>(
+    Array.from(keys.values(), ({ count }) => count),
+    size,
+  )
+  events.forEach((event, place) => {
+    batchOf[numbers[place] ?? 0]?.push(event)
+  })
+  return [...new Set(batchOf)]
+}
+
+/** Like `eventBatchesOf`, for operations. There is at least one batch. */
 export function batchesOf<Op>(
   operations: readonly Op[],
   keyOf: (operation: Op) => string | undefined,
@@ -18,19 +45,20 @@ export function batchesOf<Op>(
   const counts = new Map<string | undefined, number>()
   const keys = operations.map(keyOf)
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1)
-  const batches: Op[][] = []
-  const batchOf = new Map<string | undefined, Op[] | undefined>()
-  let room = 0
-  for (const [key, count] of counts) {
-    if (count > room) {
-      batches.push([])
-      room = size
-    }
-    batchOf.set(key, batches.at(-1))
-    room -= count
-  }
+  const batches = packed<Op>([...counts.values()], size)
+  const batchOf = new Map(Array.from(counts.keys(), (key, place) => [key, batches[place]]))
   for (const [place, operation] of operations.entries()) batchOf.get(keys[place])?.push(operation)
-  return batches
+  return [...new Set(batches)]
+}
+
+/** An empty batch for each key, given their numbers of operations. Neighbours share a batch while it has room. */
+function packed<Item>(counts: readonly number[], size: number): readonly Item[][] {
+  let [batch, room]: [Item[], number] = [[], 0]
+  return counts.map((count) => {
+    if (count > room) [batch, room] = [[], size]
+    room -= count
+    return batch
+  })
 }
 
 /** The events of these operations, in the order of the history. */

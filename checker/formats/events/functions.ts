@@ -4,12 +4,12 @@ import type { HistoryEvent } from '../../base/history/history.ts'
 import { HistoryError } from '../../base/history/pairs.ts'
 import { models, objects } from '../../models/index.ts'
 
+const maxRemembered = 1000
+
 /** The name in lower case, without punctuation and namespace: `client_id`, `ClientId` and `:op/client-id` are one name. */
-export function plainName(name: string): string {
-  // Fast path: this is called for each event, mostly with a simple keyword.
-  if (/^:?[a-z]+$/.test(name)) return name.replace(':', '')
-  return name.replace(/^.*\/|[^\p{L}\d]/gu, '').toLowerCase()
-}
+export const plainName: (name: string) => string = remembered((name: string): string =>
+  name.replace(/^.*\/|[^\p{L}\d]/gu, '').toLowerCase(),
+)
 
 export function withPlainNames(value: Fields): Fields {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [plainName(name), each]))
@@ -19,7 +19,10 @@ export function withPlainNames(value: Fields): Fields {
 export function remembered<Name, Meaning>(meaningOf: (name: Name) => Meaning): (name: Name) => Meaning {
   const known = new Map<Name, Meaning>()
   return (name) => {
-    const meaning = known.get(name) ?? meaningOf(name)
+    const found = known.get(name)
+    if (found !== undefined || known.has(name)) return found as Meaning
+    const meaning = meaningOf(name)
+    if (known.size === maxRemembered) known.clear()
     known.set(name, meaning)
     return meaning
   }
@@ -46,7 +49,7 @@ export function storeFunction(name: string): string {
 }
 
 export function isStoreFunction(f: string): boolean {
-  return storeNames[f] === f
+  return f === 'read' || f === 'write' || f === 'cas' || f === 'delete' || f === 'append'
 }
 
 /** Whether the only value of an operation with this function is its answer. */

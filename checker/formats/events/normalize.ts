@@ -92,7 +92,7 @@ function versionIn(output: Json | undefined): number | undefined {
  * values are strings with numbers in them, these strings become numbers.
  */
 const numbers: Normalizer = (events) => {
-  if (events.some(({ f, output }) => f === 'read' && isFields(output) && typeof output.value === 'number'))
+  if (events.some(({ f, output }) => f === 'read' && isFields(output) && isOtherScalar(output.value ?? null)))
     return undefined
   // Whole numbers with too many digits are strings on both sides.
   const long = new Set<Json>()
@@ -112,6 +112,10 @@ const numbers: Normalizer = (events) => {
   const changed = events.map((event) => (areStrings ? withReads(event, toNumber) : event))
   if (example === undefined || !areStrings || !events.some((event) => writtenBy(event).length > 0)) return undefined
   return [changed, `${example} was written as a number and read as a string; such values are treated as equal`]
+}
+
+function isOtherScalar(value: Json): boolean {
+  return typeof value === 'number' || (typeof value === 'string' && Number.isNaN(Number(value)))
 }
 
 function isNumeric(value: Json): value is string {

@@ -11,21 +11,18 @@ import { FormatError } from '../text/text.ts'
 export type Draft = { -readonly [field in keyof HistoryEvent]: HistoryEvent[field] }
 
 /**
- * The events of a log with their times in nanoseconds. They keep their order, and their indexes if these increase.
- * Throws a `FormatError` if the times are too far apart.
+ * The events of a log keep their order, and their indexes if these increase. An event without a time has NaN. Throws a
+ * `FormatError` if the times are too far apart.
  */
-export function ofLog(
-  events: readonly Draft[],
-  times: readonly (bigint | undefined)[],
-  notes: string[],
-): readonly HistoryEvent[] {
+export function ofLog(events: readonly Draft[], notes: string[]): readonly HistoryEvent[] {
   // Times that are all equal say nothing.
-  const areDifferent = times.some((time) => time !== times[0])
-  const areComplete = !times.includes(undefined)
+  const areDifferent = events.some(({ timeUs }) => !Object.is(timeUs, events[0]?.timeUs))
+  const areComplete = !events.some(({ timeUs }) => Number.isNaN(timeUs))
   if (areDifferent && !areComplete) {
     notes.push('some operations have no :time, so their order is used instead of their times')
   }
-  const toUs = areDifferent && areComplete ? clockFor(times) : undefined
+  const hasTimes = areDifferent && areComplete
+  if (hasTimes) refuseInexact(latestOf(events))
   const hasIndexes = events.every(({ index }, place) => index > (events[place - 1]?.index ?? -1))
   const width = 1 + events.reduce((most, { process }) => Math.max(most, process), 0)
   /** Processes that stand for a client after an `info`, which leaves its operation open. */
@@ -40,9 +37,9 @@ export function ofLog(
     }
     if (event.type === 'info') crashed.add(process)
     if (!hasIndexes) event.index = place
-    event.timeUs = toUs?.(times[place]) ?? event.index
+    if (!hasTimes) event.timeUs = event.index
     event.process = process
-    if (process !== client) event.client = client
+    if (process !== client) event.client ??= client
   })
   notes.push(...disorderNotes(events))
   return events
@@ -77,9 +74,10 @@ export interface Timed {
 
 /** If a client begins an operation while another one of its operations is open, the new one gets another process. */
 export function inOrder(operations: readonly Timed[]): readonly HistoryEvent[] {
-  const times: (bigint | undefined)[] = []
-  for (const { call, return: end } of operations) times.push(call, end)
-  const toUs = clockFor(times)
+  const calls = operations.map(({ call }) => call)
+  const isLarge = calls.some((call) => Math.abs(Number(call)) > largestExactNs)
+  const start = isLarge ? calls.reduce((a, b) => (a < b ? a : b)) : 0n
+  const toUs = (time: bigint | undefined) => (time === undefined ? Number.NaN : Number(time - start) / 1000)
   const events: Draft[] = []
   for (const { client, call, return: end, invocation, completion } of operations) {
     events.push(Object.assign(invocation, { process: client, timeUs: toUs(call) }))
@@ -88,23 +86,30 @@ export function inOrder(operations: readonly Timed[]): readonly HistoryEvent[] {
   return inOrderOfTime(events)
 }
 
-/** Like `inOrder`, for events that have their times, and their clients as processes. A completion follows its invocation. */
+/**
+ * Like `inOrder`, for events that have their times, and their clients as processes. A completion follows its invocation.
+ * If its time is NaN, it came after all other events.
+ */
 export function inOrderOfTime(given: readonly Draft[]): readonly HistoryEvent[] {
   const [invocations, completions]: [Draft[], Draft[]] = [[], []]
+  const latestUs = latestOf(given)
+  refuseInexact(latestUs)
   let width = 1
   given.forEach((event, place) => {
+    if (Number.isNaN(event.timeUs)) event.timeUs = (Math.round(latestUs * 1000) + 1) / 1000
     event.index = place
     width = Math.max(width, event.process + 1)
     if (event.type === 'invoke') invocations.push(event)
     else completions.push(event)
   })
   // Each list is nearly sorted already, unlike both together.
-  for (const list of [invocations, completions])
-    list.sort((a, b) => (a.timeUs < b.timeUs ? -1 : +(a.timeUs > b.timeUs)))
+  sortByTime(invocations)
+  sortByTime(completions)
   assignProcesses(invocations, given, width)
   let [begun, ended] = [0, 0]
   return given.map((any, index) => {
-    const [invocation, completion] = [invocations[begun], completions[ended]]
+    const invocation = invocations[begun]
+    const completion = completions[ended]
     // Operations are concurrent if one ends at the time when the other begins, so the beginning comes first.
     const isBegin = completion === undefined || (invocation !== undefined && invocation.timeUs <= completion.timeUs)
     const event = (isBegin ? invocations[begun++] : completions[ended++]) ?? any
@@ -114,22 +119,35 @@ export function inOrderOfTime(given: readonly Draft[]): readonly HistoryEvent[] 
 }
 
 /** Above this, two different times in nanoseconds could become the same number of microseconds. */
-const largestExact = 2n ** 51n
+export const largestExactNs: number = 2 ** 51
 
-/** Returns a function that converts times to microseconds. Large times count from the earliest one. */
-function clockFor(times: readonly (bigint | undefined)[]): (time: bigint | undefined) => number {
-  let earliest = times[0] ?? 0n
-  let latest = earliest
-  for (const time of times) {
-    if (time === undefined) continue
-    if (time < earliest) earliest = time
-    if (time > latest) latest = time
+function refuseInexact(latestUs: number): void {
+  if (latestUs * 1000 <= largestExactNs) return
+  throw new FormatError('the times of the operations are too far apart to be represented exactly', 1, 1)
+}
+
+function latestOf(events: readonly Draft[]): number {
+  return events.reduce((latest, { timeUs }) => (timeUs > latest ? timeUs : latest), Number.NEGATIVE_INFINITY)
+}
+
+/** A stable sort. Insertion is fastest while events move only a few places. */
+function sortByTime(events: Draft[]): void {
+  let movesLeft = 16 * events.length
+  for (let next = 1; next < events.length && movesLeft > 0; next++) {
+    const event = events[next] as Draft
+    let place = next
+    for (; place > 0 && (events[place - 1] as Draft).timeUs > event.timeUs; place--)
+      events[place] = events[place - 1] as Draft
+    events[place] = event
+    movesLeft -= next - place
   }
-  const start = latest <= largestExact && earliest >= -largestExact ? 0n : earliest
-  if (latest - start > largestExact) {
-    throw new FormatError('the times of the operations are too far apart to be represented exactly', 1, 1)
-  }
-  return (time = latest + 1n) => Number(time - start) / 1000
+  if (movesLeft <= 0) events.sort((a, b) => (a.timeUs < b.timeUs ? -1 : +(a.timeUs > b.timeUs)))
+}
+
+interface Client {
+  /** Its processes, apart from those whose operation stays open, and when each is free again. */
+  readonly lanes: { readonly process: number; freeUs: number }[]
+  nextProcess: number
 }
 
 /**
@@ -137,33 +155,40 @@ function clockFor(times: readonly (bigint | undefined)[]): (time: bigint | undef
  * of their times, and their indexes are their places in `events`. `width` is above the numbers of all clients.
  */
 function assignProcesses(invocations: readonly Draft[], events: readonly Draft[], width: number): void {
-  /** For each client, the times when its processes are free again. */
-  const freeAt = new Map<number, number[]>()
+  const clients = new Map<number, Client>()
   const pipelined = new Set<number>()
   let hasOthers = false
-  for (const invocation of invocations) {
+  invocations.forEach((invocation) => {
     const { process: client, timeUs, index } = invocation
     const next = events[index + 1]
     const completion = next?.type === 'invoke' ? undefined : next
-    let own = freeAt.get(client)
+    let own = clients.get(client)
     if (own === undefined) {
-      own = []
-      freeAt.set(client, own)
+      own = { lanes: [], nextProcess: client }
+      clients.set(client, own)
     }
-    if (own.some((freeUs) => freeUs > timeUs && freeUs < Number.POSITIVE_INFINITY)) pipelined.add(client)
-    const free = own.findIndex((freeUs) => freeUs < timeUs)
-    const lane = free === -1 ? own.length : free
-    own[lane] = completion?.timeUs ?? Number.POSITIVE_INFINITY
-    invocation.process = client + width * lane
-    if (completion !== undefined) completion.process = invocation.process
-    hasOthers ||= lane > 0
-  }
+    const { lanes } = own
+    if (lanes.some(({ freeUs }) => freeUs > timeUs)) pipelined.add(client)
+    let lane = lanes.find(({ freeUs }) => freeUs < timeUs)
+    if (lane === undefined) {
+      lane = { process: own.nextProcess, freeUs: timeUs }
+      lanes.push(lane)
+      own.nextProcess += width
+    }
+    invocation.process = lane.process
+    hasOthers ||= lane.process !== client
+    if (completion === undefined) lanes.splice(lanes.indexOf(lane), 1)
+    else {
+      completion.process = lane.process
+      lane.freeUs = completion.timeUs
+    }
+  })
   if (!hasOthers) return
-  for (const event of events) {
+  events.forEach((event) => {
     event.client = event.process % width
     // Only the whole history shows this, and the check may see a part of it.
     if (event.type === 'invoke' && pipelined.has(event.client)) event.isPipelined = true
-  }
+  })
 }
 
 /**

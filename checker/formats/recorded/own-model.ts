@@ -5,24 +5,34 @@
  * `get`, and `addRecordedFields` adds what these forms lack. Otherwise `readAsRecorded` finds only the client, the
  * times and the outcome of each operation, and passes on its request and its response as they were recorded.
  */
-import { type Fields as Data, isFields, type Json } from '../../base/data/json.ts'
-import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
-import { isStoreFunction, plainName, storeFunction } from '../events/functions.ts'
-import { type Draft, inOrder, ofLog, type Timed } from '../events/order.ts'
+
+import { type Fields, isFields, type Json } from '../../base/data/json.ts'
+import type { History, ReadOptions } from '../../base/history/history.ts'
+import { isStoreFunction, plainName, remembered, storeFunction } from '../events/functions.ts'
+import { type Draft, inOrderOfTime, ofLog } from '../events/order.ts'
 import { FormatError } from '../text/text.ts'
-import { Unreadable } from '../text/value-reader.ts'
-import { endOf, isError, isRepeated, type Op } from './answers.ts'
-import { Fields, isNothing } from './fields.ts'
-import { pairedByIds } from './paired-ids.ts'
-import { isRequestName, type RawRecord, type Records } from './records.ts'
-import { eventTypeIn, isId, isIgnored, isSkipped, likelyRole, outcomeIn, type Role, rolesOf } from './roles.ts'
-import { refuseUnknownFields } from './unknown-fields.ts'
+import { processesOf } from './mapping/clients.ts'
+import { type FoundFields, fieldsOf, missing } from './mapping/fields.ts'
+import { nameIn, removeSkipped } from './mapping/functions.ts'
+import { replaceStatuses } from './mapping/statuses.ts'
+import { timesOf } from './mapping/times.ts'
+import { refuseUnknownFields } from './mapping/unknown-fields.ts'
+import { statedAs } from './names/entries.ts'
+import { isId, isIgnored, isNamed, isSkipped, likelyRole, type Role } from './names/roles.ts'
+import { isNothing } from './names/shapes.ts'
+import { eventTypeIn, isError, outcomeIn } from './names/statuses.ts'
+import type { Answer, Op } from './ops/op.ts'
+import { pairedByIds } from './ops/paired-ids.ts'
+import { answerReader } from './ops/row.ts'
+import { isRequestName } from './table/records.ts'
+import { type Column, comparable, type Table } from './table/table.ts'
+import { endOf, isRepeated } from './values/answers.ts'
 
 /** Adds to each event the fields of its record that it lacks, and returns notes. There is one event for each op. */
 export function addRecordedFields(
   events: readonly Draft[],
   ops: readonly Op[],
-  read: () => Records,
+  read: () => Table,
   options: ReadOptions,
 ): readonly string[] {
   try {
@@ -36,15 +46,12 @@ export function addRecordedFields(
   }
 }
 
-function addFields(events: readonly Draft[], ops: readonly Op[], { fields, partsOf, lineOf }: Layout): void {
-  const records = new Map(fields.records.map((record) => [record.at, record]))
+function addFields(events: readonly Draft[], ops: readonly Op[], { table, columns, partsOf }: Layout): void {
   const invocations = new Map<number, Draft>()
   events.forEach((event, place) => {
     const op = ops[place]
-    const record = records.get(op?.at ?? -1)
-    if (op === undefined || record === undefined) return
-    event.line = lineOf(record.at)
-    const { request, response, others } = partsOf(record)
+    if (op === undefined) return
+    const { request, response, others } = partsOf(op.row)
     if (event.type === 'invoke') {
       const added = Object.entries({ ...others, ...request }).filter(([name]) => !isBasic(name))
       if (added.length > 0) event.fields = Object.fromEntries(added)
@@ -53,14 +60,14 @@ function addFields(events: readonly Draft[], ops: readonly Op[], { fields, parts
     const invocation = invocations.get(event.process)
     if (op.type !== 'ok' || invocation === undefined) return
     const result = droppedResult(op, event, invocation)
-    const isDone = () => op.answer.done !== false && endOf(op.answer, (message) => fields.fail(message, op.at)) === 'ok'
+    const isDone = () => op.answer.done !== false && endOf(op.answer, (message) => table.fail(message, op.row)) === 'ok'
     // Built-in models count a delete that returns false as a timeout. This model can judge it.
     if (result === false && event.f === 'delete' && isDone()) Object.assign(event, { type: 'ok', output: {} })
     if (event.type !== 'ok') {
       if (result !== undefined) invocation.fields = { response: { value: result }, ...invocation.fields }
       return
     }
-    const recorded = { ...(fields.has('type') && others), ...(isFields(response) && response) }
+    const recorded = { ...(columns.type && others), ...(isFields(response) && response) }
     const { output } = event
     const isNew = (name: string) => !(isFields(output) && name in output) && !isBasic(name)
     const lacking = Object.entries(recorded).filter(([name]) => isNew(name))
@@ -88,11 +95,12 @@ function droppedResult(op: Op, { f, key, type, output }: Draft, invocation: Draf
 
 const isBasic = (name: string) => name === 'f' || name === 'key' || name === 'value'
 
-export function readAsRecorded(whole: Records, options: ReadOptions): History {
-  const layout = layoutOf(whole, options)
-  layout.refuseUnclearFields()
-  const notes = [...whole.notes, ...layout.fields.notes]
-  const events = layout.fields.has('type') ? eventsOf(layout, idsIn(whole), notes) : inOrder(operationsOf(layout))
+export function readAsRecorded(table: Table, options: ReadOptions): History {
+  const layout = layoutOf(table, options)
+  refuseUnclearFields(layout, options)
+  const { notes } = table
+  const events =
+    layout.columns.type === undefined ? inOrderOfTime(operationsOf(layout)) : ofLog(eventsOf(layout), notes)
   if (events.some(({ f }) => isStoreFunction(storeFunction(f))) || options.independent) {
     notes.push('the model receives functions, values and responses as they were recorded, not as built-in models do')
   }
@@ -101,131 +109,133 @@ export function readAsRecorded(whole: Records, options: ReadOptions): History {
 
 interface Parts {
   /** The fields of the request, if it is an object. */
-  readonly request: Data
+  readonly request: Fields
   readonly response: Json | undefined
   /** The fields of the record that are neither its request nor its response, nor say who did it when. */
-  readonly others: Data
+  readonly others: Fields
 }
 
-interface Layout extends Pick<Records, 'lineOf'> {
-  readonly fields: Fields
-  partsOf(record: RawRecord): Parts
-  /** Fails if a field without a role seems to hold a time, the type of an event, or a timeout. */
-  refuseUnclearFields(): void
+interface Layout extends FoundFields {
+  readonly table: Table
+  readonly options: ReadOptions
+  partsOf(row: number): Parts
+  answerAt(row: number): Answer
 }
 
 const structure: readonly Role[] = ['type', 'client', 'begin', 'end', 'duration', 'time', 'index', 'f', 'key', 'answer']
 
 /** Of the fields inside a request, only its function, key and value have roles. A `start` there is an argument. */
-function layoutOf(whole: Records, options: ReadOptions): Layout {
-  const names = new Map<string, string>()
-  const named = [options.keyField, ...Object.values(options.fields ?? {})].map((each) => plainName(each ?? ''))
-  const hasRole = (name: string) =>
-    named.includes(name) || name === 'type' || ['f', 'key', 'value'].includes(likelyRole(name, {}) ?? '')
-  const parts = new Map<number, { request: Data; flat: Map<string, Json> }>()
-  const records = whole.records.map((record): RawRecord => {
-    const fields: Record<string, Json | Unreadable | undefined> = {}
-    const flat = new Map<string, Json>()
-    let request: Data = {}
-    for (const [name, given = null] of Object.entries(record.fields)) {
-      const value = given instanceof Unreadable ? (given.withDigits ?? given.text) : given
-      if (isRequestName(name) && isFields(value)) {
+function layoutOf(table: Table, options: ReadOptions): Layout {
+  replaceStatuses(table, options)
+  const hasRole = remembered(
+    (name: string) =>
+      isNamed(name, options) || name === 'type' || ['f', 'key', 'value'].includes(likelyRole(name, {}) ?? ''),
+  )
+  const recorded = [...table.columns.values()]
+  const parts = new Map<number, { request: Fields; flat: Map<Column | undefined, Json> }>()
+  for (const row of table.rows()) {
+    const flat = new Map<Column | undefined, Json>()
+    let request: Fields = {}
+    for (const column of recorded.filter(({ cells }) => cells[row] !== undefined)) {
+      const value = comparable(column.cell(row))
+      if (isRequestName(column.name) && isFields(value)) {
         request = { ...request, ...asWritten(value, options) }
-        continue
-      }
-      flat.set(name, value)
-      if (isSkipped(name, options)) continue
-      fields[name] = given
-      names.set(name, whole.names.get(name) ?? name)
+        column.replace(row, undefined)
+      } else flat.set(column, value)
     }
     for (const [written, value] of Object.entries(request)) {
       const name = plainName(written)
-      if (name in fields || !hasRole(name)) continue
-      fields[name] = value
-      names.set(name, written)
+      if (hasRole(name) && table.cell(row, name) === undefined) table.column(name, written).replace(row, value)
     }
-    parts.set(record.at, { request, flat })
-    return { ...record, fields }
-  })
-  const read = { ...whole, records, names }
-  const found = rolesOf(read, options)
-  const used = new Set(structure.map((role) => found.roles.get(role)))
-  const [answer = '', value = ''] = [found.roles.get('answer'), found.roles.get('value')]
-  return {
-    fields: new Fields(read, found),
-    partsOf({ at }) {
-      const { request = {}, flat = new Map<string, Json>() } = parts.get(at) ?? {}
-      const others = [...flat].filter(([name]) => !used.has(name))
-      const response = flat.has(answer) || !found.roles.has('type') ? flat.get(answer) : flat.get(value)
-      return {
-        request,
-        response: isFields(response) ? asWritten(response, options) : response,
-        others: Object.fromEntries(others.map(([name, each]) => [whole.names.get(name) ?? name, each])),
-      }
-    },
-    lineOf: whole.lineOf,
-    refuseUnclearFields() {
-      const isUnclear = (name: string) => {
-        const role = likelyRole(name, options)
-        const values = records.map(({ fields }) => fields[name])
-        if (role === 'begin' || role === 'end') return !found.roles.has(role) && !found.roles.has('type')
-        if (!found.roles.has('type') && values.some((each) => eventTypeIn(each) === 'invoke'))
-          return !found.roles.has('begin')
-        return role !== 'outcome' && values.some((each) => typeof each === 'string' && outcomeIn(each) === 'info')
-      }
-      refuseUnknownFields(read, found.roles, found.unknown.filter(isUnclear))
-    },
+    parts.set(table.placeOf(row), { request, flat })
   }
+  for (const column of recorded) {
+    if (isId(column.name, {})) table.ids.push(column)
+    if (isSkipped(column.name, options) || column.cells.every((cell) => cell === undefined))
+      table.columns.delete(column.name)
+  }
+  const found = fieldsOf(table, options)
+  const { answer, value, type } = found.columns
+  removeSkipped(table, options, found.columns)
+  const used = new Set(structure.map((role) => found.columns[role]))
+  const partsOf = (row: number): Parts => {
+    const { request = {}, flat = new Map<Column | undefined, Json>() } = parts.get(table.placeOf(row)) ?? {}
+    const response = flat.has(answer) || type === undefined ? flat.get(answer) : flat.get(value)
+    return {
+      request,
+      response: isFields(response) ? asWritten(response, options) : response,
+      others: Object.fromEntries(
+        [...flat].flatMap(([column, each]) => (used.has(column) ? [] : [[column?.written || column?.name, each]])),
+      ),
+    }
+  }
+  return { ...found, table, options, partsOf, answerAt: answerReader(found) }
+}
+
+/** Fails if a field without a role seems to hold a time, the type of an event, or a timeout. */
+function refuseUnclearFields({ table, columns, unknown }: Layout, options: ReadOptions): void {
+  const isUnclear = (column: Column) => {
+    const role = likelyRole(column.name, options)
+    if (role === 'begin' || role === 'end') return (columns[role] ?? columns.type) === undefined
+    if (columns.type === undefined && column.some((each) => eventTypeIn(each) === 'invoke'))
+      return columns.begin === undefined
+    return role !== 'outcome' && column.some((each) => outcomeIn(each) === 'info')
+  }
+  refuseUnknownFields(table, columns, unknown.filter(isUnclear))
 }
 
 /** Leaves out the ignored fields, and the colons of EDN's keywords. */
-function asWritten(data: Data, options: ReadOptions): Data {
+function asWritten(data: Fields, options: ReadOptions): Fields {
   const entries = Object.entries(data).filter(([name]) => !isIgnored(plainName(name), options))
   return Object.fromEntries(entries.map(([name, value]) => [name.replace(/^:/, ''), value]))
 }
 
-function operationsOf({ fields, partsOf, lineOf }: Layout): readonly Timed[] {
-  const [first] = fields.records
-  if (first !== undefined && !fields.has('end') && !fields.has('duration')) fields.missing(first, 'end')
-  const toTime = fields.clock(['begin', 'end', 'duration'])
-  return fields.records.map((record): Timed => {
-    const call = toTime(record, 'begin') ?? fields.missing(record, 'begin')
-    const length = toTime(record, 'duration')
-    const end = fields.has('end') || length === undefined ? toTime(record, 'end') : call + length
-    const parts = partsOf(record)
-    const invocation = { ...invocationOf(fields, record, parts), line: lineOf(record.at) }
-    const type = end === undefined && isNothing(parts.response) ? 'info' : outcomeOf(fields, record, parts)
-    const timed = { client: fields.process(record), call, invocation }
-    if (type === 'info') return { ...timed, return: undefined, completion: undefined }
-    if (end !== undefined && end < call) fields.fail('the operation has a return before its call', record.at)
+/** Each completion follows its invocation. */
+function operationsOf(layout: Layout): readonly Draft[] {
+  const { table, columns, partsOf } = layout
+  const processOf = processesOf(table, columns)
+  if (table.length > 0 && (columns.end ?? columns.duration) === undefined) table.fail(missing('end', columns), 0)
+  const { begins, ends } = timesOf(table, layout, false)
+  return table.rows().flatMap((row) => {
+    const [call = Number.NaN, end = Number.NaN] = [begins[row], ends[row]]
+    if (Number.isNaN(call)) table.fail(missing('begin', columns), row)
+    const [parts, process] = [partsOf(row), processOf(row)]
+    const invocation = { ...invocationOf(layout, row, parts), process, timeUs: call / 1000 }
+    const type = Number.isNaN(end) && isNothing(parts.response) ? 'info' : outcomeOf(layout.answerAt(row), parts)
+    if (type === 'info') return [invocation]
+    if (end < call) table.fail('the operation has a return before its call', row)
     // Without a field for the response, nothing shows which fields belong to it.
-    const output = fields.has('answer') ? (parts.response ?? null) : parts.others
-    return { ...timed, return: end, completion: { ...eventOf(fields, record), type, ...(type === 'ok' && { output }) } }
+    const output = columns.answer === undefined ? parts.others : (parts.response ?? null)
+    return [
+      invocation,
+      { ...eventOf(layout, row), process, timeUs: end / 1000, type, ...(type === 'ok' && { output }) },
+    ]
   })
 }
 
-function eventsOf({ fields, partsOf, lineOf }: Layout, ids: Records['ids'], notes: string[]): readonly HistoryEvent[] {
-  const toTime = fields.clock(['time'])
-  const { records } = fields
-  const steps = records.map((record) => {
-    const type = eventTypeIn(fields.value(record, 'type')) ?? fields.missing(record, 'type')
-    return { at: record.at, type, process: fields.process(record), record }
+function eventsOf(layout: Layout): readonly Draft[] {
+  const { table, columns, partsOf } = layout
+  const processOf = processesOf(table, columns)
+  const { begins } = timesOf(table, layout, true)
+  const steps = table.rows().map((row) => {
+    const type = eventTypeIn(columns.type?.value(row)) ?? table.fail(missing('type', columns), row)
+    return { row, type, process: processOf(row), timeUs: (begins[row] ?? Number.NaN) / 1000 }
   })
   const open = new Map<number, Draft>()
   const responses: { event: Draft; parts: Parts }[] = []
   /** The functions whose completions have fields beside their response. Their outputs are objects. */
   const hasFields = new Set<string>()
-  const paired = pairedByIds(steps, ids)
-  const events = paired.map(({ type, process, record }): Draft => {
-    const parts = partsOf(record)
+  const paired = pairedByIds(steps, table.ids)
+  const events = paired.map(({ type, process, row, timeUs }): Draft => {
+    const parts = partsOf(row)
     if (type === 'invoke') {
-      const invocation = { ...invocationOf(fields, record, parts), process, line: lineOf(record.at) }
+      const invocation = { ...invocationOf(layout, row, parts), process, timeUs }
       open.set(process, invocation)
       return invocation
     }
     const begun = open.get(process)
-    const outcome = type === 'ok' ? outcomeOf(fields, record, parts) : type
-    const event: Draft = { ...eventOf(fields, record, begun?.f), process, type: outcome, line: lineOf(record.at) }
+    const outcome = type === 'ok' ? outcomeOf(layout.answerAt(row), parts) : type
+    const event: Draft = { ...eventOf(layout, row, begun?.f), process, type: outcome, timeUs }
     if (outcome !== 'ok') return event
     const isNew = ([name, value]: readonly [string, Json]) =>
       value !== null && value !== parts.response && JSON.stringify(value) !== JSON.stringify(begun?.fields?.[name])
@@ -240,29 +250,27 @@ function eventsOf({ fields, partsOf, lineOf }: Layout, ids: Records['ids'], note
     const inner = isFields(response) ? response : response !== null && { value: response }
     event.output = hasFields.has(event.f) ? { ...others, ...inner } : response
   }
-  const times = records.map((record) => toTime(record, 'time'))
-  return ofLog(events, times, notes)
+  return events
 }
 
-function idsIn({ names, records }: Records): Records['ids'] {
-  const idsOf = (name: string) =>
-    records.flatMap(({ at, fields: { [name]: id = null } }) =>
-      id === null ? [] : [[at, id instanceof Unreadable ? id.text : JSON.stringify(id)] as const],
-    )
-  return new Map([...names.keys()].filter((name) => isId(name, {})).map((name) => [name, new Map(idsOf(name))]))
-}
-
-function eventOf(fields: Fields, record: RawRecord, begun?: string): Draft {
-  const given = fields.value(record, 'f') ?? begun ?? fields.missing(record, 'f')
-  const f = String(given).replace(/^:/, '')
-  const key = fields.value(record, 'key') ?? null
-  const event: Draft = { index: record.place, timeUs: Number.NaN, process: 0, type: 'invoke', f }
+function eventOf({ table, columns, options }: Layout, row: number, begun?: string): Draft {
+  const name = nameIn(columns.f?.value(row) ?? begun ?? table.fail(missing('f', columns), row))
+  const f = statedAs('f', name, options) ?? name
+  const key = columns.key?.value(row) ?? null
+  const event: Draft = {
+    index: table.placeOf(row),
+    timeUs: Number.NaN,
+    process: 0,
+    type: 'invoke',
+    f,
+    line: table.lineOf(row),
+  }
   return key === null ? event : { ...event, key: typeof key === 'string' ? key : JSON.stringify(key) }
 }
 
-function invocationOf(fields: Fields, record: RawRecord, { request, others }: Parts): Draft {
-  const event = eventOf(fields, record)
-  const value = fields.value(record, 'value') ?? null
+function invocationOf(layout: Layout, row: number, { request, others }: Parts): Draft {
+  const event = eventOf(layout, row)
+  const value = layout.columns.value?.value(row) ?? null
   const { f: _, ...recorded } = { ...others, ...request }
   return { ...event, ...(value !== null && { value }), fields: recorded }
 }
@@ -271,16 +279,16 @@ function invocationOf(fields: Fields, record: RawRecord, { request, others }: Pa
  * Whether the operation has a response. A status such as `conflict` or 412 is a response, which only the model can judge.
  * So is an error inside the response, unless it names a timeout.
  */
-function outcomeOf(fields: Fields, record: RawRecord, { response, others }: Parts): 'ok' | 'fail' | 'info' {
+function outcomeOf(answer: Answer, { response, others }: Parts): 'ok' | 'fail' | 'info' {
   const inner = Object.entries(isFields(response) ? response : {})
   const withRoles = (entries: readonly (readonly [string, Json])[], ...roles: readonly Role[]) =>
     entries.flatMap(([name, value]) => (roles.includes(likelyRole(plainName(name), {}) ?? 'value') ? [value] : []))
-  const status = [fields.value(record, 'outcome'), ...withRoles(Object.entries(others), 'outcome')]
+  const status = [answer.outcome, ...withRoles(Object.entries(others), 'outcome')]
   const said = status.map((each) => (typeof each === 'string' ? outcomeIn(each) : undefined))
-  if (said.includes('fail') || fields.value(record, 'failed') === true) return 'fail'
+  if (said.includes('fail') || answer.failed === true) return 'fail'
   const isOpen = (each: Json | undefined) =>
     typeof each === 'number' ? each === 408 || (each >= 500 && each < 600) : outcomeIn(each) === 'info'
-  const flags = [fields.value(record, 'unknown'), ...withRoles(inner, 'unknown')]
+  const flags = [answer.unknown, ...withRoles(inner, 'unknown')]
   if (flags.includes(true) || [...status, ...withRoles(inner, 'outcome', 'error')].some(isOpen)) return 'info'
-  return isError(fields.value(record, 'error')) && status.every(isNothing) ? 'info' : 'ok'
+  return isError(answer.error) && status.every(isNothing) ? 'info' : 'ok'
 }

@@ -52,7 +52,9 @@ describe.skipIf(isAbsent)(`recorded histories ${needsData}`, () => {
     const [file = '', codes = '', ...options] = line.split(' ')
     const words = [file, ...options].map((word) => (/^\w+\/[\w.-]+$/.test(word) ? join(data, 'cases', word) : word))
     const code = await main(words, { out: () => {}, err: () => {}, hasColour: false })
-    expect(codes.split(',')).toContain(String(code))
+    // These have only reads of nothing, or only writes. The list is older than the rule that this is no pass.
+    const testsNothing = ['wrong/invoke-response-read-null.jsonl', 'refused/result-unknown.jsonl'].includes(file)
+    expect(testsNothing ? ['2'] : codes.split(',')).toContain(String(code))
   })
 
   test.each(recordedFiles('porcupine/etcd'))('etcd log %s gets its verdict', (file) => {

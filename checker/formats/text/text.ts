@@ -2,7 +2,6 @@
  * The text of a history, whole or in pieces, and how it is decoded from bytes. Invalid UTF-8 is an error, because a
  * decoder would replace it by other characters.
  */
-import { placeOf } from '../../base/data/place-of.ts'
 
 /**
  * A string, or the pieces of a text that may be too long for one (512 MB). Each piece but the last ends with a line
@@ -62,7 +61,8 @@ export function withLineFeeds(text: Text): Text {
     *[Symbol.iterator]() {
       let isFirst = true
       for (const piece of piecesIn(text)) {
-        yield (isFirst ? piece.replace(/^\ufeff/, '') : piece).replace(/\r\n?/g, '\n')
+        const lines = isFirst ? piece.replace(/^\ufeff/, '') : piece
+        yield lines.includes('\r') ? lines.replace(/\r\n?/g, '\n') : lines
         isFirst = false
       }
     },
@@ -87,7 +87,12 @@ export function extended(kept: string, pieces: Iterator<string>): string | undef
     if (done) break
     more = joined(more, value)
   }
-  return more === '' ? undefined : joined(kept, more)
+  return more === '' ? undefined : flat(joined(kept, more), kept.length)
+}
+
+/** V8 reads the characters of a string faster if `join` has made it than if `+` has. */
+function flat(text: string, seam: number): string {
+  return seam === 0 ? text : [text.slice(0, seam), text.slice(seam)].join('')
 }
 
 /** Throws a `FormatError` if the result is too long for one string. */
@@ -111,41 +116,35 @@ export function positionIn(text: Text, offset: number): readonly [line: number, 
   return [line, 1]
 }
 
-/** Returns a function that finds the line of a character, from 1. It reads the whole text at its first call. */
-export function lineFinder(text: Text): (offset: number) => number {
-  const starts: number[] = []
-  return (offset) => {
-    if (starts.length === 0) {
-      let base = 0
-      starts.push(0)
-      for (const piece of piecesIn(text)) {
-        for (let at = piece.indexOf('\n'); at !== -1; at = piece.indexOf('\n', at + 1)) starts.push(base + at + 1)
-        base += piece.length
-      }
-    }
-    return placeOf(starts, (start) => start <= offset)
-  }
-}
-
 export function lineBreaksIn(text: string): number {
   let count = 0
   for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) count++
   return count
 }
 
-/** More strings are hardly names that repeat, and the table would only grow. */
-const maxShared = 1 << 14
+const sharedSlots = 1 << 16
 const maxSharedLength = 64
+const shared = new Array<string>(sharedSlots).fill('')
 
-/** Returns a function that gives equal strings one copy. Most strings of a history are a few functions, keys and outcomes. */
-export function sharedStrings(): (text: string) => string {
-  const known = new Map<string, string>()
-  return (text) => {
-    if (text.length > maxSharedLength) return text
-    const found = known.get(text)
-    if (found === undefined && known.size < maxShared) known.set(text, text)
-    return found ?? text
-  }
+/** Like `slice`, but equal strings mostly get one copy. Most strings of a history are a few functions, keys and outcomes. */
+export function sharedSlice(text: string, start: number, end: number): string {
+  const length = end - start
+  if (length > maxSharedLength) return text.slice(start, end)
+  let slot = 0
+  for (let at = start; at < end; at++) slot = (31 * slot + text.charCodeAt(at)) & (sharedSlots - 1)
+  const known = shared[slot] ?? ''
+  if (known.length === length && hasAt(text, start, known)) return known
+  // In V8, a slice of 13 characters or more keeps the whole text in memory, but a joined string does not.
+  const copy = length < 13 ? text.slice(start, end) : [text[start], text.slice(start + 1, end)].join('')
+  shared[slot] = copy
+  return copy
+}
+
+/** Like `startsWith`, but faster for a short part. */
+export function hasAt(text: string, start: number, part: string): boolean {
+  if (start + part.length > text.length) return false
+  for (let at = 0; at < part.length; at++) if (text.charCodeAt(start + at) !== part.charCodeAt(at)) return false
+  return true
 }
 
 export const notUtf8 = 'this is not valid UTF-8'

@@ -8,10 +8,13 @@
  */
 import type { Json } from '../../base/data/json.ts'
 import type { KvValue } from '../../base/history/kv-operations.ts'
-import { extended, FormatError, piecesIn, positionIn, sharedStrings, type Text } from './text.ts'
+import { extended, FormatError, hasAt, piecesIn, positionIn, sharedSlice, type Text } from './text.ts'
 
 const maximumDepth = 200
+const endOfText = -1
 const [newline, blank, hash, comma, zero, nine, semicolon] = [0x0a, 0x20, 0x23, 0x2c, 0x30, 0x39, 0x3b]
+const [quote, colon, backslash, closingBracket, closingBrace] = [0x22, 0x3a, 0x5c, 0x5d, 0x7d]
+const longCount = /[1-9]\d{17,19}(?=[ ,}])/y
 /** How the two notations differ. */
 const notations = {
   json: {
@@ -60,6 +63,16 @@ export class Unreadable {
   }
 }
 
+interface Name {
+  readonly name: string
+  /** Its text up to the value. */
+  readonly written: string
+  /** The first few names that came after it. */
+  readonly following: Name[]
+}
+
+const maxFollowing = 4
+
 export class ValueReader {
   readonly #source: Text
   readonly #pieces: Iterator<string>
@@ -75,10 +88,11 @@ export class ValueReader {
   /** Why the current value has no counterpart in JSON. */
   #flaw: { readonly message: string; readonly at: number; isOnlyLong: boolean } | undefined
   /** The name of the last field. */
-  #name = ''
-  /** The name that followed each name, and its text up to the value. */
-  readonly #following = new Map<string, { readonly name: string; readonly written: string }>()
-  readonly #shared = sharedStrings()
+  #name: Name = { name: '', written: '', following: [] }
+  readonly #names = new Map<string, Name>()
+  #line = 1
+  /** The offset of the line break that ends `#line`, or else of the end of the text that was searched for it. */
+  #lineEnd = 0
   /** Offset of the next character. */
   at = 0
 
@@ -91,7 +105,60 @@ export class ValueReader {
 
   /** Frees the text before the position. Call it between two records. */
   forget(): void {
+    this.line()
     this.#forgotten = this.at
+  }
+
+  /** The line of the position, from 1. The position must not have gone back since the last call. */
+  line(): number {
+    while (this.#lineEnd < this.at) {
+      const from = this.#lineEnd - this.#base
+      if (this.#text.charCodeAt(from) === newline) this.#line++
+      const end = this.#text.indexOf('\n', from + 1)
+      this.#lineEnd = this.#base + (end === -1 ? Math.max(this.#text.length, from + 1) : end)
+    }
+    return this.#line
+  }
+
+  /**
+   * Fast path for most values: null, a string without escape sequences, or a whole number of up to 53 bits. Returns
+   * `undefined` if anything else is at the position.
+   */
+  simpleValue(): string | number | null | undefined {
+    const text = this.#text
+    const start = this.at - this.#base
+    const first = text.charCodeAt(start)
+    let end = start + 1
+    if (first === quote) {
+      let code = text.charCodeAt(end)
+      if (code === colon) return undefined
+      for (; code !== quote; code = text.charCodeAt(++end)) if (!(code >= blank) || code === backslash) return undefined
+      this.at = this.#base + end + 1
+      return sharedSlice(text, start + 1, end)
+    }
+    let value: number | null = null
+    if (first >= zero && first <= nine) {
+      let count = first - zero
+      for (let code = text.charCodeAt(end); code >= zero && code <= nine; code = text.charCodeAt(++end))
+        count = 10 * count + (code - zero)
+      if (first === zero ? end - start > 1 : count > Number.MAX_SAFE_INTEGER) return undefined
+      value = count
+    } else if (hasAt(text, start, this.#notation.nil)) end = start + this.#notation.nil.length
+    else return undefined
+    const next = text.charCodeAt(end)
+    if (next !== comma && next !== closingBrace && next !== closingBracket && next !== blank) return undefined
+    this.at = this.#base + end
+    return value
+  }
+
+  /** Reads a whole number of about 64 bits, such as nanoseconds since 1970; `undefined` if there is none. */
+  longValue(): bigint | undefined {
+    const start = this.at - this.#base
+    if (this.#text.charCodeAt(start) > nine) return undefined
+    longCount.lastIndex = start
+    if (!longCount.test(this.#text)) return undefined
+    this.at = this.#base + longCount.lastIndex
+    return BigInt(this.#text.slice(start, longCount.lastIndex))
   }
 
   get isAtEnd(): boolean {
@@ -150,38 +217,47 @@ export class ValueReader {
    * items. Skips the closing bracket and returns false if it comes next.
    */
   hasMore(closing: string, start: number): boolean {
-    const char = this.peek()
-    if (char === '')
-      this.fail(`${Object.keys(closingOf).find((each) => closingOf[each] === closing)} is never closed`, start)
-    if (char !== closing) return true
+    const code = this.#skipSpace()
+    if (code === endOfText) this.fail(`${'([{'[')]}'.indexOf(closing)]} is never closed`, start)
+    if (code !== closing.charCodeAt(0)) return true
     this.at++
     return false
   }
 
   /** Reads the name of a field in an object or map. */
   name(start: number): string {
-    // Fast path: in most records, the same name follows as in the record before.
-    const usual = this.#following.get(this.#name)
-    if (usual !== undefined && this.#text.startsWith(usual.written, this.at - this.#base)) {
-      this.at += usual.written.length
-      this.#name = usual.name
-    } else this.#readName()
-    if (this.peek() === '}') this.fail('a map has a key without a value', start)
-    return this.#name
+    this.#name = this.#usualName() ?? this.#readName()
+    if (this.#skipSpace() === closingBrace) this.fail('a map has a key without a value', start)
+    return this.#name.name
   }
 
-  #readName(): void {
+  /** Fast path: in most records, the names follow each other as in an earlier one. */
+  #usualName(): Name | undefined {
+    const { following } = this.#name
+    for (let place = 0; place < following.length; place++) {
+      const usual = following[place]
+      if (usual === undefined || !hasAt(this.#text, this.at - this.#base, usual.written)) continue
+      this.at += usual.written.length
+      return usual
+    }
+    return undefined
+  }
+
+  #readName(): Name {
+    const { following } = this.#name
     const { isEdn } = this.#notation
     if (!isEdn && this.peek() !== '"') this.fail('a name in quotes was expected here')
     const { at } = this
     const key = this.#value()
     const name = typeof key === 'string' ? key : JSON.stringify(key)
     // In EDN, only a blank shows that this is not the beginning of a longer name.
-    if (isEdn ? this.#text[this.at - this.#base] === ' ' : this.peek() === ':') {
-      this.at++
-      if (this.#flaw === undefined) this.#following.set(this.#name, { name, written: this.#slice(at, this.at) })
-    }
-    this.#name = name
+    const isClosed = isEdn ? this.#text[this.at - this.#base] === ' ' : this.peek() === ':'
+    if (isClosed) this.at++
+    const written = sharedSlice(this.#text, at - this.#base, this.at - this.#base)
+    const found = this.#names.get(written) ?? { name, written, following: [] }
+    this.#names.set(written, found)
+    if (isClosed && this.#flaw === undefined && following.length < maxFollowing) following.push(found)
+    return found
   }
 
   /** Skips tags such as `#jepsen.history.Op`, which do not change the value that follows. */
@@ -219,8 +295,22 @@ export class ValueReader {
     if (++this.#depth > maximumDepth) this.fail(`values are nested deeper than ${maximumDepth}`)
   }
 
+  /** Skips everything before the next value or bracket. Returns the code of its first character. */
+  #skipSpace(): number {
+    const text = this.#text
+    for (let at = this.at - this.#base; at < text.length; at++) {
+      const code = text.charCodeAt(at)
+      if (code === comma || code === blank || code === newline) continue
+      if (code < blank || code > 127 || code === semicolon || code === hash) break
+      this.at = this.#base + at
+      return code
+    }
+    this.#skipDiscarded()
+    return this.#text.codePointAt(this.at - this.#base) ?? endOfText
+  }
+
   /** Skips white space, comments and discarded values: `#_ #_ a b` discards both a and b. */
-  #skipSpace(): void {
+  #skipDiscarded(): void {
     for (let discarded = 0; ; discarded--) {
       while (this.#skipBlanks() === hash && this.#startsWith('#_')) {
         this.at += 2
@@ -233,10 +323,6 @@ export class ValueReader {
 
   /** Skips white space and comments. Returns the code of the next character. */
   #skipBlanks(): number {
-    let code = this.#text.charCodeAt(this.at - this.#base)
-    while (code === blank || code === comma || code === newline) code = this.#text.charCodeAt(++this.at - this.#base)
-    // Fast path: most values begin here, and the regular expression is slower than this test.
-    if (code > blank && code < 128 && code !== semicolon) return code
     const { space } = this.#notation
     do {
       space.lastIndex = this.at - this.#base
@@ -248,7 +334,9 @@ export class ValueReader {
 
   #value(): Json {
     this.#enter()
-    const value = this.#valueAt(this.peek())
+    this.#skipSpace()
+    const simple = this.simpleValue()
+    const value = simple === undefined ? this.#valueAt(this.peek()) : simple
     this.#depth--
     return value
   }
@@ -273,7 +361,7 @@ export class ValueReader {
       case '#':
         return this.#notation.isEdn ? this.#marked(char) : this.#word()
       case ':':
-        return this.#notation.isEdn ? this.#shared(this.#token()) : this.#word()
+        return this.#notation.isEdn ? this.#keyword() : this.#word()
       default:
         return this.#word()
     }
@@ -281,20 +369,22 @@ export class ValueReader {
 
   #items(closing = '}'): readonly Json[] {
     const items: Json[] = []
-    for (const start = this.at++; this.hasMore(closing, start); ) items.push(this.#count() ?? this.#value())
+    for (const start = this.at++; this.hasMore(closing, start); ) items.push(this.#value())
     return items.slice() // A list that has grown has room for at least 17 items.
   }
 
   #map(): Json {
-    const fields = new Map<string, Json>()
+    let fields: Record<string, Json> = {}
     for (const start = this.at++; this.hasMore('}', start); ) {
       const { at } = this
       const name = this.name(start)
-      if (fields.has(name)) this.#refuse(`${this.#notation.isEdn ? name : JSON.stringify(name)} appears twice`, at)
-      fields.set(name, this.#value())
+      if (Object.hasOwn(fields, name))
+        this.#refuse(`${this.#notation.isEdn ? name : JSON.stringify(name)} appears twice`, at)
+      // An assignment to __proto__ would not create a field.
+      if (name === '__proto__') fields = { ...fields, [name]: this.#value() }
+      else fields[name] = this.#value()
     }
-    // `fromEntries` is safe even if a field is called __proto__.
-    return Object.fromEntries(fields)
+    return fields
   }
 
   /** Reads a value of EDN that begins with one of the characters `\\`, `^` and `#`. */
@@ -327,7 +417,7 @@ export class ValueReader {
     const plain = this.#notation.escaped.test(literal) ? this.#unescaped(literal, start) : literal.slice(1, -1)
     // In EDN, a string that begins with a colon keeps its quotes: without them it would equal a keyword. A string that
     // begins with a quote also keeps them: without them it could equal such a string.
-    return this.#notation.isEdn && /^[:"]/.test(plain) ? JSON.stringify(plain) : this.#shared(plain)
+    return this.#notation.isEdn && /^[:"]/.test(plain) ? JSON.stringify(plain) : plain
   }
 
   #unescaped(literal: string, start: number): string {
@@ -348,26 +438,13 @@ export class ValueReader {
     return characters[name] ?? this.#refuse(`\\${name} is not a character`, start)
   }
 
-  /** Fast path for most numbers: whole ones of up to 15 digits before a blank, a comma or a closing bracket. */
-  #count(): number | undefined {
-    const { at } = this
-    const first = this.#text.charCodeAt(at - this.#base)
-    let count = 0
-    let code = first
-    for (; code >= zero && code <= nine; code = this.#text.charCodeAt(++this.at - this.#base))
-      count = 10 * count + code - zero
-    const digits = this.at - at
-    const isCount = digits > 0 && digits <= (first === zero ? 1 : 15)
-    if (isCount && (code === blank || code === comma || /[\])}]/.test(this.#text[this.at - this.#base] ?? '')))
-      return count
-    this.at = at
-    return undefined
+  #keyword(): string {
+    const token = this.#token()
+    return sharedSlice(token, 0, token.length)
   }
 
   /** Reads a number, a symbol or a constant. */
   #word(): Json {
-    const count = this.#count()
-    if (count !== undefined) return count
     const start = this.at
     const word = this.#token()
     const { isEdn, nil, number } = this.#notation
@@ -445,6 +522,7 @@ export class ValueReader {
  */
 function exactNumber(token: string): number | undefined {
   const value = Number(token)
+  if (String(value) === token && !Number.isInteger(value)) return value
   const digits = digitsOf(token)
   // The number is so small that a double rounds it to zero.
   if (!Number.isFinite(value) || (value === 0 && digits !== '')) return undefined

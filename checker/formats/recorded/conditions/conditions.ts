@@ -1,0 +1,153 @@
+/**
+ * Reads conditional writes as they are recorded, for the model `conditional-kv`. `exchanges.ts` finds the request and the
+ * response of each operation, `tags.ts` its condition and its tag, and `responses.ts` what the response proves.
+ */
+
+import { storeFunction } from '../../events/functions.ts'
+import type { MappedFunction } from '../mapping/functions.ts'
+import { functionIn } from '../names/conditions.ts'
+import { statedAs } from '../names/entries.ts'
+import { codeIn, isInconclusive, statusIn } from '../names/statuses.ts'
+import type { Op } from '../ops/op.ts'
+import type { Survey } from '../ops/survey.ts'
+import { type ConditionContext, type Placed, type Recorded, recordedIn } from './exchanges.ts'
+import type { Exchange } from './flags.ts'
+import { Remarks } from './notes.ts'
+import { Responses } from './responses.ts'
+import { resultsOf } from './results.ts'
+import { hasSucceeded, isBefore, Tags, unusedConditions } from './tags.ts'
+
+/** Whether any field, function or value needs `withConditions`. */
+export function needsConditions(survey: Survey, { taken, table, functions, options }: ConditionContext): boolean {
+  if (taken.names.size > 0 && table.find((row) => taken.fieldsAt(row) !== undefined) !== undefined) return true
+  if (survey.functions.some((f) => functionIn(f) === undefined)) return false
+  const isVariant = ({ name, f }: MappedFunction) => {
+    const isStated = f !== storeFunction(name)
+    // A program that does not say so may have its own model, which expects the recorded names.
+    const isRenamed = [f, storeFunction(name)].some((each) => (functionIn(each)?.[0] ?? each) !== each)
+    return (
+      (isRenamed && (isStated || options.keepsAllFields === false)) || statedAs('result', name, options) !== undefined
+    )
+  }
+  return survey.hasConditions || [...functions.values()].some(isVariant)
+}
+
+/** Returns one op for each op. Conditions, and the other facts that the key-value models lack, are in `Op.facts`. */
+export function withConditions(ops: readonly Op[], context: ConditionContext): readonly Op[] {
+  const remarks = new Remarks()
+  const names = [...new Set(ops.map(({ f }) => f))]
+  // A set also has remove, and a priority queue insert.
+  const isOther =
+    names.every((f) => f === 'insert') || (names.includes('remove') && names.every((f) => /^(?:remove|read)$/.test(f)))
+  const isStore = !isOther && names.every((f) => functionIn(f) !== undefined)
+  const changed = isStore ? ofStore(ops, context, remarks) : withStatuses(ops, context, remarks)
+  context.notes.push(...remarks.notes())
+  return changed
+}
+
+/** For other objects, a status only says whether an operation took effect. */
+function withStatuses(ops: readonly Op[], { taken, isLog }: ConditionContext, remarks: Remarks): readonly Op[] {
+  const given = (op: Op) => taken.fieldsAt(op.row)?.status
+  const hasSuccess = !isLog && ops.some((op) => statusIn(given(op)) === 'ok')
+  return ops.map((op) => {
+    const status = statusIn(given(op)) ?? (hasSuccess || given(op) !== undefined ? 'info' : 'ok')
+    if (op.type === 'invoke' || op.type === 'info' || status === 'ok') return op
+    const isOpen = status === 'info' || status === 'conflict'
+    if (statusIn(given(op)) === undefined) remarks.add('noStatus')
+    else if (isInconclusive(given(op))) remarks.add('inconclusive', String(codeIn(given(op))))
+    else if (status !== 'info' && status !== 'fail') remarks.add(isOpen ? 'conflict' : 'status')
+    return { ...op, type: isOpen ? 'info' : 'fail', error: op.error ?? String(given(op)) }
+  })
+}
+
+function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks): readonly Op[] {
+  const all = recordedIn(ops, context)
+  const tags = new Tags(all, context.taken.namedTag)
+  refuseAmbiguousTags(all, tags, { ...context, remarks })
+  const exchanges = all.map((each): Exchange => {
+    const { invocation, request, response, completion, variant } = each
+    const { condition, doubt } = tags.conditionOf(each, remarks)
+    for (const name of unusedConditions(each, condition))
+      context.unchecked.add(context.taken.written.get(name) ?? name, invocation.f)
+    const isByTag = invocation.f === 'cas' && tags.areExpected && !Array.isArray(invocation.value)
+    const cached = invocation.f === 'read' ? request.ifnonematch : undefined
+    return {
+      invocation,
+      request,
+      response,
+      completion,
+      variant,
+      condition,
+      doubt,
+      f: isByTag ? 'write' : invocation.f,
+      tagField: tags.fieldOf(invocation.f),
+      tag: tags.shownBy(each),
+      cached:
+        cached === undefined || cached === '*' || String(cached).includes(',')
+          ? undefined
+          : tags.tagIn([cached].flat()[0] ?? ''),
+    }
+  })
+  const results = resultsOf(exchanges, context)
+  const responses = new Responses(exchanges, { ...context, remarks, results, keepsCounts: !tags.hasConditions })
+  const changed = [...ops]
+  exchanges.forEach((exchange, index) => {
+    const { f, invocation, completion, condition } = exchange
+    const { place, end } = all[index] as Placed
+    changed[place] = f === invocation.f && condition === undefined ? invocation : { ...invocation, f, facts: condition }
+    if (end !== undefined && completion !== undefined) changed[end] = responses.read(exchange, { ...completion, f })
+  })
+  return changed
+}
+
+/** Without conditions, the tag in the record of a whole write may be either. A read can show that it is the new one. */
+function refuseAmbiguousTags(
+  all: readonly Recorded[],
+  tags: Tags,
+  context: ConditionContext & { readonly remarks: Remarks },
+): void {
+  const { taken, isLog, fail, remarks } = context
+  const name = tags.fieldOf('write') ?? ''
+  const write = all.find(({ invocation: { f, row } }) => f === 'write' && taken.fieldsAt(row)?.[name] !== undefined)
+  if (write === undefined || isLog || tags.hasConditions || taken.namedTag !== undefined) return
+  const pairsOf = (f: string) =>
+    all.flatMap((each) => {
+      const { value } = f === 'read' ? (each.completion ?? {}) : each.invocation
+      return each.invocation.f === f && tags.shownBy(each) !== undefined ? [`${tags.shownBy(each)} ${value}`] : []
+    })
+  const read = new Set(pairsOf('read'))
+  if (pairsOf('write').some((each) => read.has(each))) return
+  const written = taken.written.get(name) ?? name
+  if (seemReturned(all, tags)) {
+    for (const each of all) {
+      if (each.invocation.f === 'write' && hasSucceeded(each)) remarks.add('returned', JSON.stringify(written))
+    }
+    return
+  }
+  const advice = `pass --fields version=${written} if the write returned it, or --fields replaces=${written} if it expected it`
+  fail(`the field ${JSON.stringify(written)} of a write is ambiguous; ${advice}`, write.invocation.row)
+}
+
+/**
+ * Whether exactly the writes with a status of success have a tag, and no client could know it before. The first write
+ * of a key has no tag to expect, and a refused write has none to return.
+ */
+function seemReturned(all: readonly Recorded[], tags: Tags): boolean {
+  const idOf = (each: Recorded) => `${each.invocation.key} ${tags.shownBy(each)}`
+  const firsts = new Map<string, Op>()
+  for (const each of all.filter(({ invocation }) => invocation.f === 'write')) {
+    const { invocation, response } = each
+    const hasTag = ![undefined, '*', '0'].some((none) => none === tags.shownBy(each))
+    if (hasTag !== hasSucceeded(each) || (hasTag && codeIn(response.status) === undefined)) return false
+    const first = firsts.get(idOf(each))
+    if (hasTag && first !== undefined && first.value !== invocation.value) return false
+    if (hasTag && !isBefore(first, invocation)) firsts.set(idOf(each), invocation)
+  }
+  return all.every((each) => {
+    const write = each.invocation.f === 'read' ? firsts.get(idOf(each)) : undefined
+    return (
+      write === undefined ||
+      (!isBefore(each.completion, write) && (each.completion?.value ?? write.value) === write.value)
+    )
+  })
+}

@@ -1,0 +1,321 @@
+/**
+ * Decides what a response proves: its status, and flags such as `found`. A flag can mean several things, so the other
+ * responses of the history count as evidence. In doubt, the reading that says less is taken, with a note.
+ */
+
+import type { Json } from '../../../base/data/json.ts'
+import { isCount, kindOf } from '../names/conditions.ts'
+import { statedAs } from '../names/entries.ts'
+import { codeIn, errorIn, isError, isInconclusive, type Status, statusIn } from '../names/statuses.ts'
+import type { Op } from '../ops/op.ts'
+import type { ConditionContext } from './exchanges.ts'
+import { type Exchange, type Flag, flagsOf, groupOf, hasCondition, result, status, statusOf } from './flags.ts'
+import type { Remarks } from './notes.ts'
+import { existenceIn } from './results.ts'
+
+interface Context extends ConditionContext {
+  readonly remarks: Remarks
+  /** What the bare result of each recorded function means, as in `meanings.result`. */
+  readonly results: ReadonlyMap<string, string>
+  /** Whether versions and revisions are passed on to the key-value model. */
+  readonly keepsCounts: boolean
+}
+
+export class Responses {
+  readonly #context: Context
+  /** Entries such as `delete found true`: a group of operations, a flag, and a value that it has. */
+  readonly #seen = new Set<string>()
+  readonly #surelyExists: (invocation: Op) => boolean
+  readonly #keysWithEmptyValue = new Set<Json>()
+  /** For each group, the flag that is true wherever it appears. */
+  readonly #neverFalse = new Map<string, string>()
+
+  constructor(exchanges: readonly Exchange[], context: Context) {
+    this.#context = context
+    this.#surelyExists = existenceIn(exchanges)
+    for (const each of exchanges) {
+      const group = groupOf(each)
+      const { completion, invocation, tag, f } = each
+      const flags = flagsOf(each)
+      for (const [name, flag] of flags) this.#seen.add(`${group} ${name} ${flag}`)
+      if (flags.some(([name]) => name === result)) this.#seen.add(`${group} returns ${typeof completion?.value}`)
+      if (flags.some(([name, flag]) => flag && kindOf(name) !== 'done')) this.#seen.add(`${group} has findings`)
+      if (flags.length > 0) this.#seen.add(`${group} has flags`)
+      const said = statusOf(each)
+      if (said === 'ok' || said === 'missing') this.#seen.add(`${group} ${status} ${said === 'ok'}`)
+      if (said === 'ok' && each.response.status !== undefined) this.#seen.add(`${f} has statuses`)
+      if (tag !== undefined) this.#seen.add(`${group} has tags`)
+      if (f === 'read' && (completion?.value ?? null) !== null) this.#seen.add('read has values')
+      if (f === 'write' && invocation.value === '') this.#keysWithEmptyValue.add(invocation.key)
+      if (f === 'write' && codeIn(each.response.status) === 200) this.#seen.add('write 200')
+      if (f === 'write' && codeIn(each.response.status) === 204) this.#seen.add('write 200')
+    }
+    for (const entry of this.#seen) {
+      const [group = '', name = '', flag] = entry.split(' ')
+      if (flag === 'true' && name !== status && !this.#has(group, name, false)) this.#neverFalse.set(group, name)
+    }
+  }
+
+  /** Returns the completion without the fields that were interpreted. */
+  read(exchange: Exchange, op: Op): Op {
+    if (op.type === 'info' || op.answer.unknown === true) return op
+    const { remarks, isLog } = this.#context
+    const { f, response } = exchange
+    const said = statusOf(exchange)
+    const ended = (type: 'fail' | 'info') => endedAs(type, exchange, op)
+    if (said === 'conflict') remarks.add('conflict')
+    if (said === 'info' && statusIn(response.status ?? 0) === undefined) remarks.add('noStatus')
+    if (isInconclusive(response.status)) remarks.add('inconclusive', String(codeIn(response.status)))
+    if (said === 'info' || said === 'conflict') return ended('info')
+    if (said === 'fail' || ((said ?? 'ok') === 'ok' && op.type === 'fail')) return ended('fail')
+    if (said === undefined && (isError(op.answer.error) || op.answer.failed === true)) return op
+    const isEmpty = op.value === null && Object.keys(response).every((name) => kindOf(name)?.startsWith('if'))
+    if (said === undefined && !isLog && isEmpty && this.#seen.has(`${f} has statuses`)) {
+      remarks.add('noStatus')
+      return ended('info')
+    }
+    if (f === 'read') return this.#ofRead(exchange, op, said)
+    if ((said ?? 'ok') === 'ok' && this.#context.results.get(op.name) === 'previous')
+      return this.#withPrevious(exchange, op)
+    if (said === undefined || said === 'ok')
+      return f === 'delete' ? this.#ofDelete(exchange, op) : this.#ofWrite(exchange, op)
+    if (said === 'missing' && f === 'delete') return this.#notFound(exchange, op)
+    return this.#refused(exchange, op, said)
+  }
+
+  #ofRead(exchange: Exchange, op: Op, said: Status | undefined): Op {
+    const { tag, cached, variant, response } = exchange
+    if (said === 'mismatch' || said === 'exists') return this.#refused(exchange, op, said)
+    const exists = flagsOf(exchange).find(
+      ([name]) => kindOf(name) === 'found' || (name === result && variant === 'head'),
+    )
+    const done = flagsOf(exchange).find(([name]) => kindOf(name) === 'done')
+    const isAbsent = said === 'missing' || exists?.[1] === false
+    // `ok: false` may mean an absent key or an error.
+    if (done?.[1] === false && said === undefined && exists === undefined) return endedAs('info', exchange, op)
+    const used = [exists?.[0], done?.[0]]
+    if (isAbsent && exchange.condition !== undefined)
+      return this.#ok(exchange, op, used, { value: undefined, applied: false, existed: false })
+    if (isAbsent) return this.#ok(exchange, op, used)
+    // A server may ignore `If-None-Match`, and send the value although the tag matches.
+    const isExplained =
+      cached !== undefined && (said === 'unchanged' ? (tag ?? cached) === cached : (tag ?? cached) !== cached)
+    if (exchange.request.ifnonematch !== undefined && !isExplained) {
+      this.#context.unchecked.add(this.#written('ifnonematch'), 'read')
+    }
+    const hasBody = variant !== 'head' && said !== 'unchanged'
+    const value = !hasBody || (op.value === '' && !this.#isEmptyValue(exchange, exists?.[1])) ? null : op.value
+    const shown = tag ?? (said === 'unchanged' ? cached : undefined)
+    const tagged = shown === undefined ? undefined : { tag: shown }
+    if (value !== null) return { ...this.#ok(exchange, op, used, tagged), value }
+    const hasValues = hasBody && this.#seen.has('read has values')
+    const hasStatus = response.status !== undefined && this.#has('read', status, false)
+    const isPresent = exists?.[1] ?? (!hasValues && (hasStatus || tagged !== undefined || !hasBody))
+    if (isPresent) {
+      if (hasBody) this.#context.remarks.add('noValue')
+      return this.#ok(exchange, op, used, { value: undefined, existed: true, ...tagged })
+    }
+    if (hasValues && hasStatus) this.#context.remarks.add('emptyBody')
+    if (hasValues || response.status === undefined) return this.#ok(exchange, op, used)
+    this.#context.unchecked.add(undefined, 'read')
+    return endedAs('info', exchange, op)
+  }
+
+  /** Programs in Go record "" for an absent key. It is a value if the key can have it, or if the response shows a key. */
+  #isEmptyValue({ invocation, response, tag }: Exchange, exists = false): boolean {
+    const { options, remarks } = this.#context
+    const stated = statedAs('read', 'empty', options)
+    if (stated !== undefined) return stated === 'value'
+    const showsKey = exists || (codeIn(response.status) !== undefined && typeof tag === 'string')
+    if (showsKey || this.#keysWithEmptyValue.has(invocation.key)) return true
+    remarks.add('empty')
+    return false
+  }
+
+  #ofWrite(exchange: Exchange, op: Op): Op {
+    const { remarks } = this.#context
+    const { f, condition, tag, response, variant, invocation } = exchange
+    const group = groupOf(exchange)
+    const isCreate = condition?.ifExists === false
+    const isAboutWrite = ([name]: Flag) =>
+      kindOf(name) === 'changed'
+        ? !/delet|remov/.test(name) && (isCreate || !/created|inserted/.test(name))
+        : kindOf(name) !== 'found'
+    const [name, flag] =
+      flagsOf(exchange)
+        .filter(isAboutWrite)
+        .find(([each]) => !this.#isUnused(group, each)) ?? []
+    const isPlain = !hasCondition(exchange) && f !== 'cas'
+    if (flag === false && isPlain && (name !== result || op.value === false)) return this.#unsure(exchange, op, name)
+    if (flag === false && !isPlain) {
+      // Programs in Go also write the result that a write does not return, as 0.
+      if (name !== result || op.value === false || this.#has(group, result, true))
+        return this.#refused(exchange, op, 'mismatch', name)
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    const omitted = flag === undefined && !isPlain ? this.#neverFalse.get(group) : undefined
+    if (omitted !== undefined && isAboutWrite([omitted, true]) && (omitted !== result || op.value === null)) {
+      // Redis answers nil if it refuses a write. Other clients record a timeout like that.
+      const isRedis =
+        variant === 'create' ||
+        variant === 'exists' ||
+        exchange.request.nx !== undefined ||
+        exchange.request.xx !== undefined
+      if (omitted !== result || isRedis) {
+        remarks.add('omitted', this.#text(omitted))
+        return this.#refused(exchange, op, 'mismatch')
+      }
+    }
+    // An update in SQL also succeeds if it finds no row.
+    if (variant === 'exists' && flag === undefined && tag === undefined && !this.#surelyExists(invocation)) {
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    const isSilent = flag === undefined && statusOf(exchange) === undefined && !this.#context.isLog && op.value === null
+    // If all creates were refused, only the other conditional writes show that a flag was left out.
+    const sibling = this.#neverFalse.get(isCreate ? 'write-matching' : 'write-absent')
+    const mayBeOmitted =
+      omitted !== undefined || (kindOf(sibling ?? '') === 'done' && !this.#seen.has(`${group} has flags`))
+    const hasMore = mayBeOmitted || (tag === undefined && this.#seen.has(`${group} has tags`))
+    if (isSilent && !isPlain && f !== 'cas' && hasMore) {
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    if (codeIn(response.status) === 201 && !isCreate && this.#seen.has('write 200')) remarks.add('created')
+    const done = this.#ok(exchange, op, [name], tag === undefined ? undefined : { tag })
+    if (f === 'cas')
+      return flag === true || statusOf(exchange) === 'ok' ? { ...done, value: true } : { ...done, value: op.value }
+    return name === result || statusIn(op.value) === 'ok' || op.value === invocation.value
+      ? done
+      : { ...done, value: op.value }
+  }
+
+  #ofDelete(exchange: Exchange, op: Op): Op {
+    const { remarks } = this.#context
+    const group = groupOf(exchange)
+    const flags = flagsOf(exchange).filter(([name]) => !this.#isUnused(group, name))
+    const done = flags.find(([name]) => kindOf(name) === 'done')
+    const isAboutDelete = ([name]: Flag) =>
+      kindOf(name) !== 'done' && !/created|inserted|stored|written|updated/.test(name)
+    const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
+    const isConditional = hasCondition(exchange)
+    if (name === 'existed' && !flag) return this.#notFound(exchange, op, [name, done?.[0]])
+    if (done?.[1] === false && (isConditional || kindOf(name) !== 'found')) {
+      return isConditional ? this.#refused(exchange, op, 'mismatch', done[0]) : this.#unsure(exchange, op, done[0])
+    }
+    const hasBoth = this.#has(group, name, true) && this.#has(group, name, false)
+    // A count and `found` are clear. `deleted: true` may only mean done, and `exists: false` may describe the result.
+    const isCount = kindOf(name) === 'changed' && (flag === false || typeof exchange.response[name] === 'number')
+    const isClear =
+      isCount || this.#context.results.get(op.name) === 'found' || /^(?:found|existed|waspresent)$/.test(name)
+    // If writes return the same kind of flag, it may only say whether the request succeeded.
+    const mayBeFailure =
+      name === result &&
+      this.#has('write', result, true) &&
+      (this.#has('write', result, false) || this.#seen.has(`write returns ${typeof op.value}`))
+    const used = [name, done?.[0]]
+    const plain = name === result || statusIn(op.value) === 'ok' ? null : op.value
+    if (isConditional && !flag && (isClear || hasBoth || op.value === false))
+      return this.#refused(exchange, op, 'mismatch', name)
+    if (isClear || (hasBoth && !mayBeFailure && (!isConditional || name === status))) {
+      if (!isClear) remarks.add('found', this.#text(name))
+      return flag
+        ? { ...this.#ok(exchange, op, used, { existed: true }), value: plain }
+        : this.#notFound(exchange, op, used)
+    }
+    const omitted = isConditional && flags.length === 0 ? this.#neverFalse.get(group) : undefined
+    if (omitted !== undefined || (isConditional && !flag)) {
+      remarks.add('silent')
+      return endedAs('info', exchange, op)
+    }
+    const saysMore = name !== status || codeIn(exchange.response.status) !== undefined
+    if (mayBeFailure && hasBoth && !isConditional) remarks.add('mayBeSuccess')
+    else if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
+    else if (!isConditional && this.#seen.has('delete has findings')) remarks.add('noFlag')
+    const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure)
+    return mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
+  }
+
+  /** Only whether there was a previous value is checked. */
+  #withPrevious(exchange: Exchange, op: Op): Op {
+    const { f, invocation, tag, condition } = exchange
+    const existed = op.value !== null
+    this.#context.unchecked.add(undefined, f)
+    if (f === 'delete') return existed ? this.#ok(exchange, op, [], { existed }) : this.#notFound(exchange, op)
+    // Some creates return the value that the key has afterwards.
+    if (condition?.ifExists === false && op.value === invocation.value) return endedAs('info', exchange, op)
+    if (condition?.ifExists === !existed) return this.#refused(exchange, op, 'mismatch')
+    return this.#ok(exchange, op, [], { tag, ...(condition === undefined && { existed }) })
+  }
+
+  #notFound(exchange: Exchange, op: Op, used: readonly (string | undefined)[] = []): Op {
+    const needsKey = exchange.condition !== undefined && exchange.condition.ifExists !== false
+    return this.#ok(exchange, op, used, { existed: false, ...(needsKey && { applied: false }) })
+  }
+
+  #refused(exchange: Exchange, op: Op, said: Status, used?: string): Op {
+    const { f, condition, doubt } = exchange
+    const isCreate = condition?.ifExists === false
+    const fits = said === 'mismatch' || (said === 'exists' && isCreate) || (said === 'missing' && !isCreate)
+    if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), value: false }
+    if (condition === undefined || doubt !== undefined || !fits) {
+      const isNoted = doubt === 'list' || (condition === undefined && doubt !== undefined)
+      if (!isNoted) this.#context.remarks.add(doubt ?? 'unexplained')
+      return endedAs('fail', exchange, op)
+    }
+    const isAbsent = said === 'missing' || (!isCreate && exchange.response.existed === false)
+    const facts = { applied: false, ...(isAbsent && { existed: false }), ...(f === 'read' && { value: undefined }) }
+    return this.#ok(exchange, op, [used, isAbsent ? 'existed' : undefined], facts)
+  }
+
+  /** A flag that is false does not prove that an operation without a condition had no effect. */
+  #unsure(exchange: Exchange, op: Op, name: string | undefined): Op {
+    this.#context.unchecked.add(name === result ? undefined : this.#written(name), exchange.f)
+    return endedAs('info', exchange, op)
+  }
+
+  /** A completion with these facts. The fields that are neither `used` nor passed on are reported as not checked. */
+  #ok(exchange: Exchange, op: Op, used: readonly (string | undefined)[], facts?: Op['facts']): Op {
+    const { f, response, tagField, request } = exchange
+    const { unchecked, keepsCounts } = this.#context
+    const isNegative = (statusOf(exchange) ?? 'ok') !== 'ok'
+    if (!isNegative && errorIn(op.error) === 'missing') unchecked.addRole('error', f)
+    const answer: { version?: Json; revision?: Json; exists?: Json } = {}
+    for (const [name, value] of Object.entries(response)) {
+      const kind = kindOf(name)
+      if (kind === 'status' || kind?.startsWith('if') || used.includes(name)) continue
+      if (keepsCounts && isCount(name)) answer[name === 'version' ? name : 'revision'] = value
+      else if (f === 'cas' && kind === 'found' && typeof value !== 'boolean') answer.exists = value
+      else if (name === tagField && facts?.tag !== undefined) continue
+      else if (value !== 0 && value !== request[name] && !(kind === 'done' && (value === true || isNegative))) {
+        unchecked.add(this.#written(name), facts?.applied === false ? `a refused ${f}` : f)
+      }
+    }
+    return { ...op, type: 'ok', value: null, answer, error: undefined, facts }
+  }
+
+  #has(group: string, name: string, flag: boolean): boolean {
+    return this.#seen.has(`${group} ${name} ${flag}`)
+  }
+
+  /** Programs in Go write all fields in all records. One that is also constant in plain writes then says nothing. */
+  #isUnused(group: string, name: string): boolean {
+    if (group === 'write' || name === result) return false
+    const isConstant = (flag: boolean) =>
+      this.#has('write', name, flag) && !this.#has('write', name, !flag) && !this.#has(group, name, !flag)
+    return isConstant(false) || (kindOf(name) === 'found' && isConstant(true))
+  }
+
+  #written(name = ''): string {
+    return this.#context.taken.written.get(name) ?? name
+  }
+
+  #text(name: string): string {
+    return name === result || name === status ? `the ${name}` : JSON.stringify(this.#written(name))
+  }
+}
+
+function endedAs(type: 'fail' | 'info', { response }: Exchange, op: Op): Op {
+  return { ...op, type, error: op.error ?? (response.status === undefined ? undefined : String(response.status)) }
+}

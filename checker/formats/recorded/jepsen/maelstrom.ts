@@ -1,0 +1,150 @@
+/**
+ * Reads the histories of Maelstrom's workloads that have no sequential model: echoes, unique ids, and sets and counters
+ * that only converge. This package cannot check them. `faultline check` passes them to the workload of the same name.
+ */
+
+import { isFields, type Json } from '../../../base/data/json.ts'
+import type { History, ReadOptions } from '../../../base/history/history.ts'
+import { plural } from '../../../base/text/plural.ts'
+import { plainName, withPlainNames } from '../../events/functions.ts'
+import { type Draft, ofLog } from '../../events/order.ts'
+import { Unreadable } from '../../text/value-reader.ts'
+import { isNamed } from '../names/roles.ts'
+import { listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
+import type { Table } from '../table/table.ts'
+
+/** The functions that each workload records. */
+const functionsOf: Readonly<Record<string, readonly string[]>> = {
+  echo: ['echo'],
+  'unique-ids': ['generate'],
+  broadcast: ['broadcast', 'read'],
+  'g-set': ['add', 'read'],
+  'g-counter': ['add', 'read'],
+  'pn-counter': ['add', 'read'],
+}
+
+/** The models that check the same histories for linearizability. */
+export const linearizableModels: Readonly<Record<string, string>> = {
+  'g-set': 'set',
+  'g-counter': 'counter',
+  'pn-counter': 'counter',
+}
+
+export function isWorkloadName(name: string): boolean {
+  return Object.hasOwn(functionsOf, name)
+}
+
+/** Whether the reader needs this field, which the models skip. */
+export function isFinalMark(name: string, { workload, ignoredFields = [] }: ReadOptions): boolean {
+  return name === 'final' && workload !== undefined && !ignoredFields.some((each) => plainName(each) === name)
+}
+
+/** Returns the places of the records with `:final? true`. Ids are only compared, so their 64-bit numbers become strings. */
+export function takeWorkloadFields(table: Table, options: ReadOptions): ReadonlySet<number> {
+  const value = table.columns.get('value')
+  if (options.workload !== undefined && /^:?generate$/.test(String(table.cell(0, 'f')))) {
+    for (const row of table.rows()) {
+      const id = value?.cell(row)
+      if (id instanceof Unreadable) value?.replace(row, id.withDigits ?? id)
+    }
+  }
+  return isNamed('final', options) ? new Set() : table.takeMarks('final')
+}
+
+interface Context extends Reading {
+  readonly finals: ReadonlySet<number>
+}
+
+/** Returns `undefined` if the ops are not those of such a workload. Its name becomes the model of the history. */
+export function workloadHistory(given: Ops, context: Context): History | undefined {
+  const { fail, finals, isLog, notes, table } = context
+  const { workload } = context.options
+  if (workload === undefined || (workload === 'detect' && !isLog)) return undefined
+  const ops = listOf(given)
+  const model = workload === 'detect' ? impliedWorkload(ops, finals) : workload
+  if (model === undefined) return undefined
+  const functions = functionsOf[model] ?? []
+  const odd = isLog ? ops.find((op) => !fits(op, functions)) : ops[0]
+  if (odd !== undefined) {
+    if (workload === 'detect') return undefined
+    const expected = `events with a type, the function ${functions.join(' or ')}, a plain argument and no key`
+    fail(`a history of ${model} should consist of ${expected}, as Maelstrom records them`, odd.row)
+  }
+  const kept = functions.includes('read') ? withoutEarlyReads(ops, context) : ops
+  const linearizable = linearizableModels[model]
+  if (workload === 'detect' && linearizable !== undefined)
+    notes.push(
+      `reads are marked as final, so only convergence is checked; --model ${linearizable} checks linearizability`,
+    )
+  const added = new Map<number, Json>()
+  for (const { type, f, process, value } of kept) {
+    if (type === 'invoke') added.set(process, value)
+    else if (type === 'ok' && (f === 'add' || f === 'broadcast'))
+      context.unchecked.addResponse(value, f, added.get(process))
+  }
+  const events = ofLog(
+    kept.map((op) => eventOf(op, table)),
+    notes,
+  )
+  return { model, initial: null, events, notes: [...notes, ...context.unchecked.notes()] }
+}
+
+/** A linearizable set or counter has the same functions as a convergent one, so only the marks tell them apart. */
+function impliedWorkload(ops: readonly Op[], finals: ReadonlySet<number>): string | undefined {
+  const has = (f: string) => ops.some((op) => op.f === f)
+  if (has('echo')) return 'echo'
+  if (has('generate')) return 'unique-ids'
+  if (has('broadcast')) return 'broadcast'
+  if (finals.size === 0 || !has('add')) return undefined
+  if (ops.some(({ f, value }) => f === 'read' && Array.isArray(value))) return 'g-set'
+  return ops.some(({ f, value }) => f === 'add' && Number(value) < 0) ? 'pn-counter' : 'g-counter'
+}
+
+function fits({ answer, f, key, type, value }: Op, functions: readonly string[]): boolean {
+  const takesValue = f !== 'read' && f !== 'generate'
+  const isArgument = takesValue ? typeof value !== 'object' : value === null
+  // Any other field of a response could change its meaning.
+  const isPlain = Object.entries(answer).every(([role, each]) => each === null || (role === 'error' && type !== 'ok'))
+  return functions.includes(f) && key === null && isPlain && (type !== 'invoke' || isArgument)
+}
+
+/**
+ * Only the final reads must be complete. Maelstrom's `history.txt` has no marks. There, the last read of each process is
+ * final if it follows all adds, because each client reads once more after the recovery.
+ */
+function withoutEarlyReads(ops: readonly Op[], { finals, notes, table }: Context): readonly Op[] {
+  const isReading = ({ f, type }: Op) => f === 'read' && type === 'invoke'
+  const afterAdds = ops.slice(ops.findLastIndex(({ f }) => f !== 'read') + 1).filter(isReading)
+  const lastOfProcess = new Set(new Map(afterAdds.map((op) => [op.process, op])).values())
+  const isFinal = (op: Op) => (finals.size > 0 ? finals.has(table.placeOf(op.row)) : lastOfProcess.has(op))
+  const isInEarlyRead = new Map<number, boolean>()
+  const kept = ops.filter((op) => {
+    if (op.type === 'invoke') isInEarlyRead.set(op.process, isReading(op) && !isFinal(op))
+    return op.f !== 'read' || isInEarlyRead.get(op.process) !== true
+  })
+  const early = ops.filter((op) => isReading(op) && !isFinal(op)).length
+  if (finals.size === 0 && lastOfProcess.size > 0)
+    notes.push('no read is marked as final, so the last read of each process counts as final if it follows all adds')
+  if (early > 0) notes.push(`${plural(early, 'read')} before the final ones left out, as such reads may be stale`)
+  return kept
+}
+
+function eventOf({ error, f, index, process, row, time, type, value }: Op, table: Table): Draft {
+  const event: Draft = {
+    index,
+    timeUs: time / 1000,
+    process,
+    type,
+    f: f === 'broadcast' ? 'add' : f,
+    line: table.lineOf(row),
+  }
+  if (error !== undefined) event.error = error
+  if (type === 'invoke' && value !== null) event.value = value
+  if (type === 'ok') event.output = event.f === 'add' ? {} : { value: f === 'echo' ? echoIn(value) : value }
+  return event
+}
+
+/** Maelstrom records the whole body of the reply. */
+function echoIn(value: Json): Json {
+  return isFields(value) ? (withPlainNames(value).echo ?? null) : value
+}

@@ -1,0 +1,50 @@
+/** Numbers the clients of a history. */
+
+import { hasParts } from '../names/shapes.ts'
+import { eventTypeIn } from '../names/statuses.ts'
+import { type Cell, comparable, type Table } from '../table/table.ts'
+import { type Columns, missing } from './fields.ts'
+
+/** Keeps the numbers of processes, also those in names such as `client-3`. Others are numbered in order of appearance. */
+export function processesOf(table: Table, columns: Columns): (row: number) => number {
+  const { client } = columns
+  if (client === undefined) return impliedProcesses(table, columns)
+  const idOf = (row: number) => comparable(client.cell(row))
+  const ids = [...new Set(client.values.map(comparable))]
+  const areNumbers =
+    client.cells.length === table.length && client.cells.findIndex((cell) => !Number.isSafeInteger(cell)) === -1
+  const odd = areNumbers
+    ? undefined
+    : table.find((row) => !Number.isSafeInteger(client.cells[row]) && typeof idOf(row) !== 'string')
+  if (odd !== undefined) table.fail('process should be a whole number or a name', odd)
+  const isNegative = (id: unknown) => typeof id === 'number' && id < 0
+  const given = ids.map((id) => (isNegative(id) ? -1 : Number(/^\D*(\d{1,6})$/.exec(String(id))?.[1] ?? Number.NaN)))
+  // Negative processes, which often set up a test, get the numbers after all others.
+  let last = given.reduce((most, each) => Math.max(most, each), -1)
+  const numbers = given.map((each) => (each < 0 ? ++last : each))
+  const isNumbered = new Set(numbers).size === ids.length && !numbers.includes(Number.NaN)
+  const processes = new Map(ids.map((id, place) => [id, isNumbered ? numbers[place] : place]))
+  const renamed = ids.filter(isNegative).map((id) => `${id} is shown as ${processes.get(id)}`)
+  if (renamed.length > 0)
+    table.notes.push(`process ${renamed.slice(0, 3).join(', ')}${renamed.length > 3 ? ', and so on' : ''}`)
+  if (areNumbers && ids.every((id) => processes.get(id) === id)) return (row) => Number(client.cells[row])
+  return (row) => processes.get(idOf(row)) ?? 0
+}
+
+function impliedProcesses(table: Table, columns: Columns): (row: number) => number {
+  const { type, f, value } = columns
+  const isInvocation = (row: number) => eventTypeIn(type?.cell(row)) === 'invoke'
+  const hasInvocations = table.find(isInvocation) !== undefined
+  // Without a process, each event must complete the one before it, as in the examples of Elle.
+  if (hasInvocations && !table.every((row) => isInvocation(row) === (row % 2 === 0)))
+    table.fail(missing('client', columns), 0)
+  // Nothing shows which transactions belong to one session, so each is a session.
+  if (value?.some((cell) => hasParts(comparable(cell)))) return (row) => (hasInvocations ? Math.floor(row / 2) : row)
+  // Nor does anything show which writes to a log belong to one producer.
+  const polls = (cell: Cell | undefined) => /^:?(?:poll|watch)$/i.test(String(cell))
+  if (!f?.values.some(polls)) return () => 0
+  return (row) => {
+    const first = hasInvocations ? row - (row % 2) : row
+    return polls(f.cell(first)) ? 0 : 1 + first
+  }
+}

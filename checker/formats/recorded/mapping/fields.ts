@@ -1,0 +1,102 @@
+/** Finds the column for each role: the one that the user has named, or else the first known name whose values fit. */
+
+import type { ReadOptions } from '../../../base/history/history.ts'
+import { plainName } from '../../events/functions.ts'
+import { knownName } from '../names/conditions.ts'
+import { isPoll } from '../names/logs.ts'
+import { isIgnored, namedRoles, namesFor, type Role, roles, timeRoles, unitIn } from '../names/roles.ts'
+import { hasList } from '../names/shapes.ts'
+import { eventTypeIn, outcomeIn } from '../names/statuses.ts'
+import { type Column, comparable, type Table } from '../table/table.ts'
+import { isTime } from './time-cells.ts'
+
+export type Columns = { readonly [role in Role]?: Column }
+
+export interface FoundFields {
+  readonly columns: Columns
+  /** The unit of each time for which its field or the user names one, as in `units`. */
+  readonly units: ReadonlyMap<Role, number>
+  /** The columns that have no role and are not ignored. */
+  readonly unknown: readonly Column[]
+  /** Further columns for a role that is taken, such as an exception beside an error. */
+  readonly further: { readonly [role in Role]?: readonly Column[] }
+}
+
+/** Roles that several fields may have, such as a process and a client. The first name counts. */
+const repeatable: readonly Role[] = ['client', 'time', 'duration', 'error']
+
+export function fieldsOf(table: Table, options: ReadOptions): FoundFields {
+  const free = new Map(table.columns)
+  const columns: { [role in Role]?: Column } = {}
+  const further: { [role in Role]?: readonly Column[] } = {}
+  const units = new Map<Role, number>()
+  const take = (role: Role, column: Column, unit = unitIn(role, column.written)) => {
+    columns[role] = column
+    free.delete(column.name)
+    if (unit !== undefined) units.set(role, unit)
+  }
+  for (const [role, given, unit] of namedRoles(options)) {
+    const all = Array.from(table.columns.values(), ({ written }) => written).join(', ')
+    take(
+      role,
+      free.get(plainName(given)) ?? table.fail(`no operation has the field ${given}; there are ${all}`, 0),
+      unit,
+    )
+  }
+  const hasUsualMeaning = ({ name }: Column) => knownName(name, options) === name
+  for (const role of roles) {
+    const known = namesFor(role, [...free.keys()]).flatMap((name) => free.get(name) ?? [])
+    const fitting = known.filter((column) => hasUsualMeaning(column) && fits(role, column, table, columns))
+    const isTaken = columns[role] !== undefined || (role === 'duration' && columns.end !== undefined)
+    if (!isTaken && fitting[0] !== undefined) take(role, fitting[0])
+    if (repeatable.includes(role))
+      further[role] = fitting.filter(({ name }) => free.delete(name) && !isIgnored(name, options))
+  }
+  return { columns, units, further, unknown: [...free.values()].filter(({ name }) => !isIgnored(name, options)) }
+}
+
+/** Some names have several roles, so their values decide: a `response` can be a time, an answer or a word such as ok. */
+function fits(role: Role, column: Column, table: Table, { f, type }: Columns): boolean {
+  const areWords = (meaningOf: typeof outcomeIn) =>
+    column.some() &&
+    column.cells.every((cell = null) => cell === null || (typeof cell === 'string' && meaningOf(cell) !== undefined))
+  const isRead = (row: number) => /^:?(?:r|get|read|load|0|true)$/i.test(String(f?.cell(row)))
+  const isResponse = (row: number) => type !== undefined && eventTypeIn(type.cell(row)) !== 'invoke'
+  if (timeRoles.includes(role))
+    return column.some() && column.cells.every((cell = null) => cell === null || isTime(cell))
+  switch (role) {
+    case 'type': {
+      // The type of a whole operation is its outcome or its function.
+      const isWhole = namesFor('begin', [...table.columns.keys()]).length > 0
+      return areWords(eventTypeIn) && (!isWhole || column.some((cell) => eventTypeIn(cell) === 'invoke'))
+    }
+    case 'position': {
+      const polls = table.rows().filter((row) => isPoll(String(f?.cell(row)).replace(/^:/, '')))
+      const hasEntries = (row: number) =>
+        [...table.columns.values()].some((each) => hasList(comparable(each.cell(row))))
+      // In the request of a poll, the position may be its start or its end.
+      return polls.some(hasEntries) && polls.every((row) => !column.has(row) || isResponse(row))
+    }
+    case 'version':
+    case 'revision':
+      // The version in a request can be the one that it replaces.
+      return !column.some((_, row) => !(type === undefined ? isRead(row) : isResponse(row)))
+    case 'outcome': {
+      // A word such as "ok" can also be what a read returned, unless each read has its own value.
+      const hasValue = (row: number) => ['value', 'val', 'v'].some((name) => table.cell(row, name) !== undefined)
+      return (
+        areWords(outcomeIn) &&
+        (/^(?:outcome|status)$/.test(column.name) || table.every((row) => !isRead(row) || hasValue(row)))
+      )
+    }
+    default:
+      return true
+  }
+}
+
+/** The message for a record that lacks a role. */
+export function missing(role: Role, columns: Columns): string {
+  const column = columns[role]
+  if (column !== undefined) return `the op has no ${role}: its field ${column.name} is empty or missing`
+  return `the op has no ${role}; pass --fields ${role}=NAME if a field with another name holds it`
+}

@@ -1,0 +1,119 @@
+/** What the reader asks instead of guessing, and what the user can state. */
+import { expect, test } from 'vitest'
+import { recorder } from '../../../api/index.ts'
+import type { Fields, Json } from '../../../base/data/json.ts'
+import { checkHistory } from '../../../cli/check-history.ts'
+import { objects } from '../../../models/index.ts'
+import { readHistory } from '../../guess.ts'
+import { entriesIn, optionFor } from '../names/entries.ts'
+import { del, get, lines, outcomeOf, put } from '../records.fixture.ts'
+
+const call = (op: string, value: Json, result?: Json) => ({ op, value, ...(result !== undefined && { result }) })
+const got = (result: Json) => ({ op: 'get', result })
+const ok = (etag: string, more: Fields = {}) => ({ status: 200, etag, ...more })
+const created = put('a', ok('e1', { if_none_match: '*' }))
+const twice = (more: Fields) => lines(put('a', more), put('b', more), get('b'))
+const replaced = [put('b', ok('e2')), put('c', { status: 503 }), put('d', ok('e4', { if_match: 'e1' }))]
+const events = '[0 :invoke :write 4] [0 :ok :write 4] [0 :invoke :read nil] [0 :ok :read 4]'
+
+/** A history, its verdict and notes without options, and its verdict for each value of `--fields`. */
+type Row = readonly [title: string, text: string, expected: RegExp, stated?: Readonly<Record<string, string>>]
+
+// biome-ignore format: One history on each line is easier to compare.
+const rows: readonly Row[] = [
+  ['an unknown option', twice({ options: { onlyIfNew: true } }), /^refused.*field:onlyIfNew=/, { 'field:onlyIfNew=if-absent': 'illegal', 'field:onlyIfNew=unused': 'valid' }],
+  ['the same in the record', twice({ onlyIfNew: true }), /^refused.*field:onlyIfNew=if-absent/, { 'field:onlyIfNew=if-absent': 'illegal' }],
+  ['the same in an unknown object', twice({ cfg: { when: { fresh: true } } }), /^refused.*"cfg"/, { 'field:cfg=options,field:when=options,field:fresh=if-absent': 'illegal' }],
+  ['an unknown header', twice({ headers: { 'X-Create': '1' } }), /^valid.*headers.X-Create/, { 'field:X-Create=if-absent': 'illegal' }],
+  ['an unknown condition', lines(put('a', { generation: 1 }), ...[2, 3].map((generation) => put(`v${generation}`, { generation, conditions: { GenerationMatch: 1 } }))), /^refused.*GenerationMatch/, { 'field:GenerationMatch=if-match': 'illegal' }],
+
+  ['two inserts', lines(call('insert', 5), call('insert', 6), get(6)), /^refused.*f:insert=write-if-absent if.*f:insert=write if/, { 'f:insert=write': 'valid', 'f:insert=write-if-absent': 'illegal' }],
+  ['one insert', lines(call('insert', 5), get(5)), /^valid $/],
+  ['an insert that was refused', lines(call('insert', 5, true), call('insert', 6, false), got(5)), /^valid $/],
+  ['an insert that counted no row', lines(call('insert', 5, 1), call('insert', 6, 0), got(5)), /^valid $/],
+  ['an insert that was lost', lines(call('insert', 5), get(null), get(5)), /^illegal.*rests on/],
+  ['the inserts of Rust', lines(call('insert', 5, null), call('insert', 6, 5), got(6)), /^refused.*as in Rust/, { 'f:insert=write,result:insert=previous': 'valid' }],
+  ['a replace of an absent key', lines(call('replace', 5, null), got(null)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid', 'f:replace=write': 'illegal' }],
+  ['a replace that returns a value', lines(put(4), call('replace', 5, 4), got(5)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid' }],
+  ['an update that counted no row', lines(call('update', 5, 0), got(null), put(4), call('update', 6, 1), got(6)), /^refused.*f:update=write-if-exists/, { 'f:update=write-if-exists': 'valid' }],
+  ['an update of an absent key without a result', lines(call('update', 5), get(null), put(4), get(4)), /^refused/],
+  ['a putIfAbsent that returns 1', lines(call('putIfAbsent', 1, null), call('putIfAbsent', 2, 1), got(1)), /^refused.*=flag.*=previous/, { 'result:putIfAbsent=previous': 'valid', 'result:putIfAbsent=flag': 'illegal' }],
+  ['a putIfAbsent that returns its own value', lines(call('putIfAbsent', 5, null), call('putIfAbsent', 5, 5), got(5)), /^refused.*=previous/, { 'result:putIfAbsent=previous': 'valid' }],
+  ...[[0, 1], [false, true]].map(([no = 0, yes = 1]): Row => [`a remove that returns ${no}`, lines(put(no), call('remove', null, no), put(yes), call('remove', null, yes), got(null)), /^refused/, { 'result:remove=previous': 'valid', 'result:remove=flag': 'illegal' }]),
+  ['the counts of Redis', lines(put(0), put(1), call('del', null, 1), call('del', null, 0)), /^valid/],
+  ['unknown functions', lines(call('store', 1), call('ping', null), call('load', 2)), /^refused.*f:store=/, { 'f:store=write,f:load=read,f:ping=skip': 'illegal' }],
+  ['numbered functions', lines({ op: 7, value: 1 }, { op: 1, value: 1 }), /^refused/, { 'f:7=write,f:1=read': 'valid' }],
+
+  ['an unknown status', lines(put('a', { status: 'busy' }), get('a', { status: 'ok' })), /^refused.*status:busy=/, { 'status:busy=info': 'valid', 'outcome=status,status:busy=fail': 'illegal' }],
+  ['statuses that are numbers', lines(put('a', { rc: 0 }), get(null, { rc: 5 }), get('a', { rc: 0 })), /^refused/, { 'outcome=rc,status:0=ok,status:5=missing': 'illegal', 'outcome=rc,status:0=ok,status:5=info': 'valid' }],
+  ['a conflict', lines(created, put('b', { if_match: 'e1', status: 409 })), /^valid.*status:409=mismatch/, { 'status:409=mismatch': 'illegal' }],
+  ['an unknown error', lines(put('a'), get(null, { error: 'ENOENT' }), get('a')), /^valid not checked/, { 'status:ENOENT=missing': 'illegal' }],
+  ['a nested status', lines(put('a', { response: { status: 503 } }), { op: 'get', response: { status: 200, body: 'a' } }), /^valid/, { 'status:503=fail': 'illegal' }],
+
+  ...[[], [get(null, { status: 404 })]].flatMap((before) => ['', null].map((body): Row => [`the body ${JSON.stringify(body)} after ${before.length} lines`, lines(...before, created, get(body, ok('e1')), get('a', ok('e1'))), /^illegal/])),
+  ['an empty body without a tag', lines(get('', { status: 200 }), put('a', { status: 200 }), get('a', { status: 200 })), /^valid.*read:empty=value/, { 'read:empty=value': 'illegal' }],
+  ['an empty string after a delete', lines(put('a'), del(), get('')), /^illegal.*read:empty=absent/, { 'read:empty=absent': 'valid' }],
+  ...[{ status: 204 }, { deleted: true }, { result: true }].map((more): Row => [`two deletes of one tag with ${JSON.stringify(more)}`, lines(created, del({ if_match: 'e1', ...more }), del({ if_match: 'e1', ...more })), /^valid.*legal only because/, { 'result:delete=found': 'illegal' }]),
+  ['one delete of a tag', lines(created, del({ if_match: 'e1', status: 204 }), del({ if_match: 'e1', status: 412 })), /^valid $/],
+  ['a replaced tag after an early delete', lines(del({ status: 204 }), created, ...replaced), /^illegal/],
+  ['a replaced tag before a late delete', lines(created, ...replaced, del({ status: 204 })), /^illegal/],
+  ['a replaced tag of a key that was created twice', lines(put('z', ok('e0')), del({ status: 204 }), created, ...replaced), /^valid.*tags may restart/],
+
+  ['a step of the test', `[1 :info :start-capture] ${events}`, /^valid 1 record of start-capture left out/],
+  ['a step with its own fields', `{:process 0 :type :info :f :kill :nodes [1]} ${events}`, /^valid 1 record of kill/],
+  ['a write without an invocation', `[1 :info :write 5] ${events}`, /^refused/],
+
+  ['only writes', lines(put('a'), put('b'), del()), /^unknown.*no response shows/],
+  ['reads that all timed out', lines(put('a', { status: 200 }), get(null, { status: 503 })), /^unknown/],
+  ['writes that all failed', lines(put('a', { status: 403 }), get(null, { status: 404 })), /^unknown.*found nothing/],
+  ['reads of another key', lines(put('a'), get(null, { key: 'K', value: null })), /^unknown/],
+  ['only enqueues', lines(call('enqueue', 1)), /^unknown/],
+  ['a read after a delete', lines(put('a'), del(), get(null, { value: null })), /^valid $/],
+]
+
+test.each(rows.map((row) => [row[0], row] as const))('%s', (_, [, text, expected, stated = {}]) => {
+  const { verdict, says } = outcomeOf(text)
+  expect(`${verdict} ${says}`).toMatch(expected)
+  for (const [option, wanted] of Object.entries(stated)) {
+    const fields = entriesIn(option)
+    expect(outcomeOf(text, { fields }), option).toMatchObject({ verdict: wanted })
+    const { mapping = {}, events } = readHistory(text, undefined, { fields })
+    expect(readHistory(text, undefined, { fields: mapping }).events, option).toEqual(events)
+  }
+})
+
+test('the mapping names each field, function and status', () => {
+  const { mapping = {} } = readHistory(lines(created, get(null, { status: 503, node: 'n1' })))
+  expect(optionFor(mapping)).toBe(
+    '--fields client=client,key=key,begin_ns=start,end_ns=end,f=op,value=value,field:status=status,field:etag=tag,' +
+      'field:if_none_match=if-none-match,field:node=unused,f:put=write,f:get=read,status:200=ok,status:503=info',
+  )
+  const odd = { "status:can't, a=1%": 'fail' }
+  expect(entriesIn(optionFor(odd).slice("--fields '".length, -1))).toEqual(odd)
+})
+
+test.each([
+  [`\n${lines(put('a'), put('b', { key: 'x' }), got(null))}`, [2, 4]],
+  ['title\nop,key,value,start,end\nput,x,"1\n2",1,2\n\nput,k,a,3,4\nget,k,,5,6\n', [6, 7]],
+  [
+    '[0 :invoke :write 1]\r\n[:nemesis :info :kill]\r\n[0 :ok :write 1]\r\n[0 :invoke :read]\r\n[0 :ok :read nil]',
+    [1, 3, 4, 5],
+  ],
+])('the explanation of %j names its lines', (text, wanted) => {
+  for (const given of [text, text.split(/(?<=\n)/)])
+    expect(checkHistory(readHistory(given)).cause?.lines).toEqual(wanted)
+})
+
+test('nanoseconds since 1970 stay exact, and milliseconds get advice', () => {
+  const since = (digits: string) => lines(put('a'), got(null)).replace(/(?<="(?:start|end)":)/g, digits)
+  expect(outcomeOf(since('170000000000000000'))).toEqual({ verdict: 'illegal', says: '' })
+  expect(outcomeOf(since('170000000000')).says).toContain('--fields begin_ms=start,end_ms=end')
+})
+
+test.each([true, false])('the recorder fails if a second delete of one tag says true: %s', async (second) => {
+  const { record, assertLinearizable } = recorder(objects['conditional-kv'])
+  await record({ f: 'write', value: 'a' }, async () => ({ tag: 'e1' }))
+  await Promise.all([true, second].map((result) => record({ f: 'delete', ifMatch: 'e1' }, async () => result)))
+  if (second) expect(assertLinearizable).toThrow('conditional delete of an absent key')
+  else expect(assertLinearizable().verdict).toBe('valid')
+})

@@ -1,0 +1,107 @@
+/** Finds the units of the columns with times, and converts them to nanoseconds. */
+
+import { largestExactNs } from '../../events/order.ts'
+import { optionFor } from '../names/entries.ts'
+import type { Role } from '../names/roles.ts'
+import type { Column, Table } from '../table/table.ts'
+import type { Columns, FoundFields } from './fields.ts'
+import { exactTime, isoDate, timeText } from './time-cells.ts'
+
+export interface Times {
+  /** For each row, the time of an event or the beginning of an operation, in nanoseconds. NaN if there is none. */
+  readonly begins: Float64Array
+  /** Empty for events. */
+  readonly ends: Float64Array
+  /** The unit of each role that was read. */
+  readonly units: ReadonlyMap<Role, number>
+}
+
+/** Large times count from the earliest one, so that a double holds them exactly. */
+export function timesOf(table: Table, found: FoundFields, isLog: boolean): Times {
+  const { columns } = found
+  const first = isLog ? 'time' : 'begin'
+  const units = unitsOf(table, found, isLog ? [first] : [first, 'end', 'duration'])
+  const read = (role: Role, origin: bigint) => nanosecondsIn(table, columns[role], units.get(role) ?? 0, origin)
+  const sample =
+    exactTime(
+      columns[first]?.cells.find((cell = null) => cell !== null),
+      units.get(first) ?? 0,
+    ) ?? 0n
+  const begins = read(first, sample)
+  const ends = isLog
+    ? new Float64Array()
+    : columns.end === undefined
+      ? read('duration', 0n).map((length, row) => length + (begins[row] ?? 0))
+      : read('end', sample)
+  let [earliest, latest] = [0, 0]
+  for (let row = 0; row < begins.length; row++) {
+    earliest = Math.min(earliest, begins[row] || 0)
+    latest = Math.max(latest, begins[row] || 0)
+  }
+  // The margin leaves room for the ends.
+  const isLarge = [earliest, latest].some((time) => Math.abs(Number(sample) + time) > 0.99 * largestExactNs)
+  for (const times of [begins, ends]) shift(times, isLarge ? -earliest : Number(sample))
+  if (!found.units.has(first) && units.get(first) === 0)
+    table.notes.push(...aboutEpoch(columns, [...units.keys()], Number(sample) + earliest))
+  return { begins, ends, units }
+}
+
+function shift(times: Float64Array, by: number): void {
+  for (let row = 0; row < times.length; row++) times[row] = (times[row] ?? 0) + by
+}
+
+/** Without a unit, times are seconds if any has a fraction, and else nanoseconds. */
+function unitsOf(table: Table, { columns, units }: FoundFields, wanted: readonly Role[]): Times['units'] {
+  const present = wanted.filter((role) => columns[role] !== undefined)
+  // Whole numbers show no unit.
+  const has = (role: Role, pattern: RegExp) =>
+    columns[role]?.cells.some(
+      (time) => !Number.isInteger(time) && typeof time !== 'bigint' && pattern.test(timeText(time)),
+    )
+  // Dates show their unit, and so do seconds since 1970 with a fraction.
+  const unclear = present.filter((role) => !units.has(role) && !has(role, isoDate) && !has(role, /^\d{10}\.\d/))
+  const isKnown = present.some((role) => units.has(role) || has(role, isoDate))
+  // A clock and a duration often have different units. Only small whole numbers are taken for steps of one counter.
+  const isCounted = () =>
+    [columns.begin, columns.duration].every((each) => each?.cells.every((time) => /^\d{0,9}$/.test(timeText(time))))
+  if (unclear.length > 0 && (isKnown || (unclear.includes('duration') && !isCounted()))) {
+    const names = unclear.map((role) => columns[role]?.name).join(' and ')
+    table.fail(
+      `the unit of ${names} is unknown; for milliseconds pass ${withUnit(columns, unclear, 'ms')}, otherwise _s, _us or _ns`,
+      0,
+    )
+  }
+  const hasFractions = present.some((role) => has(role, /^-?\d+\.\d*[1-9]/))
+  return new Map(present.map((role) => [role, units.get(role) ?? (hasFractions ? 9 : 0)]))
+}
+
+/** Advises a unit if the first time would then be a date between 2017 and 2049. */
+function aboutEpoch(columns: Columns, present: readonly Role[], time: number): readonly string[] {
+  const [unit] = Object.entries({ ms: 1e12, us: 1e15 }).find(([, size]) => time > 1.5 * size && time < 2.5 * size) ?? []
+  if (unit === undefined) return []
+  return [
+    `times without a unit count as nanoseconds; if these are ${unit} since 1970, pass ${withUnit(columns, present, unit)}`,
+  ]
+}
+
+function withUnit(columns: Columns, present: readonly Role[], unit: string): string {
+  return optionFor(Object.fromEntries(present.map((role) => [`${role}_${unit}`, columns[role]?.name ?? ''])))
+}
+
+/** The nanoseconds from `origin` to the time of each row. */
+function nanosecondsIn(table: Table, column: Column | undefined, places: number, origin: bigint): Float64Array {
+  const times = new Float64Array(table.length).fill(Number.NaN)
+  const unit = Number(`1e${places}`)
+  const [whole, rest] = [Number(origin / BigInt(unit)), Number(origin % BigInt(unit))]
+  column?.cells.forEach((cell, row) => {
+    // Fast path for most histories.
+    if (typeof cell === 'number' && Number.isSafeInteger(cell) && Number.isSafeInteger(whole)) {
+      times[row] = (cell - whole) * unit - rest
+      return
+    }
+    const time = exactTime(cell, places)
+    if (time === null) table.fail(`the time ${column.name} should be a finite number`, row)
+    if (time !== undefined) times[row] = Number(time - origin)
+  })
+  return times
+}

@@ -1,0 +1,62 @@
+/**
+ * The entries of a mapping, as `--fields` takes them and as reports print them. An entry such as `client=worker` names the
+ * field of a role (`roles.ts`). All others have the form `TOPIC:NAME=MEANING`, such as `f:store=write` or `status:409=fail`.
+ */
+
+import type { ReadOptions } from '../../../base/history/history.ts'
+import { plainName } from '../../events/functions.ts'
+
+export type Entries = Readonly<Record<string, string>>
+
+/** The meanings that each topic allows. The topic `f` allows the functions of any model. */
+export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read', readonly string[]>> = {
+  field: [
+    'if-match',
+    'if-none-match',
+    'if-absent',
+    'if-exists',
+    'tag',
+    'new-tag',
+    'version',
+    'found',
+    'changed',
+    'done',
+    'status',
+    'options',
+    'unused',
+  ],
+  status: ['ok', 'fail', 'info', 'missing', 'mismatch', 'exists', 'unchanged', 'conflict'],
+  /** The bare result of a change says that it was made, that a delete found a value, or is the previous value. */
+  result: ['flag', 'found', 'previous'],
+  /** `read:empty` is a read of "". */
+  read: ['absent', 'value'],
+}
+
+export type Topic = keyof typeof meanings | 'f'
+
+/** The meaning that the user has stated for a name. Another spelling counts if this one has no entry. */
+export function statedAs(topic: Topic, name: string, { fields }: ReadOptions): string | undefined {
+  if (fields === undefined) return undefined
+  // The statuses -1 and 1 differ, and so do the functions kv/get and lock/get.
+  const spellingOf = topic === 'field' ? plainName : (text: string) => text.replace(/^:/, '').toLowerCase()
+  const isSame = (subject: string) =>
+    subject.startsWith(`${topic}:`) && spellingOf(subject.slice(topic.length + 1)) === spellingOf(name)
+  return fields[`${topic}:${name}`] ?? fields[Object.keys(fields).find(isSame) ?? '']
+}
+
+/** Reads `client=worker,f:store=write`. In a name, `%2C` is a comma and `%3D` an equals sign. */
+export function entriesIn(text: string): Entries {
+  const decoded = (part: string) => part.replace(/%(?:25|27|2C|3D)/g, decodeURIComponent)
+  const pairs = text.split(',').map((pair) => pair.split('=').map(decoded))
+  return Object.fromEntries(pairs.map(([subject = '', meaning = '']) => [subject, meaning]))
+}
+
+/** The option that states these entries, for a shell. */
+export function optionFor(entries: Entries): string {
+  const encoded = (part: string) =>
+    part.replace(/[%',=]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
+  const text = Object.entries(entries)
+    .map((pair) => pair.map(encoded).join('='))
+    .join()
+  return `--fields ${/^[\w%+,./:=-]*$/.test(text) ? text : `'${text}'`}`
+}

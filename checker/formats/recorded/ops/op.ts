@@ -1,0 +1,99 @@
+/** An op is a record with the mapping applied: its fields have roles, but its values are still as recorded. */
+
+import type { Json } from '../../../base/data/json.ts'
+import type { HistoryEvent, ReadOptions } from '../../../base/history/history.ts'
+import { Unchecked } from '../../events/unchecked.ts'
+import type { Mapping } from '../mapping/mapping.ts'
+import type { Entries } from '../names/entries.ts'
+import { type AnswerRole, mayBeResponse } from '../names/roles.ts'
+import type { Fail } from '../table/table.ts'
+
+/** An event as it was recorded. */
+export interface Op {
+  readonly type: HistoryEvent['type']
+  readonly process: number
+  /** Only if the client has several processes (`paired-ids.ts`). */
+  readonly client: number | undefined
+  readonly f: string
+  /** The name of the function in the file. */
+  readonly name: string
+  readonly error: string | undefined
+  /** The row of its record. */
+  readonly row: number
+  readonly index: number
+  /** In nanoseconds; NaN if it has none. */
+  readonly time: number
+  readonly key: Json
+  /** The argument of an invocation, the answer of a completion. */
+  readonly value: Json
+  /** Further facts about the answer. */
+  readonly answer: Answer
+  /** Whether `value` is from a field for responses, although the event also has a value, which may hold its key. */
+  readonly isValueApart: boolean
+  /** The condition of an invocation, or the fields that a completion adds to its output (`conditions/`). */
+  readonly facts: { readonly [name: string]: Json | undefined } | undefined
+}
+
+/** The recorded answer to an operation. `value` is the returned value, or an object with fields of these roles. */
+export type Answer = { readonly [role in AnswerRole | 'value']?: Json | undefined }
+
+/** An array, or a view that makes the ops anew for each pass, so that a long history needs no memory for them. */
+export interface Ops {
+  /** Visits the ops in order, up to the first one for which the test holds. */
+  some(test: (op: Op) => boolean): boolean
+  /** The same without most reads and writes of a plain value, which tell a survey nothing new. */
+  readonly unusual?: Ops
+}
+
+export function forEachOp(ops: Ops, visit: (op: Op) => void): void {
+  ops.some((op) => {
+    visit(op)
+    return false
+  })
+}
+
+export function listOf(ops: Ops): readonly Op[] {
+  if (Array.isArray(ops)) return ops
+  const list: Op[] = []
+  forEachOp(ops, (op) => list.push(op))
+  return list
+}
+
+export function findOp(ops: Ops, test: (op: Op) => boolean): Op | undefined {
+  let last: Op | undefined
+  return ops.some((op) => {
+    last = op
+    return test(op)
+  })
+    ? last
+    : undefined
+}
+
+/** The mapping and the options of one reading of a file, and what its steps report. */
+export interface Reading extends Mapping {
+  readonly options: ReadOptions
+  readonly fail: Fail
+  readonly notes: string[]
+  readonly unchecked: Unchecked
+  /** Later steps add the entries that depend on values, such as `result:remove=previous`. */
+  readonly entries: Record<string, string>
+  readonly ambiguities: Ambiguity[]
+}
+
+/** A name with several common meanings. */
+export interface Ambiguity {
+  readonly name: string
+  /** The line of its first record. */
+  readonly line: number
+  /** The usual meaning comes first. */
+  readonly choices: readonly { readonly entries: Entries; readonly text: string }[]
+}
+
+export function readingOf(mapping: Mapping, options: ReadOptions, ambiguities: Ambiguity[]): Reading {
+  const { fail, notes, skipped } = mapping.table
+  const unchecked = new Unchecked(
+    new Map(Object.entries(mapping.columns).map(([role, { written }]) => [role, written])),
+  )
+  for (const name of skipped) if (mayBeResponse(name, options)) unchecked.add(name)
+  return { ...mapping, options, fail, notes, unchecked, entries: { ...mapping.entries }, ambiguities }
+}

@@ -1,0 +1,170 @@
+/** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
+
+import type { Json } from '../../../base/data/json.ts'
+import { remembered } from '../../events/functions.ts'
+import { FormatError } from '../../text/text.ts'
+import { Unreadable, ValueReader } from '../../text/value-reader.ts'
+import { type Role, timeRoles } from '../names/roles.ts'
+import type { Cell, Column, Fail } from './table.ts'
+
+interface Sheet {
+  /** The columns, with the roles that their names suggest. */
+  readonly columns: readonly { readonly column: Column; readonly role: Role | undefined }[]
+  readonly separator: string
+  /** Whether blanks around a cell are only layout. */
+  readonly isPadded: boolean
+  readonly fail: Fail
+}
+
+/** Replaces the text in each cell by its value. */
+export function convertCells(table: Sheet): void {
+  const { columns, isPadded, fail } = table
+  const toTime = timeReader(table)
+  const areStrings = appendsStrings(table)
+  if (!areStrings) refuseTwoSpellings(table)
+  const valueIn = (cell: string, role: Role | undefined, row: number): Cell | bigint => {
+    if (isTimeRole(role) && /^[1-9]\d{17,18}$/.test(cell)) return BigInt(cell)
+    const text = cell.trim()
+    if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, row)
+    if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, row)
+    // The keys 1.10 and 1.1 differ.
+    if (role === 'key') return text === '' ? null : text
+    if (role === 'f' && /^[rw]$/i.test(text)) return /r/i.test(text) ? 'read' : 'write'
+    const isValue = valueRoles.includes(role)
+    // Blanks can be part of a stored string.
+    const string = isValue && !isPadded ? cell : text
+    if (isNoValue(text)) return null
+    if (isValue && areStrings && !/^(?:true|false)$/i.test(text)) return string
+    if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true'
+    if (flagRoles.includes(role) && /^(?:[01tfyn]|yes|no)$/i.test(text)) return /^[1ty]/i.test(text)
+    const plain = isTimeRole(role) ? toTime(text, row) : text
+    if (number.test(plain) && (isTimeRole(role) || !mayBeGrouped(plain, table))) return numberIn(plain)
+    if (/^(?:[[{]|#\{)/.test(text)) return structureIn(text, row, fail) ?? text
+    return string
+  }
+  for (const {
+    column: { cells },
+    role,
+  } of columns) {
+    const keepsNumbers = role !== 'key' && !flagRoles.includes(role) && !(areStrings && valueRoles.includes(role))
+    let row = 0
+    const converted = remembered((cell: string) => valueIn(cell, role, row))
+    cells.forEach((cell, place) => {
+      row = place
+      if (typeof cell === 'string' || !keepsNumbers) cells[row] = converted(String(cell))
+    })
+  }
+}
+
+/** The different strings that match a pattern in the columns with these roles, without blanks around them. */
+function textsIn({ columns }: Sheet, roles: readonly (Role | undefined)[], pattern: RegExp): readonly string[] {
+  const texts = new Set<string>()
+  for (const { column } of columns.filter(({ role }) => roles.includes(role))) {
+    const cells = roles.includes('f') ? [...new Set(column.cells)] : column.cells
+    cells.forEach((cell) => {
+      if (typeof cell === 'string' && pattern.test(cell.trim())) texts.add(cell.trim())
+    })
+  }
+  return [...texts]
+}
+
+/** How programs and databases write that there is no value. */
+const noValue = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-|<(?:nil|null|NA)>|\((?:nil|null)\))$/
+const valueRoles: readonly (Role | undefined)[] = ['value', 'answer', 'from', 'to']
+const flagRoles: readonly (Role | undefined)[] = ['done', 'failed', 'unknown', 'exists']
+const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]\d+)?$/
+
+export function isNoValue(text: string): boolean {
+  return noValue.test(text)
+}
+
+/** If a table has appends and no lists, its values are strings: 3 and 4 make 34. */
+function appendsStrings(table: Sheet): boolean {
+  return textsIn(table, ['f'], /^:?append$/i).length > 0 && textsIn(table, valueRoles, /^\[/).length === 0
+}
+
+/** A spreadsheet formats each cell by itself, so a written 1,000 and a read 1000 may be one number, or two strings. */
+function refuseTwoSpellings(table: Sheet): void {
+  const { columns, separator, fail } = table
+  const grouped = separator === ';' ? /^-?[1-9]\d{0,2}(?:[.,]\d{3})+$/ : /^-?[1-9]\d{0,2}(?:,\d{3})+$/
+  const spelled = new Map(textsIn(table, valueRoles, grouped).map((text) => [text.replace(/[.,]/g, ''), text]))
+  for (const { column } of columns.filter(({ role }) => spelled.size > 0 && valueRoles.includes(role))) {
+    const row = column.find((cell) => spelled.has(String(cell).trim()))
+    if (row === undefined) continue
+    const plain = String(column.cell(row)).trim()
+    fail(`${plain} and ${spelled.get(plain)} may be the same value; save numbers without separated thousands`, row)
+  }
+}
+
+function isTimeRole(role: Role | undefined): boolean {
+  return role !== undefined && timeRoles.includes(role)
+}
+
+/** Spreadsheets save a long number as they show it, such as 1.71E+12. Different numbers may then be equal. */
+function isRounded(text: string): boolean {
+  const [, fraction = '', exponent] = /^-?\d(?:[.,](\d+))?E\+(\d+)$/.exec(text) ?? []
+  return exponent !== undefined && Number(exponent) > fraction.length
+}
+
+/** Whether the mark in a number such as 1,234 may separate thousands. A point does so only where commas are decimal. */
+function mayBeGrouped(text: string, { separator }: Sheet): boolean {
+  return /^-?[1-9]\d{0,2},\d{3}$/.test(text) || (separator === ';' && /^-?[1-9]\d{0,2}\.\d{3}$/.test(text))
+}
+
+/**
+ * Returns a function that rewrites a time such as `1,5` or `1,234,567.5` as a plain number. It fails for `1,234`, unless
+ * another time in the table shows what that mark means.
+ */
+function timeReader(table: Sheet): (text: string, row: number) => string {
+  const { fail } = table
+  const times = textsIn(table, timeRoles, /^-?\d+(?:[.,]\d+)+$/).filter((text) => !mayBeGrouped(text, table))
+  // The last mark of a number is decimal, unless the same mark comes before it.
+  const decimalMarks = new Set(
+    times.map((text) => {
+      const marks = text.replace(/[^.,]/g, '')
+      return /,,$/.test(marks) ? '.' : /\.\.$/.test(marks) ? ',' : marks.at(-1)
+    }),
+  )
+  const [mark] = decimalMarks
+  const localNumber =
+    mark === ',' ? /^-?(?:\d+|\d{1,3}(?:\.\d{3})+)(?:,\d+)?$/ : /^-?(?:\d+|\d{1,3}(?:,\d{3})+)(?:\.\d+)?$/
+  return (text, row) => {
+    if (!/^-?\d+(?:[.,]\d+)+$/.test(text)) return text
+    if (decimalMarks.size !== 1 || !localNumber.test(text)) {
+      fail(
+        `it is unclear whether the time ${text} has decimals or separated thousands; save times as whole numbers without separators`,
+        row,
+      )
+    }
+    return mark === ',' ? text.replaceAll('.', '').replace(',', '.') : text.replaceAll(',', '')
+  }
+}
+
+/** A number with too many digits for a double stays a string, which is still exact as a time or as an id. */
+function numberIn(text: string): Json {
+  const value = text.length <= 15 ? Number(text) : new ValueReader(text, 'json').valueOrUnreadable()
+  return value instanceof Unreadable ? text : value
+}
+
+/** A list or a map in JSON or EDN, such as the parts of a transaction. `undefined` if the cell is neither. */
+function structureIn(text: string, row: number, fail: Fail): Json | Unreadable | undefined {
+  for (const notation of ['json', 'edn'] as const) {
+    try {
+      const reader = new ValueReader(text.includes('"') ? text : fromPrinted(text, notation), notation)
+      const value = reader.valueOrUnreadable()
+      if (!reader.isAtEnd) return undefined
+      if (!(value instanceof Unreadable)) return value
+      if (notation === 'json' && value.withDigits === undefined) continue
+      return new Unreadable(text, () => fail(`${text} cannot be read exactly`, row), value.withDigits)
+    } catch (error) {
+      if (!(error instanceof FormatError)) throw error
+    }
+  }
+  return undefined
+}
+
+/** Python prints lists with single quotes and `None`, Go with `<nil>`. */
+function fromPrinted(text: string, notation: 'json' | 'edn'): string {
+  const nil = notation === 'json' ? 'null' : 'nil'
+  return text.replace(/'([^']*)'|\bNone\b|<nil>/g, (_, string?: string) => (string === undefined ? nil : `"${string}"`))
+}

@@ -1,0 +1,183 @@
+/**
+ * The records of a file in any notation, as a table: a row for each event or operation, and a column for each field.
+ * Questions about a field then need only one array, and no record needs an object.
+ */
+
+import type { Json } from '../../../base/data/json.ts'
+import { plural } from '../../../base/text/plural.ts'
+import { FormatError, positionIn, type Text } from '../../text/text.ts'
+import { Unreadable } from '../../text/value-reader.ts'
+import { hasParts } from '../names/shapes.ts'
+
+export type Cell = Json | Unreadable
+
+/** Throws a `FormatError` with the line and column of the record in this row. */
+export type Fail = (message: string, row: number) => never
+
+export class Column {
+  /** The plain name. */
+  readonly name: string
+  readonly written: string
+  /** By row. A whole number of 64 bits may be a bigint, which is much smaller than an `Unreadable`. */
+  cells: (Cell | bigint | undefined)[] = []
+  readonly #fail: Fail
+  #values: readonly Cell[] | undefined
+
+  constructor(name: string, written: string, fail: Fail) {
+    this.name = name
+    this.written = written
+    this.#fail = fail
+  }
+
+  /** `undefined` if the record does not have the field. */
+  cell(row: number): Cell | undefined {
+    const cell = this.cells[row]
+    return typeof cell === 'bigint' ? this.#unreadable(String(cell), row) : cell
+  }
+
+  /** Like `cell`, but fails if the value cannot be represented. */
+  value(row: number): Json | undefined {
+    const cell = this.cell(row)
+    if (typeof cell !== 'object' || !(cell instanceof Unreadable)) return cell
+    // Transactions only compare their values, so 64-bit ids can be strings. They may be inside `[key value]`.
+    const { withDigits } = cell
+    return hasParts(withDigits) || (Array.isArray(withDigits) && hasParts(withDigits[1])) ? withDigits : cell.throw()
+  }
+
+  has(row: number): boolean {
+    return (this.cells[row] ?? null) !== null
+  }
+
+  /** The first row whose cell is not null and passes the test. */
+  find(test: (cell: Cell, row: number) => boolean = () => true): number | undefined {
+    for (let row = 0; row < this.cells.length; row++) {
+      const cell = this.cell(row) ?? null
+      if (cell !== null && test(cell, row)) return row
+    }
+    return undefined
+  }
+
+  some(test?: (cell: Cell, row: number) => boolean): boolean {
+    return this.find(test) !== undefined
+  }
+
+  /** The different cells apart from null, in the order of their first rows. */
+  get values(): readonly Cell[] {
+    this.#values ??= [...new Set(this.cells)].flatMap((cell): Cell[] =>
+      cell === null || cell === undefined ? [] : [typeof cell === 'bigint' ? String(cell) : cell],
+    )
+    return this.#values
+  }
+
+  /** Changes a cell after the table was read. */
+  replace(row: number, cell: Cell | undefined): void {
+    this.cells[row] = cell
+    this.#values = undefined
+  }
+
+  /** Keeps these rows. */
+  keep(rows: readonly number[]): void {
+    this.cells = rows.map((row) => this.cells[row])
+    this.#values = undefined
+  }
+
+  #unreadable(digits: string, row: number): Unreadable {
+    return new Unreadable(digits, () => this.#fail(`${digits} cannot be represented exactly as a double`, row), digits)
+  }
+}
+
+export class Table {
+  /** By plain name. */
+  readonly columns = new Map<string, Column>()
+  /** The skipped fields for which `isId` holds. Their cells have the text of each value. */
+  readonly ids: Column[] = []
+  /** The names, as written, of the skipped fields that have a value. */
+  readonly skipped = new Set<string>()
+  readonly notes: string[] = []
+  readonly fail: Fail
+  /** For each row: its offset in the text, its line, and its position before any row was removed. */
+  #offsets: number[] = []
+  #lines: number[] = []
+  #places: readonly number[] | undefined
+
+  constructor(text: Text) {
+    this.fail = (message, row) => {
+      throw new FormatError(message, ...positionIn(text, this.#offsets[row] ?? 0))
+    }
+  }
+
+  get length(): number {
+    return this.#offsets.length
+  }
+
+  /** Ends the row whose cells were just set. */
+  addRow(offset: number, line: number): void {
+    this.#offsets.push(offset)
+    this.#lines.push(line)
+  }
+
+  /** Adds the column unless it exists. */
+  column(name: string, written = name): Column {
+    const column = this.columns.get(name) ?? new Column(name, written, this.fail)
+    this.columns.set(name, column)
+    return column
+  }
+
+  cell(row: number, name: string): Cell | undefined {
+    return this.columns.get(name)?.cell(row)
+  }
+
+  lineOf(row: number): number {
+    return this.#lines[row] ?? 1
+  }
+
+  placeOf(row: number): number {
+    return this.#places?.[row] ?? row
+  }
+
+  /** The first row that passes the test. */
+  find(test: (row: number) => boolean): number | undefined {
+    for (let row = 0; row < this.length; row++) if (test(row)) return row
+    return undefined
+  }
+
+  every(test: (row: number) => boolean): boolean {
+    return this.find((row) => !test(row)) === undefined
+  }
+
+  rows(): readonly number[] {
+    return this.#offsets.map((_, row) => row)
+  }
+
+  /** Removes a column of flags, and returns the places of the rows in which it is true. */
+  takeMarks(name: string): ReadonlySet<number> {
+    const { cells = [] } = this.columns.get(name) ?? {}
+    this.columns.delete(name)
+    return new Set(cells.flatMap((cell, row) => (cell === true ? this.placeOf(row) : [])))
+  }
+
+  /** Removes the rows that pass the test, and returns their number. */
+  remove(test: (row: number) => boolean): number {
+    const { length } = this
+    if (this.find(test) === undefined) return 0
+    const kept = this.rows().filter((row) => !test(row))
+    for (const column of new Set([...this.columns.values(), ...this.ids])) column.keep(kept)
+    this.#places = kept.map((row) => this.placeOf(row))
+    this.#lines = kept.map((row) => this.lineOf(row))
+    this.#offsets = kept.map((row) => this.#offsets[row] ?? 0)
+    return length - kept.length
+  }
+}
+
+/** A value that is only compared or shown, such as a tag of 64 bits, can be a string. */
+export function comparable(cell: Cell = null): Json {
+  return cell instanceof Unreadable ? (cell.withDigits ?? cell.text) : cell
+}
+
+/** An event of Jepsen's nemesis is no operation of the system. */
+export function removeNemesis(table: Table): void {
+  const process = table.columns.get('process')
+  const isNemesis = (cell: Cell | undefined) => typeof cell === 'string' && /^:?nemesis/.test(cell)
+  const count = process === undefined ? 0 : table.remove((row) => isNemesis(process.cell(row)))
+  if (count > 0) table.notes.push(`${plural(count, 'event')} of the nemesis left out`)
+}

@@ -1,0 +1,139 @@
+/**
+ * Finds out what the values of a history mean. That depends on the test that recorded them, so it is detected from all
+ * events together:
+ * - `[key value]`, as `jepsen.independent` writes it; for a compare-and-set `[key [from to]]` or `[key from to]`
+ * - `[version value]`, with nil for a version that is not known yet; inside the pair with the key, if there are keys
+ * - a condition, a tag or a status (`conditions/`)
+ * - a transaction whose writes are known only at its end (`transactions.ts`)
+ */
+
+import { isFields, type Json } from '../../../base/data/json.ts'
+import type { ReadOptions } from '../../../base/history/history.ts'
+import { impliedModel, modelsKnowing, plainName, takesNothing } from '../../events/functions.ts'
+import { needsConditions, withConditions } from '../conditions/conditions.ts'
+import { withDeleteResponses } from '../conditions/delete-values.ts'
+import { isOfLog } from '../names/logs.ts'
+import { isTransaction } from '../names/shapes.ts'
+import { outcomeIn } from '../names/statuses.ts'
+import { findOp, listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
+import { surveyOf } from '../ops/survey.ts'
+import type { Fail } from '../table/table.ts'
+import { refuseJoinedLists, withWrites } from './transactions.ts'
+
+export interface Meaning {
+  /** One op for each given op, with a bare argument or response as its value. */
+  readonly ops: Ops
+  readonly model: string
+  readonly hasTransactions: boolean
+}
+
+export function meaningOf(given: Ops, reading: Reading): Meaning {
+  const { options, isLog, taken, notes, fail } = reading
+  let ops = given
+  let survey = surveyOf(ops, reading)
+  const { hasTransactions } = survey
+  const apply = (step: (ops: readonly Op[]) => readonly Op[]) => {
+    const before = listOf(ops)
+    ops = step(before)
+    if (ops !== before) survey = surveyOf(ops, reading)
+  }
+  if (survey.hasWords) apply(withOutcomes)
+  if (options.independent ?? areKeyed(ops)) apply((all) => withoutKeys(all, options, fail))
+  if (taken !== undefined) {
+    if (survey.hasDeleteValues && !isLog) apply((all) => withDeleteResponses(all, reading))
+    if (needsConditions(survey, { ...reading, taken })) apply((all) => withConditions(all, { ...reading, taken }))
+  }
+  if (!ops.some((op) => !isVersioned(op))) apply(withoutVersions)
+  if (survey.hasTransactions) apply((all) => withWrites(all.map(asTransaction), notes, fail))
+  const hasFacts = ops !== given && ops.some(({ facts }) => facts !== undefined)
+  const model = hasFacts ? 'conditional-kv' : modelOf(ops, survey.functions)
+  if (model === 'transactions') refuseJoinedLists(listOf(ops), fail)
+  return { ops, model, hasTransactions }
+}
+
+function modelOf(ops: Ops, functions: readonly string[]): string {
+  if (isOfLog(() => listOf(ops), functions)) return 'log'
+  const seenIn = ({ value, answer }: Op) => (isFields(value) ? value.value : value) ?? answer.value ?? null
+  const read = findOp(ops, (op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
+  return impliedModel(functions, read && seenIn(read))
+}
+
+/**
+ * One field may have the value for reads, and a word such as ok or timeout for other operations. A read that says timeout
+ * has then not returned this word, unless an operation wrote it.
+ */
+function withOutcomes(ops: readonly Op[]): readonly Op[] {
+  const hasWord = ({ type, value }: Op) => type === 'ok' && outcomeIn(value) !== undefined
+  const written = new Set(ops.flatMap(({ type, value }) => (type === 'invoke' ? [value].flat(2) : [])))
+  const isOutcome = (op: Op) => hasWord(op) && op.answer.outcome === undefined && !written.has(op.value)
+  // The user's own model may expect these words.
+  const isKnown = modelsKnowing([...new Set(ops.map(({ f }) => f))]).length > 0
+  if (!isKnown || !ops.some((op) => !takesNothing(op.f) && isOutcome(op))) return ops
+  const hasNoValue = ({ value }: Op) => outcomeIn(value) !== 'ok' || plainName(String(value)).endsWith('notfound')
+  return ops.map((op) =>
+    isOutcome(op) && hasNoValue(op) ? { ...op, value: null, answer: { ...op.answer, outcome: op.value } } : op,
+  )
+}
+
+/** Some tests give a transaction the function of its parts, such as `read`. */
+function asTransaction(op: Op): Op {
+  return op.f !== 'txn' && isTransaction(op.value) ? { ...op, f: 'txn' } : op
+}
+
+/** Splits values of the form `[key value]`. */
+function withoutKeys(ops: readonly Op[], options: ReadOptions, fail: Fail): readonly Op[] {
+  return ops.map((op) => {
+    const split = keyedValue(op)
+    if (split !== undefined) return { ...op, ...split }
+    if (op.type === 'invoke') return fail('the value should be [key value], like those of the other operations', op.row)
+    if (options.independent === undefined && op.type === 'ok' && op.value !== null && !op.isValueApart) {
+      return fail(
+        'the invocations seem to have the value [key value], but this operation does not; pass --independent or --no-independent',
+        op.row,
+      )
+    }
+    return op
+  })
+}
+
+/** A transaction with two parts can look like such a pair, but its first item is a list. */
+function areKeyed(ops: Ops): boolean {
+  const hasInvocations = ops.some(({ type }) => type === 'invoke')
+  const isKeyed = (op: Op) => op.key === null && isScalar(keyedValue(op)?.key)
+  return !ops.some((op) => (op.type === 'invoke' || !hasInvocations) && !isKeyed(op))
+}
+
+function keyedValue({ f, value }: Op): { readonly key: Json; readonly value: Json } | undefined {
+  if (!isList(value)) return undefined
+  const [key = null, inner = null, to = null] = value
+  if (f === 'cas' && value.length === 3) return { key, value: [inner, to] }
+  if (value.length !== 2 || (f === 'cas' && inner !== null && !isList(inner))) return undefined
+  return { key, value: inner }
+}
+
+/** Splits values of the form `[version value]`, if all values are such pairs and no invocation has a version. */
+function withoutVersions(ops: readonly Op[]): readonly Op[] {
+  const isChange = ({ type, value }: Op) => type === 'invoke' && value !== null
+  if (!ops.some(isChange)) return ops
+  return ops.map((op) => {
+    if (!isList(op.value)) return op
+    const [version, value = null] = op.value
+    return { ...op, value, answer: { ...op.answer, version } }
+  })
+}
+
+function isVersioned({ type, f, value }: Op): boolean {
+  if (value === null) return true
+  if (!isList(value) || value.length !== 2) return false
+  const [version = null, inner = null] = value
+  if (f === 'cas' && !(isList(inner) && inner.length === 2)) return false
+  return version === null || (type !== 'invoke' && Number.isSafeInteger(version))
+}
+
+function isList(value: Json): value is readonly Json[] {
+  return Array.isArray(value)
+}
+
+function isScalar(value: Json | undefined): boolean {
+  return value !== undefined && value !== null && typeof value !== 'object'
+}
