@@ -23,8 +23,7 @@ export async function takePictures(dir: string): Promise<void> {
     const { page, complaints } = await watchedPage(browser, { viewport: { width: 1200, height: 1000 } })
     await page.goto(pathToFileURL(join(run, 'report.html')).href)
     await reportReady(page)
-    const [, stack = 'a stack'] = /```text\n(sent from .*)/.exec(text) ?? []
-    assert((await page.textContent('#clues'))?.includes(stack), `the report lacks "${stack}"`)
+    checkQuotes(text, run)
     await walkThrough(page, run, dir)
     assert.deepEqual(complaints, [])
   } finally {
@@ -43,6 +42,14 @@ async function runCommands(text: string, cwd: string): Promise<void> {
     const result = await execa(command, { shell: true, cwd, env: { npm_config_offline: 'true' }, reject: false })
     assert.equal(result.exitCode, exitCode, `${command}\n${result.stderr}`)
   }
+}
+
+/** The blocks of the numbered steps quote this run. */
+function checkQuotes(text: string, run: string): void {
+  const report = readFileSync(join(run, 'report.txt'), 'utf8')
+  const [steps = ''] = text.split('\n## The five views')
+  for (const [, quote = ''] of steps.matchAll(/```text\n(.*?)```/gs))
+    assert(report.includes(quote), `the report lacks\n${quote}\nIt is:\n${report}`)
 }
 
 async function walkThrough(page: Page, run: string, dir: string): Promise<void> {

@@ -1,14 +1,16 @@
 /** The trail of a failure on a page. Each row or cell that stands for a message opens it in the diagram. */
+import { stackText } from '../../../../cluster/interfaces/stacks.ts'
 import { type Html, html } from '../../../format/html.ts'
 import { type ShownView, shownTrail, type TrailPart } from '../../../headline/trail.ts'
-import type { Trail } from '../../../store/trail.ts'
+import type { Row, Trail } from '../../../store/trail.ts'
 
 /** `report` is the address of the page with the diagram. Without it, the trail has no links. */
 export function trailPanel(trail: Trail, report: string | undefined): Html | undefined {
   const linked: Linked = ({ text, messageId }) =>
     messageId === undefined || report === undefined ? text : html`<a href="${report}#message-${messageId}">${text}</a>`
   const views = shownTrail(trail).map(
-    (view) => html`<h2>${view.heading}</h2>${tableOf(view, linked)}${rowsOf(view, linked)}\n`,
+    (view, at) =>
+      html`<h2>${view.heading}</h2>${tableOf(view, linked)}${rowsOf(view, trail[at]?.rows ?? [], linked)}\n`,
   )
   return views.length === 0 ? undefined : html`<div class="trail">${views}</div>`
 }
@@ -27,10 +29,11 @@ function tableOf({ table: [names, ...copies] }: ShownView, linked: Linked): Html
   return html`<div class="copies"><div class="wide"><table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div>${legend}</div>`
 }
 
-function rowsOf({ rows }: ShownView, linked: Linked): Html | undefined {
+/** A row shows two frames, and has its whole stack in a tooltip. */
+function rowsOf({ rows }: ShownView, stored: readonly Row[], linked: Linked): Html | undefined {
   const items = rows.map(
-    (row) =>
-      html`<li><time>${row.time}</time> <div><span>${linked(row)}</span>${row.source && html` <small tabindex="0">${row.source}</small>`}</div></li>`,
+    (row, at) =>
+      html`<li><time>${row.time}</time> <div><span>${linked(row)}</span>${row.source && html` <small tabindex="0" title="${stackText(stored[at]?.stack ?? [])}">${row.source}</small>`}</div></li>`,
   )
   return items.length === 0 ? undefined : html`<ol>${items}</ol>`
 }
