@@ -51,7 +51,7 @@ export function requestView(service: Service, evidence: Evidence): Draft {
     relay ? sentRow(evidence, relay.reply) : responseRow(service),
     ...heard.slice(0, 2).map((each) => receivedRow(evidence, each)),
     leaderRow(evidence, newer),
-    ...otherRepliesOf(heard[0], service, evidence).map((each) => receivedRow(evidence, each)),
+    ...otherRepliesOf(inputs.at(-1), service, evidence).map((each) => receivedRow(evidence, each)),
     sentRow(evidence, said && { ...said, stack: undefined }),
     ...eventRows(evidence, node, {
       from: meanwhile.length > 0 ? from : (heard[0]?.received ?? process.from),

@@ -14,7 +14,7 @@ import { after, before, compare, lastOfEach, Messages } from './evidence/message
 import { printable } from './evidence/quote.ts'
 import { reloadRows } from './evidence/reloads.ts'
 import { type Draft, type Evidence, eventRows, type Placed } from './evidence/rows.ts'
-import { serviceOf } from './evidence/service.ts'
+import { type Service, serviceOf } from './evidence/service.ts'
 import { requestView } from './request.ts'
 import { ruleView } from './rule.ts'
 import { stallView } from './stall.ts'
@@ -71,9 +71,17 @@ function anomalyViews(evidence: Evidence): Draft[] {
   const ofWrong = requestView(service, evidence)
   const ofWrite =
     writer && writer !== wrong && !(ofValue && wasReplicated(ofValue.subject)) ? requestViews([writer]) : []
-  if (ofValue) return [ofValue, ...ofWrite, ofWrong]
+  if (ofValue) return [ofValue, ...viewOfFound(service, evidence), ...ofWrite, ofWrong]
   const reloads = writer ? reloadRows({ ...service, from: before(writer.invocation.timeUs) }, evidence) : []
   return [...ofWrite, { ...ofWrong, rows: ofWrong.rows.toSpliced(2, 0, ...reloads) }]
+}
+
+/** The value that an outdated read found instead, if it has entered the log more than once. */
+function viewOfFound(wrong: Service, evidence: Evidence): Draft[] {
+  const { focus, operations } = evidence
+  const found = writesOf(operations).find(({ key, value }) => key === wrong.key && value === focus?.found)
+  const view = found && valueView(found, wrong, evidence)
+  return view && view.subject.entries.length > 1 ? [view] : []
 }
 
 /** Whether a majority had the value when its write was acknowledged. That response then needs no view. */
@@ -117,12 +125,20 @@ function unrecordedView(records: Records): Draft {
 
 /** The views take turns to add their next row, until the screen is full. No fact is shown twice. */
 function fitted(drafts: readonly Draft[]): Trail {
+  const room = trailLinesAtMost - drafts.reduce((sum, { subject }) => sum + linesOf(subject), 0)
+  // A large cluster has long tables.
+  if (room < 0)
+    return fitted(
+      drafts.toSpliced(
+        drafts.findLastIndex(({ subject }) => subject.type === 'value'),
+        1,
+      ),
+    )
   const views = drafts.map(({ subject, rows }) => ({
     subject,
     left: rows.filter((each) => each !== undefined),
     shown: [] as Placed[],
   }))
-  const room = trailLinesAtMost - drafts.reduce((sum, { subject }) => sum + linesOf(subject), 0)
   const seen = new Set<string>()
   for (let size = -1; size < seen.size; ) {
     size = seen.size
