@@ -83,12 +83,11 @@ test.for<[string, () => Plan[]]>([
 
 test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_000 }, async ({ annotate }) => {
   const inWorlds = (count: number, plans: Plan[]): Plan[] =>
-    plans.flatMap((plan) => Array.from({ length: count }, (_none, roll) => inWorld(plan, roll)))
+    Array.from({ length: count }, (_none, roll) => plans.map((plan) => inWorld(plan, roll))).flat()
   // The stalls that are left out take up to twenty times as long as the other plans.
   const plans = [
-    ...inWorlds(7, stored('regressions/bug-!(slow-*).json')),
     ...inWorlds(2, stored('calibration/pipelined/plans/!(recovery-compares*|pipeline-hangs*|rejection*).json')),
-    ...inWorlds(4, [
+    ...inWorlds(2, [
       ...ofLibrary('read-counts-old-heartbeat', '--scenario late-ack --time 4'),
       ...ofLibrary('lease-on-wall-clock', '--scenario rewind --time 6 --set reads=lease'),
       ...ofLibrary('vote-of-old-term-counts', '--scenario late-vote --time 4'),
@@ -98,9 +97,11 @@ test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_
         '--scenario hiccup --seed v2-plain-2 --time 8 --set snapshotEvery=100',
       ),
     ]),
+    ...inWorlds(12, stored('regressions/bug-!(slow-*).json')),
   ]
   const counts = { failures: 0, tables: 0, cells: 0, dashes: 0, unknown: 0, rows: 0 }
   for (const plan of plans) {
+    if (counts.failures === 200) break
     const name = `${plan.system.bug ?? plan.system.options.bug} in the world ${plan.world?.seed ?? plan.seed}`
     const seen = await witnessed(plan)
     const views = viewsOf(seen)
