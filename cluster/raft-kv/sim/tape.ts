@@ -12,7 +12,11 @@ import {
   memoryOf,
   type NodeTape,
 } from '../../interfaces/tape.ts'
-import type { Files } from './files.ts'
+
+interface Files {
+  list(): readonly string[]
+  get(name: string): { readonly length: number; read(offset: number, length: number): Uint8Array } | undefined
+}
 
 /** The part of the tape that one disk writes. */
 export interface TapedDisk {

@@ -11,10 +11,10 @@ import { type Instant, instantAt, type NodeTape } from '../../../interfaces/tape
 import { readable } from '../../../machine/processes/program-output.ts'
 import type { DiskCall } from '../machine/disk.ts'
 import type { Socket } from '../machine/socket.ts'
+import { ClientExchanges, type Turn } from './client-exchanges.ts'
+import { DiskTape } from './disk-tape.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
-import { ClientExchanges, type Turn } from './tape/client-exchanges.ts'
-import { DiskTape } from './tape/disk-tape.ts'
 import { UserFrames } from './user-frames.ts'
 
 /** Where and when a program has asked for a write. */

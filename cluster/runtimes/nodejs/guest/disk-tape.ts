@@ -4,9 +4,9 @@
  */
 
 import { join } from 'node:path'
-import type { Clock } from '../../../../base/clock.ts'
-import { fileBelow } from '../../../../interfaces/disk-steps.ts'
-import type { Stack } from '../../../../interfaces/stacks.ts'
+import type { Clock } from '../../../base/clock.ts'
+import { fileBelow } from '../../../interfaces/disk-steps.ts'
+import type { Stack } from '../../../interfaces/stacks.ts'
 import {
   type DiskState,
   type DiskStep,
@@ -15,12 +15,12 @@ import {
   type Instant,
   instantAt,
   memoryOf,
-} from '../../../../interfaces/tape.ts'
-import type { MachineClock } from '../../../node-clock.ts'
-import type { DiskCall } from '../../machine/disk.ts'
-import { Directory, type Entry, type File, SocketFile } from '../../machine/files.ts'
-import type { Machine } from '../../machine/machine.ts'
-import type { Process } from '../process.ts'
+} from '../../../interfaces/tape.ts'
+import type { MachineClock } from '../../node-clock.ts'
+import type { DiskCall } from '../machine/disk.ts'
+import { Directory, type Entry, type File, SocketFile } from '../machine/files.ts'
+import type { Machine } from '../machine/machine.ts'
+import type { Process } from './process.ts'
 
 interface Owner {
   readonly machine: Machine & { readonly clock: MachineClock }

@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import type { DiskStep } from '../../../../interfaces/tape.ts'
-import { MachineClock } from '../../../node-clock.ts'
-import { Machines } from '../machines.ts'
-import { type Main, projectWith, sourceOf } from '../programs.fixture.ts'
-import { StackTaker } from '../stack-taker.ts'
+import type { DiskStep } from '../../../interfaces/tape.ts'
+import { MachineClock } from '../../node-clock.ts'
+import { Machines } from './machines.ts'
+import { type Main, projectWith, sourceOf } from './programs.fixture.ts'
+import { StackTaker } from './stack-taker.ts'
 
 /** Only the first program is a node. The second one stands for the tester. */
 async function stepsOf(main: Main, tester: Main = () => undefined): Promise<DiskStep[] | undefined> {

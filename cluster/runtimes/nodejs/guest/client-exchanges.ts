@@ -2,9 +2,9 @@
  * Pairs the requests of clients with the responses of nodes, without knowing their protocol. On each connection, a turn is
  * what the client sends before it reads again. An operation has an exchange only if it had a whole turn to itself.
  */
-import type { Stack } from '../../../../interfaces/stacks.ts'
-import type { ClientExchange, Instant, Tape } from '../../../../interfaces/tape.ts'
-import type { Socket } from '../../machine/socket.ts'
+import type { Stack } from '../../../interfaces/stacks.ts'
+import type { ClientExchange, Instant, Tape } from '../../../interfaces/tape.ts'
+import type { Socket } from '../machine/socket.ts'
 
 export interface Turn {
   /** When the client last read in the turn before. */
