@@ -35,6 +35,8 @@ export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   readonly isBrief?: boolean
   /** Whether to return all partitions. They need about as much memory again as the history. */
   readonly keepsPartitions?: boolean
+  /** Whether the valid partitions of all batches but the last may lose their operations, which saves that memory. */
+  readonly dropsValidOperations?: boolean
   /** Whether each anomaly lists its other occurrences, so that the caller can choose another example. */
   readonly listsOccurrences?: boolean
   /** The result of `matched` for the events, if the caller has it already. */
@@ -127,9 +129,10 @@ function inputsOf(
 ): readonly [Batch, ...Batch[]] {
   const whole = [() => inputOf(events)] as const
   if (events.length <= batchSize || customModel !== undefined || !traitsOf(model).hasIndependentKeys) return whole
-  if (events.reduce((count, { type }) => count + Number(type === 'invoke'), 0) <= batchSize) return whole
+  let count = 0
+  if (!events.some(({ type }) => type === 'invoke' && ++count > batchSize)) return whole
   // A history whose times decrease is read differently, and a batch might not show that they do.
-  const isUnordered = events.some(({ timeUs }, place) => timeUs < (events[place - 1]?.timeUs ?? timeUs))
+  const isUnordered = events.some(({ timeUs }, place) => place > 0 && timeUs < (events[place - 1]?.timeUs ?? timeUs))
   if (isUnordered) return whole
   const [first, ...rest] = eventBatchesOf(events, batchSize).map((batch) => () => inputOf(batch))
   return first === undefined || rest.length === 0 ? whole : [first, ...rest]
@@ -139,7 +142,7 @@ function inputsOf(
 function checkBatches(
   [first, ...rest]: readonly [Batch, ...Batch[]],
   limits: CheckOptions,
-  { keepsPartitions = false }: ExamineOptions,
+  { keepsPartitions = false, dropsValidOperations = false }: ExamineOptions,
 ): Omit<Examination, keyof Survey | 'explainMs'> & {
   readonly illegal?: Illegal
   readonly validKeys: ReadonlySet<string | undefined>
@@ -164,7 +167,7 @@ function checkBatches(
     spent.explored += explored
     spent.partitionCount += partitions.length
     for (const { key, verdict } of partitions) if (verdict === 'valid') spent.validKeys.add(key)
-    if (keepsPartitions) kept.push(partitions)
+    if (keepsPartitions) kept.push(dropsValidOperations && rest.length > 0 ? partitions.map(withoutOrder) : partitions)
     const partition = partitions.find(({ verdict }) => verdict === 'illegal')
     if (partition !== undefined) {
       if (keepsPartitions)
@@ -188,4 +191,8 @@ function checkBatches(
       }
     batch = next
   }
+}
+
+function withoutOrder(partition: PartitionResult<AnyOperation>): PartitionResult<AnyOperation> {
+  return partition.verdict === 'valid' ? { ...partition, operations: [], linearization: [] } : partition
 }

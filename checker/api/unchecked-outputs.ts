@@ -11,7 +11,8 @@ export function addDroppedFields(
   operations: readonly RecordedOperation[],
   unchecked: Unchecked,
 ): void {
-  // Fast path: outputs only lose fields, so nothing was lost if the totals are equal.
+  if (events.every(hasUsualOutput)) return
+  // Outputs only lose fields, so nothing was lost if the totals are equal.
   let dropped = 0
   for (const { type, output } of events) if (type === 'ok' && isFields(output)) for (const _ in output) dropped++
   for (const { output } of operations) for (const _ in output) dropped--
@@ -23,6 +24,13 @@ export function addDroppedFields(
     const others = Object.entries(recorded).filter(([name]) => !(name in output))
     unchecked.addResponse(Object.fromEntries(others), input.f, 'value' in input ? input.value : undefined)
   }
+}
+
+/** Fast path: no operation loses these fields. */
+function hasUsualOutput({ f, output }: HistoryEvent): boolean {
+  if (!isFields(output)) return true
+  for (const name in output) if (name === 'value' ? f !== 'read' : name !== 'swapped' || f !== 'cas') return false
+  return true
 }
 
 const additions = ['enqueue', 'push', 'insert', 'append']

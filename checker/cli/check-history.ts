@@ -42,6 +42,8 @@ export interface CheckHistoryOptions extends Pick<ExamineOptions, 'longestExamin
   readonly timeLimitMs?: number | undefined
   /** Whether to leave out the cause. Finding it often takes longer than the check. */
   readonly isBrief?: boolean
+  /** Set this if `page` will not be called. A long history then needs less memory. */
+  readonly needsNoPage?: boolean
   /** Called as soon as the history is known to be illegal, before its cause is searched. Not called with `isBrief`. */
   readonly onIllegal?: (checked: Headline) => void
 }
@@ -170,17 +172,19 @@ function decided(
     ...asWhole,
     limits,
     keepsPartitions: true,
+    dropsValidOperations: options.needsNoPage === true && isModelName(history.model),
     onIllegal,
     nameOf: namesByLine(history),
   })
   const { verdict, anomalies, input, explored, checkMs, explainMs } = examined
   const [found] = anomalies
   const partitions = partitionsOf(examined)
-  const count = partitions.reduce((sum, { operations }) => sum + operations.length, 0)
+  const count = partitions.reduce((sum, { size }) => sum + size, 0)
   const others = traitsOf(input.name).hasRules ? anomalies.slice(1) : undefined
   const undecided = verdict === 'unknown' ? partitions.filter((each) => each.verdict === 'unknown') : []
-  const isAnswered = partitions.some(({ operations }) =>
-    operations.some(({ return: end }) => end !== Number.POSITIVE_INFINITY),
+  const isAnswered = partitions.some(
+    ({ operations, size }) =>
+      operations.length < size || operations.some(({ return: end }) => end !== Number.POSITIVE_INFINITY),
   )
   const nothing =
     count === 0 ? 'the history has no operations that can be checked' : 'no operation completed, so this proves nothing'

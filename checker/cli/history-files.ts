@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { History, ReadOptions } from '../base/history/history.ts'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
+import { seemsPlain } from '../formats/plain-operations.ts'
 import {
   decodeChunks,
   FormatError,
@@ -52,7 +53,7 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
   if (isGeneral && chunks.bytes > longFileBytes && !hasLists(text)) await tuneForLongFile()
-  if (isGeneral && hasManyLines(text, chunks.bytes) && !hasLists(text)) await collectSooner()
+  if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)) await collectSooner()
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
   return { format: known, history: readHistory(isLog ? text : textWith('fail'), known, options) }

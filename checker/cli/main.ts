@@ -132,6 +132,7 @@ async function reportOn(
     const options = {
       ...args.checking,
       longestExaminedKey,
+      needsNoPage: args.page === undefined,
       onIllegal: (checked: Headline) => onIllegal?.({ ...checked, format }),
     }
     const { page, ...facts } = withEvidenceRequired(harness.check(file, history, options), history, args.checking)

@@ -5,6 +5,7 @@ import { plural } from '../base/text/plural.ts'
 import { readEtcdOperations } from './etcd-report.ts'
 import { readJsonl } from './events/jsonl.ts'
 import { isRefusal, withRefusals } from './events/normalize.ts'
+import { readPlainOperations } from './plain-operations.ts'
 import { readRecorded } from './recorded/recorded.ts'
 import { isTable } from './recorded/table/csv.ts'
 import { hasLoggedEvent } from './recorded/table/records.ts'
@@ -18,7 +19,7 @@ export const formats = {
   jepsen: (text, options = {}) => readRecorded(text, 'edn', options),
   'jepsen-json': (text, options = {}) => readRecorded(text, 'json', options),
   'jepsen-text': (text, options = {}) => readRecorded(text, 'lines', options),
-  porcupine: (text, options = {}) => readRecorded(text, 'json', options),
+  porcupine: (text, options = {}) => readPlainOperations(text, options) ?? readRecorded(text, 'json', options),
   // In these logs of Porcupine, a failed compare-and-set was executed, but the register held another value.
   'etcd-log': (text, options = {}) => {
     const history = readRecorded(text, 'lines', options)

@@ -1,5 +1,6 @@
 /** Pairs invocations with completions, and converts events to operations. */
 
+import { groupBy } from '../data/group-by.ts'
 import { type Fields, isFields, type Json } from '../data/json.ts'
 import { type Codec, UnreadableOp } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
@@ -50,15 +51,32 @@ export interface Matched {
  * or without a completion may take effect at any later time. Throws a `HistoryError` if a process has two open
  * operations, completes an operation that it did not begin, or continues after an `info`.
  */
-export function pairs(events: readonly HistoryEvent[]): Pairs {
-  const operations: RecordedOperation[] = []
-  const failed: RecordedOperation[] = []
-  forEachPair(inRealTime(events), (invocation, completion) => {
-    if (completion?.type === 'fail') failed.push(toOperation(invocation, completion))
-    else if (completion?.type === 'ok' || invocation.f !== 'read') operations.push(toOperation(invocation, completion))
-  })
-  return { operations, failed }
+export function pairs(given: readonly HistoryEvent[]): Pairs {
+  const events = inRealTime(given)
+  const ends = completionPlaces(events)
+  const made = {
+    operations: new Array<RecordedOperation | undefined>(events.length),
+    failed: [] as (RecordedOperation | undefined)[],
+  }
+  const make = (place: number) => {
+    const invocation = events[place] as HistoryEvent
+    const end = ends[place] ?? noCompletion
+    const completion = end === noCompletion ? undefined : events[end]
+    if (completion?.type === 'fail') made.failed[place] = toOperation(invocation, completion)
+    else if (completion?.type === 'ok' || invocation.f !== 'read')
+      made.operations[place] = toOperation(invocation, completion)
+  }
+  const places: number[] = []
+  for (let place = 0; place < ends.length; place++) if (ends[place] !== noInvocation) places.push(place)
+  // The check passes over each key many times. That is faster if its operations are neighbours in memory.
+  const groups = places.length < manyOperations ? [places] : groupBy(places, (place) => events[place]?.key).values()
+  for (const group of groups) group.forEach(make)
+  const isMade = (each: RecordedOperation | undefined) => each !== undefined
+  return { operations: made.operations.filter(isMade), failed: made.failed.filter(isMade) }
 }
+
+/** Fewer operations fit into the cache of the processor. */
+const manyOperations = 10_000
 
 /** A nanosecond. Different times in a history are at least this far apart. */
 const tickUs = 0.001
@@ -95,20 +113,14 @@ export function inRealTime(events: readonly HistoryEvent[]): readonly HistoryEve
  */
 export function matched(events: readonly HistoryEvent[]): readonly Matched[] {
   const found: Matched[] = []
-  forEachPair(events, (invocation, completion) => found.push({ invocation, completion }))
-  return found
-}
-
-/** Like `matched`, without an object for each pair. All events are checked before the first call. */
-function forEachPair(
-  events: readonly HistoryEvent[],
-  visit: (invocation: HistoryEvent, completion: HistoryEvent | undefined) => void,
-): void {
-  const ends = completionPlaces(events)
-  events.forEach((event, place) => {
-    const end = ends[place] ?? noInvocation
-    if (end !== noInvocation) visit(event, end === noCompletion ? undefined : events[end])
+  completionPlaces(events).forEach((end, place) => {
+    if (end === noInvocation) return
+    found.push({
+      invocation: events[place] as HistoryEvent,
+      completion: end === noCompletion ? undefined : events[end],
+    })
   })
+  return found
 }
 
 const [noInvocation, noCompletion] = [0, -1]
@@ -222,6 +234,9 @@ function toOutput(completion: HistoryEvent): KvOutput {
   if (output.existed !== undefined || output.applied !== undefined || output.tag !== undefined) {
     throw new HistoryError(`${JSON.stringify(output)} of a ${f} needs --model conditional-kv`, completion.index)
   }
+  // A copy lies next to its operation in memory.
+  if (f === 'read' && value !== undefined && version === undefined && revision === undefined)
+    return { value: valueIn(value, completion) }
   const seen: Mutable<KvOutput> = {}
   if (version !== undefined) seen.version = countIn(version, completion)
   if (revision !== undefined) seen.revision = countIn(revision, completion)
@@ -234,7 +249,7 @@ function toOutput(completion: HistoryEvent): KvOutput {
   return isSameOutput(output, seen) ? output : seen
 }
 
-/** Most outputs have at most one field. Sharing them with their events saves a tenth of the memory of a long history. */
+/** Most outputs have at most one field. Sharing them with their events saves memory. */
 function isSameOutput(output: Fields, seen: KvOutput): output is Fields & KvOutput {
   let fields = 0
   for (const name in output) if (++fields > 1 || !(name in seen)) return false

@@ -3,6 +3,7 @@
  * and changes, with small integers in place of values and times.
  */
 
+import { sortNearlySorted } from '../../base/data/sort.ts'
 import type { KvInput, KvOutput, KvState, KvValue } from '../../base/history/kv-operations.ts'
 import type { Model } from '../../base/model.ts'
 import { isPending, type Operation } from '../../base/operation.ts'
@@ -115,9 +116,9 @@ export function withPositions<T extends Pick<KvOperation, 'call' | 'return'>>(
   for (let index = 0; index < operations.length; index++) if (effects[index] !== undefined) byCall.push(index)
   const callOf = (index: number) => (operations[index] as T).call
   const returnOf = (index: number) => (operations[index] as T).return
-  byCall.sort((a, b) => callOf(a) - callOf(b))
+  sortNearlySorted(byCall, callOf)
   const byReturn = byCall.filter((index) => returnOf(index) < Number.POSITIVE_INFINITY)
-  byReturn.sort((a, b) => returnOf(a) - returnOf(b))
+  sortNearlySorted(byReturn, returnOf)
   const calls = new Int32Array(operations.length)
   const returns = new Int32Array(operations.length).fill(infinity)
   let [position, returned] = [0, 0]

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../base/data/group-by.ts'
 import type { Json } from '../../base/data/json.ts'
+import { sortNearlySorted } from '../../base/data/sort.ts'
 import type { HistoryEvent } from '../../base/history/history.ts'
 import { HistoryError, type Matched, matched } from '../../base/history/pairs.ts'
 import { FormatError } from '../text/text.ts'
@@ -92,19 +93,21 @@ export function inOrder(operations: readonly Timed[]): readonly HistoryEvent[] {
  */
 export function inOrderOfTime(given: readonly Draft[]): readonly HistoryEvent[] {
   const [invocations, completions]: [Draft[], Draft[]] = [[], []]
-  const latestUs = latestOf(given)
-  refuseInexact(latestUs)
+  const untimed: Draft[] = []
+  let latestUs = Number.NEGATIVE_INFINITY
   let width = 1
   given.forEach((event, place) => {
-    if (Number.isNaN(event.timeUs)) event.timeUs = (Math.round(latestUs * 1000) + 1) / 1000
+    if (Number.isNaN(event.timeUs)) untimed.push(event)
+    else if (event.timeUs > latestUs) latestUs = event.timeUs
     event.index = place
     width = Math.max(width, event.process + 1)
     if (event.type === 'invoke') invocations.push(event)
     else completions.push(event)
   })
+  refuseInexact(latestUs)
+  for (const event of untimed) event.timeUs = (Math.round(latestUs * 1000) + 1) / 1000
   // Each list is nearly sorted already, unlike both together.
-  sortByTime(invocations)
-  sortByTime(completions)
+  for (const list of [invocations, completions]) sortNearlySorted(list, ({ timeUs }) => timeUs)
   assignProcesses(invocations, given, width)
   let [begun, ended] = [0, 0]
   return given.map((any, index) => {
@@ -128,20 +131,6 @@ function refuseInexact(latestUs: number): void {
 
 function latestOf(events: readonly Draft[]): number {
   return events.reduce((latest, { timeUs }) => (timeUs > latest ? timeUs : latest), Number.NEGATIVE_INFINITY)
-}
-
-/** A stable sort. Insertion is fastest while events move only a few places. */
-function sortByTime(events: Draft[]): void {
-  let movesLeft = 16 * events.length
-  for (let next = 1; next < events.length && movesLeft > 0; next++) {
-    const event = events[next] as Draft
-    let place = next
-    for (; place > 0 && (events[place - 1] as Draft).timeUs > event.timeUs; place--)
-      events[place] = events[place - 1] as Draft
-    events[place] = event
-    movesLeft -= next - place
-  }
-  if (movesLeft <= 0) events.sort((a, b) => (a.timeUs < b.timeUs ? -1 : +(a.timeUs > b.timeUs)))
 }
 
 interface Client {
@@ -183,7 +172,7 @@ function assignProcesses(invocations: readonly Draft[], events: readonly Draft[]
       lane.freeUs = completion.timeUs
     }
   })
-  if (!hasOthers) return
+  if (!hasOthers || (pipelined.size === 0 && events[0]?.client !== undefined)) return
   events.forEach((event) => {
     event.client = event.process % width
     // Only the whole history shows this, and the check may see a part of it.

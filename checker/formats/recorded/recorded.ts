@@ -105,7 +105,7 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
     ...(whole === undefined ? reading.unchecked.notes() : addRecordedFields(drafts, listOf(ops), whole, options)),
   )
   const ordered = isLog ? ofLog(drafts, notes) : ofOperations(drafts, model, reading)
-  expandDrains(ordered) // Refuses a drain that makes the history undecidable.
+  if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
   notes.push(...assumptionsOf(model, drafts, options))
   const events = normalized(ordered, notes)
   for (const [event, condition] of conditions) {

@@ -87,12 +87,7 @@ export function extended(kept: string, pieces: Iterator<string>): string | undef
     if (done) break
     more = joined(more, value)
   }
-  return more === '' ? undefined : flat(joined(kept, more), kept.length)
-}
-
-/** V8 reads the characters of a string faster if `join` has made it than if `+` has. */
-function flat(text: string, seam: number): string {
-  return seam === 0 ? text : [text.slice(0, seam), text.slice(seam)].join('')
+  return more === '' ? undefined : joined(kept, more)
 }
 
 /** Throws a `FormatError` if the result is too long for one string. */

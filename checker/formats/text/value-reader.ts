@@ -272,6 +272,8 @@ export class ValueReader {
 
   /** Returns false at the end of the source. */
   #readMore(): boolean {
+    // Mostly only a line break is left. Without it, the next piece needs no copy.
+    if (this.at === this.#forgotten + 1 && this.#slice(this.#forgotten, this.at + 1) === '\n') this.forget()
     const text = extended(this.#slice(this.#forgotten, Number.POSITIVE_INFINITY), this.#pieces)
     if (text === undefined) return false
     this.#text = text

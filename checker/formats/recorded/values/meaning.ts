@@ -24,6 +24,7 @@ export interface Meaning {
   /** One op for each given op, with a bare argument or response as its value. */
   readonly ops: Ops
   readonly model: string
+  readonly functions: readonly string[]
   readonly hasTransactions: boolean
 }
 
@@ -48,7 +49,7 @@ export function meaningOf(given: Ops, reading: Reading): Meaning {
   const hasFacts = ops !== given && ops.some(({ facts }) => facts !== undefined)
   const model = hasFacts ? 'conditional-kv' : modelOf(ops, survey.functions)
   if (model === 'transactions') refuseJoinedLists(listOf(ops), fail)
-  return { ops, model, hasTransactions }
+  return { ops, model, functions: survey.functions, hasTransactions }
 }
 
 function modelOf(ops: Ops, functions: readonly string[]): string {
