@@ -186,8 +186,10 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: F
   )
   if (fingerprint && fingerprint !== again.digest)
     console.log('The nodes sent other bytes than in the stored run, without an effect on these events.')
-  console.log(`${outcome}: ${explanationOf(again.outcome)}`)
-  for (const line of trailLines(again.outcome.clues?.trail ?? [])) console.log(line)
+  // A replay records no tape, so the trail is that of the stored run.
+  const shown = run.outcome?.clues?.trail && run.outcome.cause === again.outcome.cause ? run.outcome : again.outcome
+  const lines = [...explanationOf(shown).split('\n'), ...trailLines(shown.clues?.trail ?? [])]
+  console.log(`${outcome}: ${lines.map(visible).join('\n')}`)
   return outcomes[outcome].exitCode
 }
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -68,4 +68,13 @@ test.each([
   const { clues, why } = readRun(join(root, 'latest')).outcome!
   expect(stdout).toMatch(shown)
   expect([why, clues?.sources]).toMatchObject([undefined, [source]])
+})
+
+test('the summary of a campaign and the replay of its finding have the trail', { tags: ['slow'] }, async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'faultline-examples-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  await launch('simulate --bug follower-local-read --faults none --time 3 --runs 1'.split(' '), { cwd })
+  const [summary = ''] = globSync(join(cwd, 'results/campaigns/*/summary.md'))
+  expect(readFileSync(summary, 'utf8')).toMatch(/^ {4}The read was open at /m)
+  expect((await launch(['replay', 'latest'], { cwd })).stdout).toMatch(/^The read was open at /m)
 })

@@ -89,7 +89,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       .flatMap((row) => [
         '',
         `**${escapeMarkdown(findingTitle(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
-        ...trailMarkdown(row),
+        ...trailMarkdown(row, root),
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
         ...otherTexts(row).flatMap((text) => ['', `Also ${escapeMarkdown(text)}.`]),
         ...(row.status === 'back' ? ['', asSentence(backText(row))] : []),
@@ -117,8 +117,9 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
 }
 
 /** An indented block keeps the columns, and no quoted text can end it. */
-function trailMarkdown(row: FindingRow): string[] {
-  const lines = trailLines(cluesOf(row)?.trail ?? []).map((line) => `    ${visible(line)}`)
+function trailMarkdown(row: FindingRow, root: string): string[] {
+  const clues = row.dir === undefined ? undefined : cluesOf({ ...row, dir: join(root, basename(row.dir)) })
+  const lines = trailLines(clues?.trail ?? []).map((line) => `    ${visible(line)}`)
   return lines.length === 0 ? [] : ['', ...lines]
 }
 
