@@ -80,6 +80,7 @@ export class Campaign {
   #crash: unknown
   #writtenMs = 0
   #failed = 0
+  #hasFoundBug = false
   /** CI kills a cancelled job after some seconds, so the summaries do not wait for the runs to stop. */
   readonly #onInterrupt = (): void => void this.#write()
 
@@ -189,7 +190,15 @@ export class Campaign {
           if (round.isFirst && given === 1 && mode === 'real') firstId = next?.id
           const faultsEndMs =
             next && next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
-          return next && { ...round.waits.limited(next), ...(faultsEndMs !== undefined && { faultsEndMs }) }
+          // The user waits for the first failure. Later runs go on, because a frequent bug would hide all others.
+          const endsAtFailure = next && budget.cutsRuns && !this.#hasFoundBug && mayBeCut(next.plan)
+          return (
+            next && {
+              ...round.waits.limited(next),
+              ...(faultsEndMs !== undefined && { faultsEndMs }),
+              ...(endsAtFailure && { endsAtFailure }),
+            }
+          )
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
         onProgress: (run, seconds) => longRuns.update(run.id, seconds),
@@ -222,6 +231,7 @@ export class Campaign {
           // A worker may lose the first run.
           if (firstId === undefined || this.#options.doRuns) startTimer()
           if (isFailure(run.outcome)) this.#failed++
+          this.#hasFoundBug ||= outcomes[run.outcome].exitCode === 1
           planned.learn?.(finished.plan, finished.outcome)
           const text = this.#add(finished)
           if (text !== undefined) print(text)

@@ -10,7 +10,7 @@ import type { FailedTry } from '../../results/store/experiments.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { doRunsHere, type RunsOptions } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
-import { type Hurry, withoutHasteFailures } from './stalls.ts'
+import { type Hurry, isStall, withoutHasteFailures } from './stalls.ts'
 
 /** Where and how plans are tried. */
 export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | 'jobs'> {
@@ -150,8 +150,19 @@ export function runningToEnd(plan: Plan): Plan {
   return { ...withUsualEnd(plan), ...(plan.hasOpenPace && { endsAtBrokenRule: false }) }
 }
 
-export function withUsualEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
-  return plan
+export function withUsualEnd(plan: Plan): Plan {
+  const { endsAtViolation: _violation, endsAtBrokenRule: _rule, hurriesAfterViolation: _hurries, ...usual } = plan
+  return usual
+}
+
+/** The same plan, which ends soon after this failure. Only a reproducer of a stall needs to wait one out. */
+export function endingAt(failure: Sought['failure'], plan: Plan): Plan {
+  const isAnomaly = ['read', 'write', 'anomaly'].includes(failure.layer ?? '') && !isStall(failure)
+  return endingAtViolation({
+    ...plan,
+    ...(failure.outcome === 'invariant' && { endsAtBrokenRule: true }),
+    ...(isAnomaly && plan.hasOpenRecovery && { hurriesAfterViolation: true }),
+  })
 }
 
 /**

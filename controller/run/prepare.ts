@@ -40,6 +40,8 @@ export interface RunOptions extends DirectoryOptions {
   readonly hurriedMs?: number | undefined
   /** The main phase and the sweep end this long after the run has begun, so that it fits into its campaign. Default: as planned. */
   readonly faultsEndMs?: number | undefined
+  /** Runs the plan as if it had `endsAtViolation` and `hurriesAfterViolation`. Default: false. */
+  readonly endsAtFailure?: boolean | undefined
   /** Default: those of `history-limits.ts`. */
   readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */

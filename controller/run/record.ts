@@ -45,7 +45,8 @@ const openOpsMs = 2000
 
 /** An abort of `failure` ends the run as a failure of the tester. Its reason is the cause. */
 export async function record(run: PreparedRun, options: RunOptions, failure: AbortSignal): Promise<Recording> {
-  const { plan, parts, clock, display } = run
+  const { parts, clock, display } = run
+  const plan = options.endsAtFailure ? { ...run.plan, endsAtViolation: true, hurriesAfterViolation: true } : run.plan
   const { signal, limits = options.failFast || plan.endsAtViolation ? monitoredLimits : historyLimits } = options
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   const recorder = new Recorder(run, (what) => session.fail(what))

@@ -162,6 +162,10 @@ export class TimeLimits {
     this.#failure ??= 'a node had already crashed'
   }
 
+  sawViolation(): void {
+    this.#failure ??= 'the run had already failed'
+  }
+
   get #boundMs(): number {
     const { hurriedMs = Infinity } = this.#options
     return Math.min(this.#wholeBoundMs, 1000 * Math.ceil(Math.max(hurriedMs, this.stallMs) / 1000))

@@ -168,6 +168,7 @@ const plan = object({
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),
   endsAtBrokenRule: v.optional(v.boolean()),
+  hurriesAfterViolation: v.optional(v.boolean()),
   hurriesAfterCrash: v.optional(v.boolean()),
   rotation: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   examinationDelayMs: v.optional(v.pipe(v.number(), v.minValue(0))),

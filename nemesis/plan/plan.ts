@@ -119,6 +119,11 @@ export interface Plan {
   /** After a crash, the run waits only briefly for the system to serve, as it does after a broken rule. Default: false. */
   readonly hurriesAfterCrash?: boolean
   /**
+   * After `endsAtViolation` has ended the main phase of a key-value workload, an open recovery gets only a few failovers.
+   * A system that needs longer is not called stuck. Default: false.
+   */
+  readonly hurriesAfterViolation?: boolean
+  /**
    * Rotates the list of nodes by this offset before faults choose their targets. If it is present, each try of a reproducer
    * gets a random offset, so the faults do not always hit the same node. Default: no rotation.
    */

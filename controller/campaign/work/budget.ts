@@ -49,11 +49,11 @@ export class Budget {
   #runsEndedMs = 0
   #longestRunMs = 0
   readonly #spent: TimeSpent[] = []
-  readonly #cutsRuns: boolean
+  readonly cutsRuns: boolean
 
   /** With `cutsRuns`, the last runs end their faults early. Otherwise a run begins only if all of it fits. */
   constructor({ cutsRuns = false, mode, system }: Part, forMs: number, nowMs: () => number) {
-    this.#cutsRuns = cutsRuns
+    this.cutsRuns = cutsRuns
     this.mode = mode
     this.#mostMs = findingMs(mode, system)
     this.#forMs = forMs
@@ -82,7 +82,7 @@ export class Budget {
 
   /** The time after which a run that begins now must end its faults. `undefined` if runs are not cut. */
   faultsEndMs(pending: readonly TaskName[]): number | undefined {
-    if (!this.#cutsRuns || this.leftMs >= longestTimerMs) return undefined
+    if (!this.cutsRuns || this.leftMs >= longestTimerMs) return undefined
     // The last runs end together, so each takes longer than usual.
     const endingMs = 2 * (this.#medianMs('recovery') + this.#medianMs('report'))
     return Math.round(this.leftMs - this.#reservedMs(pending) - endingMs - stopMs)
@@ -101,7 +101,7 @@ export class Budget {
   /** Explains an early end; `undefined` if hardly any time is left, or enough for a run. */
   unusedText(): string | undefined {
     const { leftMs } = this
-    if (this.#cutsRuns || leftMs < noticeableMs || leftMs > this.#longestRunMs) return undefined
+    if (this.cutsRuns || leftMs < noticeableMs || leftMs > this.#longestRunMs) return undefined
     return `ending ${Math.floor(leftMs / 1000)} s early, because a run takes up to ${Math.ceil(this.#longestRunMs / 1000)} s with its start and recovery; a shorter --time fits more runs`
   }
 

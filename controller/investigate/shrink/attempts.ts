@@ -12,7 +12,7 @@ import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
 import { type Hurry, waitIn } from '../stalls.ts'
 import {
-  endingAtViolation,
+  endingAt,
   failedTryOf,
   hurriedFor,
   nowOf,
@@ -225,7 +225,7 @@ export class Attempts {
   #planOf(loop: Loop): Plan {
     const plan = hurriedFor(this.#sought.failure.layer, withUsualEnd(unrolled(loop)))
     if (this.#masked >= 2) return runningToEnd(plan)
-    return endingAtViolation(this.sought.failure.outcome === 'invariant' ? { ...plan, endsAtBrokenRule: true } : plan)
+    return endingAt(this.sought.failure, plan)
   }
 
   #counted(tally: Tally, finished: FinishedRun, isHit: boolean): Tally {

@@ -73,7 +73,11 @@ export function misreadNotes({ system, workload }: Plan, problems: readonly Prob
 }
 
 /** The tester cannot know the timeouts and the quorums of a system, so it says how to correct its assumptions. */
-export function progressNotes({ examinations = [], isHurried }: SessionResult): string[] {
+export function progressNotes({ examinations = [], isHurried, isRecoveryUndecided }: SessionResult): string[] {
+  if (isRecoveryUndecided)
+    return [
+      'the system had not recovered after a short wait. The run had already failed, so it did not test for a stall',
+    ]
   if (isHurried)
     return [
       'this is a try of a stall that an earlier run has shown, so its waits were short. `run --plan` waits for the whole bound',

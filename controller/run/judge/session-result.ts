@@ -44,6 +44,8 @@ export interface SessionResult {
   readonly openWaitMs?: number | undefined
   /** The waits ended before the whole bound. Default: false. */
   readonly isHurried?: boolean
+  /** The run had failed, and gave up its wait for the recovery. `recovery` is then absent. Default: false. */
+  readonly isRecoveryUndecided?: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
   readonly shortened?:
     | { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean; readonly isOutOfTime?: boolean }

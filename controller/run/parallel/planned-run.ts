@@ -26,6 +26,7 @@ export interface PlannedRun {
   readonly hurriedMs?: number
   /** See `RunOptions`. */
   readonly faultsEndMs?: number
+  readonly endsAtFailure?: boolean
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */

@@ -89,6 +89,7 @@ async function finishReal(planned: PlannedRun, options: RealOptions): Promise<Fi
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     majorityWaitMs: planned.majorityWaitMs,
     hurriedMs: planned.hurriedMs,
+    endsAtFailure: planned.endsAtFailure,
     faultsEndMs: planned.faultsEndMs,
     root,
     signal,

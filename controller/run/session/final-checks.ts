@@ -42,6 +42,16 @@ export class FinalChecks {
     return this.#recovery && this.#options.recoveryCheck.completed(this.#recovery)
   }
 
+  /** Whether the system has missed a wait that was too short to call it stuck. */
+  get isRecoveryUndecided(): boolean {
+    return this.#options.state.hasBriefRecovery === true && this.#recovery !== undefined && this.#isStuck
+  }
+
+  get #isStuck(): boolean {
+    const { unread } = this.#options.finalReads
+    return !hasRecovered(this.#recovery) || this.#recovery?.absent !== undefined || unread.length > 0
+  }
+
   /** Waits until the system has recovered or its time is up, and then for a moment without ops. */
   recover(next: () => void): void {
     const { clients, clock, fail, skipRest, state } = this.#options
@@ -96,8 +106,7 @@ export class FinalChecks {
   /** Kills one leader after another, if the plan has a sweep. A run that has failed ends before it. */
   sweep(next: () => void): void {
     const { enter, finalReads: reads, finish, plan, skipRest, state } = this.#options
-    const isStuck = !hasRecovered(this.#recovery) || this.#recovery?.absent !== undefined || reads.unread.length > 0
-    if (state.hasViolation || isStuck) return skipRest()
+    if (state.hasViolation || this.#isStuck) return skipRest()
     if (!plan.sweep) return next()
     sweep({
       ...this.#options,

@@ -75,3 +75,34 @@ test.each<[string, Failure, boolean]>([
     expect(seconds < 120).toBe(isBrief)
   },
 )
+
+test.each([
+  ['a wrong read and a stall', { lies: true, stalls: true, hurries: true }, ['anomaly'], true],
+  ['the same in an older plan', { lies: true, stalls: true, hurries: false }, ['anomaly', 'recovery'], false],
+  ['only a wrong read', { lies: true, stalls: false, hurries: true }, ['anomaly'], true],
+  ['only a stall', { lies: false, stalls: true, hurries: true }, ['recovery'], false],
+  ['a correct system', { lies: false, stalls: false, hurries: true }, [], true],
+])(
+  'a stall is reported only after the whole wait: %s',
+  { tags: ['slow'] },
+  (_what, { hurries, lies, stalls }, types, isBrief) => {
+    let state: 'healthy' | 'breaking' | 'broken' = 'healthy'
+    const { outcome, seconds } = runModel({
+      model: {
+        instead({ request }) {
+          if (state === 'broken' && stalls) return 'silent'
+          if (state !== 'breaking' || request.f !== 'read') return undefined
+          state = 'broken'
+          return lies ? { type: 'ok', output: { value: -7 } } : undefined
+        },
+      },
+      plan: { durationMs: 5000, hasOpenRecovery: true, endsAtViolation: true, hurriesAfterViolation: hurries },
+      onStart: (_system, clock) =>
+        clock.after(3e6, () => {
+          state = 'breaking'
+        }),
+    })
+    expect([outcome.problems.map(({ type }) => type), seconds < 60]).toEqual([types, isBrief])
+    expect(outcome.notes.join().includes('did not test for a stall')).toBe(stalls && isBrief)
+  },
+)

@@ -11,6 +11,7 @@ import type { SessionOptions } from './state.ts'
 /** What the session itself has noted. */
 export interface Noted extends Pick<SessionResult, 'events' | 'nodes' | 'recovery' | 'harness' | 'isInterrupted'> {
   readonly leaders: LeaderTracker
+  readonly isRecoveryUndecided: boolean
   readonly workloadErrors: readonly string[]
   readonly startError: SessionResult['startError']
   readonly traffic: SessionResult['traffic']
@@ -42,6 +43,7 @@ export function resultOf(
     ...(checked.length > 0 && { examinations: checked }),
     nodes: noted.nodes,
     unread: parts?.finalReads.unread ?? [],
+    ...(noted.isRecoveryUndecided && { recovery: undefined, unread: [], isRecoveryUndecided: true }),
     // The error of a failed start already describes its crashes.
     crashes: startError ? [] : crashesIn(events, { mayExitIfRemoved: kind.isBlackBox }),
     harness: noted.harness,

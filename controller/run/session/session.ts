@@ -311,6 +311,7 @@ export class Session {
       leaders: this.leaders,
       events: this.#log.events,
       recovery: this.#checks?.recovery,
+      isRecoveryUndecided: this.#checks?.isRecoveryUndecided === true,
       harness: this.#harness,
       workloadErrors: this.#workloadErrors,
       startError: this.#startError,

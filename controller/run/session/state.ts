@@ -39,6 +39,8 @@ export interface SessionState {
   isOutOfTime?: true
   /** The plan ends at a violation, and one has been seen. */
   hasViolation: boolean
+  /** That violation has shortened the waits, so a missed recovery proves nothing. */
+  hasBriefRecovery?: true
   /** Cancels the timer or check for which the present phase waits. */
   cancelWait: Cancel
 }

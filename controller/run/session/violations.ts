@@ -5,6 +5,7 @@
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
+import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import type { Alarm } from '../judge/session-result.ts'
 import { FailFast } from './fail-fast.ts'
@@ -37,7 +38,7 @@ export class Violations {
   watchHistory(): FailFast | undefined {
     const { clock, failFast, freeze, parts, plan, state, system } = this.#options
     const watcher = failFast ?? (plan.endsAtViolation ? watcherIfAny(parts.workload, plan) : undefined)
-    const onAlarm = failFast ? freeze : () => this.#endMain('the history had become illegal')
+    const onAlarm = failFast ? freeze : () => this.#endAtViolation('the history had become illegal')
     return watcher && new FailFast({ watcher, system, clock, startUs: state.startUs, onAlarm })
   }
 
@@ -46,7 +47,7 @@ export class Violations {
     const { events, timeLimits, plan, state } = this.#options
     if (event.type === 'node-dead' && isCertainCrash(event, events)) {
       if (plan.hurriesAfterCrash) timeLimits()?.sawCrash()
-      if (plan.endsAtViolation) this.#endMain(`${event.node} had crashed`)
+      if (plan.endsAtViolation) this.#endAtViolation(`${event.node} had crashed`)
     }
     if (plan.endsAtBrokenRule && state.phase === 'main' && mayBreakRule(event)) this.endIfRuleIsBroken()
   }
@@ -69,6 +70,17 @@ export class Violations {
     else if (plan.endsAtBrokenRule && state.phase === 'main') this.#endMain(reason)
     else if (plan.hasOpenPace && plan.endsAtBrokenRule !== false && timeLimits && state.phase === 'main')
       clock.after(harmFailovers * timeLimits.failoverMs * 1000, () => this.#endMain(reason))
+  }
+
+  /** Only linearizability holds at every moment. Early final reads of a set or a log could miss writes that are on their way. */
+  #endAtViolation(reason: string): void {
+    const { parts, plan, state, timeLimits } = this.#options
+    const hurries = plan.hurriesAfterViolation && plan.hasOpenRecovery && keyValueModelOf(parts.workload) !== undefined
+    if (hurries && state.phase === 'main') {
+      state.hasBriefRecovery = true
+      timeLimits()?.sawViolation()
+    }
+    this.#endMain(reason)
   }
 
   #endMain(reason: string): void {

@@ -1,7 +1,7 @@
 /** Chooses the monitor that checks the history during a run, for `--fail-fast` and for plans that end at a violation. */
 import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
 import { modelNamed, traitsOf } from 'porcupine-ts/models'
-import { HistoryMonitor, type LogAlarm, LogMonitor } from 'porcupine-ts/monitor'
+import { HistoryMonitor, LogMonitor } from 'porcupine-ts/monitor'
 import { setting, UsageError } from '../../../cluster/base/usage.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { NamedModel } from '../../../workloads/checking/op.ts'
@@ -29,16 +29,21 @@ export function watcherOf(workload: Workload, plan: Plan): Watcher {
 
 export function watcherIfAny(workload: Workload, plan: Plan): Watcher | undefined {
   const name = keyValueModelOf(workload)
-  if (name !== undefined) return new HistoryMonitor(modelNamed(name))
+  if (name !== undefined) return untilMalformed(new HistoryMonitor(modelNamed(name)))
   const faults = faultsOf(plan).map(({ fault }) => fault)
   const { model } = guaranteeOf(workload, plan.workload.options, { faults })
   return model && traitsOf(model.name).monitor === 'log' ? logWatcher(model) : undefined
 }
 
-/** A malformed result stops the monitor. The check after the run reports it. */
 function logWatcher({ adapt = (event) => event, logRules }: NamedModel): Watcher {
-  let monitor: LogMonitor | undefined = new LogMonitor(logRules)
-  const attempt = (call: () => LogAlarm | undefined) => {
+  const monitor = new LogMonitor(logRules)
+  return untilMalformed({ observe: (event) => monitor.observe(adapt(event)), advance: () => monitor.advance() })
+}
+
+/** A malformed result stops the monitor. The check after the run reports it. */
+function untilMalformed(watcher: Watcher): Watcher {
+  let monitor: Watcher | undefined = watcher
+  const attempt = (call: () => Alarm | undefined) => {
     try {
       return call()
     } catch (error) {
@@ -48,7 +53,7 @@ function logWatcher({ adapt = (event) => event, logRules }: NamedModel): Watcher
     }
   }
   return {
-    observe: (event) => attempt(() => monitor?.observe(adapt(event))),
-    advance: () => attempt(() => monitor?.advance()),
+    observe: (event) => attempt(() => monitor?.observe(event)),
+    advance: (timeUs) => attempt(() => monitor?.advance(timeUs)),
   }
 }
