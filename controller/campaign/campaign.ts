@@ -22,7 +22,7 @@ import { reasonOf, StoreError, wrapStoreError } from '../../results/store/disk.t
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { type CampaignSummary, type Canary, notSimulatedText } from '../../results/text/campaign/of-campaign.ts'
 import { summaryFiles } from '../../results/text/run/of-run.ts'
-import { longestTimerMs, nowOf } from '../investigate/try-plans.ts'
+import { longestTimerMs, nowOf, withTimeLimit } from '../investigate/try-plans.ts'
 import { NotSimulated } from '../planning/inputs/parts.ts'
 import { type DoRuns, doRuns, doRunsHere } from '../run/parallel/do-runs.ts'
 import type { FinishedRun } from '../run/parallel/finished-run.ts'
@@ -39,7 +39,7 @@ import { MajorityWaits } from './majority-waits.ts'
 import { freeReserve, growReserve } from './reserve.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { ValidExamples } from './valid-examples.ts'
-import { Budget, stopMs } from './work/budget.ts'
+import { Budget, firstRunMs, stopMs } from './work/budget.ts'
 import { CampaignFindings } from './work/campaign-findings.ts'
 import { type QueueOptions, WorkQueue } from './work/queue.ts'
 
@@ -58,8 +58,6 @@ export interface PartOptions {
   readonly forMs?: number | undefined
 }
 
-/** A shorter campaign gives its first simulated run this time, so that it has a result. A first real run always finishes. */
-const firstRunMs = 15_000
 /** A healthy system of usual speed ends a liveness check, or its recovery, sooner than this. */
 const suspiciousWaitMs = 20_000
 const writeEveryMs = 10_000
@@ -142,7 +140,9 @@ export class Campaign {
       mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#queue.pending(budget))
       mayGoOn &&= mode === 'real' || (this.results.notSimulated === undefined && this.#crash === undefined)
     }
-    await this.#storeValidExamples().catch((error: unknown) => this.fail(error))
+    await this.#storeValidExamples(withTimeLimit(this.#options.signal, budget.leftMs)).catch((error: unknown) =>
+      this.fail(error),
+    )
     const unused = this.results.left > 0 && !this.#options.signal.aborted ? budget.unusedText() : undefined
     if (unused !== undefined) console.log(unused)
   }
@@ -187,6 +187,7 @@ export class Campaign {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
           given += Number(mayBegin)
           const next = mayBegin ? this.results.next() : undefined
+          if (next && mode === 'sim' && !this.#options.doRuns) longRuns.update(next, 0)
           if (round.isFirst && given === 1 && mode === 'real') firstId = next?.id
           const faultsEndMs =
             next && next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
@@ -201,14 +202,8 @@ export class Campaign {
           )
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
-        onProgress: (run, seconds) => longRuns.update(run.id, seconds),
-        onCutShort: (finished) => {
-          if (mode === 'real') return this.#addOpenWait(finished)
-          const text = longRuns.cutShortText(finished, {
-            isFirst: this.results.finished === 0 && timeUp.signal.aborted,
-          })
-          if (text !== undefined) print(text)
-        },
+        onProgress: (run, seconds) => longRuns.update(run, seconds),
+        onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
         onFinished: async (finished) => {
           longRuns.end(finished.run.id)
           // With workers, this machine may be unable to start the nodes.
@@ -245,9 +240,11 @@ export class Campaign {
             this.#write() // A campaign that is killed now still shows the reproducer.
           }
           // With a time limit, the examples cannot wait until the end.
-          if (run.outcome === 'valid' && Number.isFinite(budget.leftMs)) await this.#storeValidExamples()
+          if (run.outcome === 'valid' && Number.isFinite(budget.leftMs)) await this.#storeValidExamples(signal)
         },
       })
+      const isFirst = this.results.finished === 0 && timeUp.signal.aborted
+      for (const line of longRuns.stoppedLines({ isFirst })) print(line)
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
     } catch (error) {
       this.fail(error)
@@ -264,8 +261,8 @@ export class Campaign {
       this.results.openWaits.push({ id, seconds: Math.floor(openWaitMs / 1000), repeat })
   }
 
-  #storeValidExamples(): Promise<void> {
-    const { keepGoing = true, signal } = this.#options
+  #storeValidExamples(signal: AbortSignal): Promise<void> {
+    const { keepGoing = true } = this.#options
     return this.#validExamples.store(signal, { wantsPassedRun: keepGoing || this.#failed === 0 })
   }
 

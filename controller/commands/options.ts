@@ -7,6 +7,7 @@ import { storedOptions } from '../../cluster/base/secrets.ts'
 import { longestMs } from '../../nemesis/plan/plan-schema.ts'
 import { storedScenarioName } from '../../results/analysis/coverage/scenario-texts.ts'
 import { defaultRoot } from '../../results/store/store.ts'
+import { firstRunMs } from '../campaign/work/budget.ts'
 import { bareDurations, type DurationFlag } from '../planning/inputs/durations.ts'
 import { defaults, type PlanOptions } from '../planning/inputs/options.ts'
 import { firstSeed, parseSeed, randomSeed } from '../planning/inputs/seed.ts'
@@ -182,7 +183,7 @@ export function addCampaign(command: Command, drawing: Drawing): Command {
     )
     .option(
       '--for <duration>',
-      'time limit for runs, shrinking and retests, such as 90s, 10m or 2h; the first run always finishes (default: no limit)',
+      `time limit for runs, shrinking and retests, such as 90s, 10m or 2h. ${beyondLimit} (default: no limit)`,
       duration,
     )
     .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
@@ -323,6 +324,9 @@ export const settings = [
     'changes',
   ],
 ]
+
+/** What may exceed the `--for` of a campaign. */
+export const beyondLimit = `The first real run and simulations of built-in nodes finish, the first simulation of Node.js programs gets at least ${firstRunMs / 1000} s, and a failure is still checked and stored`
 
 /** Writing the summaries and exiting take about this long. */
 const exitMs = 500

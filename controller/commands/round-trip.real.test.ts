@@ -70,7 +70,9 @@ describe('the command line', { tags: ['long'] }, () => {
     await typed(`issue ${run}`, 'real', 0)
     await typed(`save ${run} saved.yaml`, 'real', 0)
     await typed('verify saved.yaml --jobs 1', 'real', 1)
-    expect(await typed(`shrink ${run} --for 1s`, 'real', 0)).toMatch(/fails +at an unknown rate.* before you fix/)
+    expect(await typed(`shrink ${run} --for 1s`, 'real', 0)).toMatch(
+      /^No failure rate was measured.* before you fix.*fails +at an unknown rate/ms,
+    )
   })
 
   test('names a changed store as the cause, and suggests no flag of another command', async () => {

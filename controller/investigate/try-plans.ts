@@ -120,6 +120,15 @@ function removeFiles({ run: { dir } }: FinishedRun): void {
   if (dir !== undefined) rmSync(dir, { recursive: true, force: true })
 }
 
+/** A signal that is also aborted after this time, which may be `Infinity`. */
+export function withTimeLimit(signal: AbortSignal, forMs: number): AbortSignal {
+  if (forMs >= longestTimerMs) return signal
+  // The garbage collector may remove an `AbortSignal.timeout` to which only `AbortSignal.any` refers.
+  const timeUp = new AbortController()
+  setTimeout(() => timeUp.abort(), Math.max(0, forMs)).unref()
+  return AbortSignal.any([signal, timeUp.signal])
+}
+
 export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
   return nowMs?.() ?? performance.now()
 }

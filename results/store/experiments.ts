@@ -12,6 +12,8 @@ export type Experiment = Variation & {
   readonly tries: number
   /** The reproducer fails too often to pass this many tries by chance (p < 0.05). */
   readonly isNeeded?: boolean
+  /** Where one hit is kept: the name of a real run, or the file of a simulated plan in the reproducer's directory. */
+  readonly keptIn?: string
 }
 
 /** What a search has measured with the plan of a run, which is then a reproducer. */

@@ -11,7 +11,7 @@ import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
-import { keepingOnlyMisses, longestTimerMs, showing, tryPlans, withSeed } from '../../investigate/try-plans.ts'
+import { keepingOnlyMisses, showing, tryPlans, withSeed, withTimeLimit } from '../../investigate/try-plans.ts'
 import type { FailedRun } from './failed-runs.ts'
 import type { Part, Task, Turn } from './task.ts'
 
@@ -75,12 +75,11 @@ async function fromSimulated(
   turn: Turn,
 ): Promise<Example | undefined> {
   const { trials, leftMs } = turn
-  const timeUp = leftMs < longestTimerMs ? [AbortSignal.timeout(Math.ceil(leftMs))] : []
   const example = await simulatedExample({ plan, repeat, recorded }, soughtFor(failure, finding, turn), {
     ...searchIn(turn),
     // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
     trials: { ...trials, mode: 'sim' },
-    signal: AbortSignal.any([trials.signal, ...timeUp]),
+    signal: withTimeLimit(trials.signal, leftMs),
   })
   if (example === undefined)
     turn.addProblem(

@@ -8,6 +8,7 @@ import { failuresOf } from '../../../results/findings/failures.ts'
 import type { Example, RunSize } from '../../../results/findings/finding.ts'
 import { findingCalled, rateText } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
+import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
@@ -21,17 +22,17 @@ import { type RunWithoutHistory, versionText } from '../../../results/store/run.
 import { defaultRoot, files, readWithoutHistory } from '../../../results/store/store.ts'
 import { experimentSentences } from '../../../results/text/run/experiments.ts'
 import { findingMs } from '../../campaign/work/budget.ts'
-import { realExample, simulatedExample, soughtIn } from '../../investigate/shrink/example.ts'
+import { exampleOf, realExample, simulatedExample, soughtIn } from '../../investigate/shrink/example.ts'
 import { originalOf } from '../../investigate/shrink/original.ts'
 import { progressText, type ShrinkSearch } from '../../investigate/shrink/shrink.ts'
-import type { Trials } from '../../investigate/try-plans.ts'
+import { type Trials, withTimeLimit } from '../../investigate/try-plans.ts'
 import { runnablePlan } from '../../investigate/verify/options.ts'
 import { noteShrunk } from '../../investigate/verify/reproducer.ts'
 import { requireObjects } from '../../planning/inputs/parts.ts'
 import { relocated } from '../../planning/inputs/relocate.ts'
 import { describeEnvironment } from '../../run/environment.ts'
 import { finishedRun } from '../../run/parallel/finished-run.ts'
-import { isIsolated } from '../../run/simulate/simulate.ts'
+import { Interrupted, isIsolated } from '../../run/simulate/simulate.ts'
 import { showProgress } from '../../terminal/display.ts'
 import { interruptSignal } from '../../terminal/interrupt.ts'
 import { duration, jobsOption } from '../options.ts'
@@ -47,7 +48,8 @@ interface ShrinkOptions {
 /** The longest time between two lines of progress, if the output is no terminal. */
 const progressMs = 30_000
 /** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
-const unknownRate = 'at an unknown rate. A proof needs it, so shrink with a longer --for before you fix the bug'
+const unknownRate =
+  'No failure rate was measured. A proof needs one, so shrink with a longer --for before you fix the bug.'
 const thinRate = 'One failure makes a proof long. Run verify once before you fix the bug, to measure the rate'
 
 export function shrinkCommand(): Command {
@@ -59,10 +61,10 @@ export function shrinkCommand(): Command {
     .option('--finding <name>', 'the failure to look for, if the run has several (default: that in its headline)')
     .option(
       '--for <duration>',
-      'time limit, such as 90s, 10m or 2h (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
+      'time limit, such as 90s, 10m or 2h. A simulation of built-in nodes finishes, and a simulated result is still repeated to store it (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
       duration,
     )
-    .addOption(jobsOption())
+    .addOption(jobsOption(', or of simulations of Node.js programs'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, options: ShrinkOptions) => shrinkRun(given, options))
 }
@@ -126,10 +128,13 @@ function exampleFrom(run: RunWithoutHistory, sought: Sought, search: ShrinkSearc
   const { mode, repeat, repeatsPlanFile } = run.environment
   if (mode === 'real') return realExample(run, sought, search)
   return simulatedExample(
-    { plan: run.plan, original: originalOf(run), repeat: repeatsPlanFile ? undefined : repeat },
+    { plan: run.plan, original: originalOf(run), repeat: repeatsPlanFile ? undefined : repeat, records: run },
     sought,
-    search,
-  )
+    { ...search, signal: withTimeLimit(search.trials.signal, search.forMs) },
+  ).catch((error: unknown) => {
+    if (!(error instanceof Interrupted)) throw error
+    return exampleOf({ ...run, mode, ...(!repeatsPlanFile && { repeat }) }, sought)
+  })
 }
 
 /** Throws a `UsageError` if the run has no failure with this name, or of the finding with this name. */
@@ -165,7 +170,7 @@ function resultText(
       'after',
       isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
     ],
-    ['fails', rate === undefined ? unknownRate : `in ${rateText(rate)}${speed}`],
+    ['fails', rate === undefined ? 'at an unknown rate' : `in ${rateText(rate)}${speed}`],
     ...(rate?.hits === 1 ? [['', thinRate]] : []),
     ...otherForms(finding.signature, facts?.failedTries).map((text) => ['', text]),
     ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
@@ -174,7 +179,7 @@ function resultText(
     ['repeat', example.repeat],
   ]
   const lines = rows.map(([name = '', text]) => `  ${name.padEnd(11)} ${text}`)
-  return [`${finding.signature}: ${example.cause}`, ...lines].join('\n')
+  return [...(hasRecurred(example) ? [] : [unknownRate]), `${finding.signature}: ${example.cause}`, ...lines].join('\n')
 }
 
 /** The rate also counts other forms of the bug, such as a stale read for a lost write. A proof may not be able to. */

@@ -28,6 +28,7 @@ import {
   addChanges,
   addDatabase,
   addSetup,
+  beyondLimit,
   type CampaignOptions,
   duration,
   jobsOption,
@@ -53,7 +54,7 @@ export function nightlyCommand(): Command {
       'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome, apart from known issues and a few vacuous runs.',
     )
     .addOption(
-      new Option('--for <duration>', 'time limit, such as 10m or 8h; the canaries and the first run always finish')
+      new Option('--for <duration>', `time limit, such as 10m or 8h. ${beyondLimit}. The canaries always finish`)
         .argParser(duration)
         .default(28_800_000, '8h'),
     )

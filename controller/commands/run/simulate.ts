@@ -171,14 +171,15 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
     console.log(await traceTable(plan, { fromS: from, untilS: until }))
     return 0
   }
-  const run = await watchedRun(plan, options)
+  const signal = isIsolated(plan.system.name) ? interruptSignal().signal : undefined
+  const run = await watchedRun(plan, options, signal)
   if (run === undefined) return outcomes.vacuous.exitCode
   // A changed plan is repeated from the directory of its run.
   const isChanged = Object.keys(set).length > 0
   const repeat = file === undefined ? repeatCommand(planOptions) : isChanged ? undefined : repeatPlan('sim', file)
   const labelled = withLabel(plan, claimLabel(root, plan.system.name))
   const { dir, paragraphs } = await storeSimulated(labelled, run, { root, repeat, repeatsPlanFile: file !== undefined })
-  const tests = new ResponseTests()
+  const tests = new ResponseTests(signal)
   if (
     !run.isUnrepeated &&
     (await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) &&
@@ -199,7 +200,11 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
 }
 
 /** A run of the user's programs shows its progress, and keeps what it has seen until Ctrl-C. Returns nothing if that fails. */
-async function watchedRun(plan: Plan, { failFast }: SimulateOptions): Promise<SimulatedRun | undefined> {
+async function watchedRun(
+  plan: Plan,
+  { failFast }: SimulateOptions,
+  signal?: AbortSignal,
+): Promise<SimulatedRun | undefined> {
   if (!isIsolated(plan.system.name)) return runSimulated(plan, { hashes: true, failFast, keepsMessages: true })
   let seconds = 0
   const progress = showProgress(() => `at ${simulatedText(seconds)}`)
@@ -207,7 +212,6 @@ async function watchedRun(plan: Plan, { failFast }: SimulateOptions): Promise<Si
     seconds = now
   }
   try {
-    const { signal } = interruptSignal()
     return await runSimulated(plan, { failFast, signal, keepsInterrupted: true, keepsMessages: true, onProgress })
   } catch (error) {
     if (!(error instanceof Interrupted)) throw error

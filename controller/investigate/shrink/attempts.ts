@@ -1,5 +1,6 @@
 /** Runs the tries of one search, each with a new seed. Owns its time and the files of its best runs. */
 import { rmSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
 import { hasNameOf } from '../../../results/findings/grouping.ts'
@@ -10,6 +11,7 @@ import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { keepBusy } from '../../run/parallel/keep-busy.ts'
 import { clustersAtOnce } from '../../run/parallel/real-runs.ts'
 import { withBranch } from '../../run/simulate/branches.ts'
+import { isIsolated } from '../../run/simulate/simulate.ts'
 import { type Hurry, waitIn } from '../stalls.ts'
 import {
   endingAt,
@@ -168,9 +170,12 @@ export class Attempts {
     this.#isSettled = true
   }
 
-  /** How many tries may run at once now. A simulated search must take the same steps on every machine. */
+  /** How many tries may run at once now. Built-in nodes are simulated in this thread. */
   jobs({ plan }: Loop): number {
-    return this.mode === 'real' ? clustersAtOnce(plan.system.name, this.#trials.jobs) : 1
+    const { jobs = 1 } = this.#trials
+    if (this.mode === 'real') return clustersAtOnce(plan.system.name, jobs)
+    if (jobs === 1 || !isIsolated(plan.system.name)) return 1
+    return jobs === 'auto' ? availableParallelism() : jobs
   }
 
   /** Keeps as many tasks running as tries may run at once. */
@@ -216,9 +221,25 @@ export class Attempts {
     while (!isEnough(counting.tally)) if (!(await this.add(counting, options))) return
   }
 
-  /** Removes the files of all tries except this one. */
-  finish(kept: FinishedRun | undefined): void {
-    for (const dir of this.#dirs) if (dir !== kept?.run.dir) rmSync(dir, { recursive: true, force: true })
+  /** The same with all jobs. `isEnough` also gets the number of tries in progress. */
+  async addSideBySide(
+    counting: Counting,
+    isEnough: (tally: Tally, running: number) => boolean,
+    options?: AttemptOptions,
+  ): Promise<void> {
+    let hasTime = true
+    const add = async (): Promise<void> => {
+      if (!(await this.add(counting, options))) hasTime = false
+    }
+    await this.sideBySide(counting.loop, (running) =>
+      hasTime && !isEnough(counting.tally, running) ? add() : undefined,
+    )
+  }
+
+  /** Removes the files of all tries except these. */
+  finish(kept: readonly (FinishedRun | undefined)[]): void {
+    for (const dir of this.#dirs)
+      if (!kept.some((each) => each?.run.dir === dir)) rmSync(dir, { recursive: true, force: true })
   }
 
   /** Tries stop ending early once another failure keeps ending them, because that would hide the sought one. */

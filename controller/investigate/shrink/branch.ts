@@ -28,7 +28,10 @@ export async function branchOf(run: FailedRun, attempts: Attempts): Promise<Bran
   const chosen = await earliestBranch(run, attempts)
   if (chosen === undefined) return undefined
   const measured: Counting = { ...chosen, tally: untried }
-  await attempts.addUntil(measured, ({ hits, tries }) => hits >= rateTries.hits || tries >= rateTries.most)
+  await attempts.addSideBySide(
+    measured,
+    ({ hits, tries }, running) => hits + running >= rateTries.hits || tries + running >= rateTries.most,
+  )
   const { hits, tries, best: hit = chosen.tally.best } = measured.tally
   if (hits === 0 || hit?.branchFingerprint === undefined) return undefined
   return { hit, facts: { rate: { hits, tries }, fingerprint: hit.branchFingerprint } }

@@ -16,22 +16,24 @@ import { writeReport } from '../../../results/html/write-report.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import type { Outcome } from '../../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../../results/store/run.ts'
-import { linkLatest, writeOutcome } from '../../../results/store/store.ts'
+import { linkLatest, writeAtomically, writeOutcome } from '../../../results/store/store.ts'
 import { repeatPlan } from '../../planning/inputs/repeat.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { needsStacks } from '../../run/simulate/isolated.ts'
 import type { OldCode } from '../../run/simulate/old-code.ts'
-import { runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
+import { Interrupted, runSimulated, type SimulatedRun, type SimulateOptions } from '../../run/simulate/simulate.ts'
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
-import { nowOf } from '../try-plans.ts'
+import { isStall } from '../stalls.ts'
+import { endingAt, nowOf } from '../try-plans.ts'
+import type { FailedRun } from './focus.ts'
 import { originalOf, writeOriginal } from './original.ts'
 import { type ShrinkSearch, type Shrunk, shrink } from './shrink.ts'
 
 /** The time to write the report of a real reproducer again. */
 const reportMs = 3_000
 
-/** A failed plan is simulated once before the search. Storing the result simulates that twice, once in a new process. */
-export const runsBesideSearch = 3
+/** Storing a result simulates it twice, once in a new process. */
+const storingRuns = 2
 
 /** A plan and the command that runs it. */
 export interface FailedPlan {
@@ -44,6 +46,8 @@ export interface FailedPlan {
   readonly oldCode?: OldCode | undefined
   /** A run of it that can be stored. Without time for a search, it spares a simulation. */
   readonly recorded?: SimulatedRun | undefined
+  /** The records of its stored run. They guide the search, so the plan is repeated only up to its failure. */
+  readonly records?: FailedRun | undefined
   /** The failure rate that earlier tries have measured. It is stored if there is no time for a search. */
   readonly measured?: Shrunk | undefined
 }
@@ -70,28 +74,40 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
  * still stores its best plan.
  */
 export async function simulatedExample(
-  { plan: given, original = given, repeat, oldCode, recorded, measured = { experiments: [] } }: FailedPlan,
+  { plan: given, original = given, repeat, oldCode, recorded, records, measured = { experiments: [] } }: FailedPlan,
   sought: Sought,
   { signal, ...search }: ShrinkSearch & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
   const plan = oldCode?.planOf(given) ?? given
+  const cut = records && (await cutAtFailure(plan, sought, signal))
+  const cutMs = nowOf(trials) - startMs
   const first =
+    cut?.run ??
     oldCode?.again ??
     (search.forMs > 0 ? undefined : recorded) ??
     (await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal }))
   if (!hasFailure(plan, first.outcome, sought)) return undefined
-  const forMs = search.forMs - runsBesideSearch * (nowOf(trials) - startMs)
-  const shrunk: Shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : measured
+  const spentMs = nowOf(trials) - startMs
+  // The cut run has started a process and taken its stacks, which is most of the work of storing.
+  const forMs = search.forMs - spentMs - (cut ? cutMs : storingRuns * (spentMs - cutMs))
+  const shrunk: Shrunk =
+    forMs > 0 ? await shrink({ ...(cut ? records : first), plan }, sought, { ...search, forMs }) : measured
   if (search.isForProof && !hasRecurred(shrunk)) return undefined
-  const smallest = shrunk.hit?.plan ?? plan
+  // Hits that cannot be the reproducer may have needed the whole plan.
+  const fallback = shrunk.hit || hasRecurred(shrunk) ? undefined : cut
+  const smallest = shrunk.hit?.plan ?? fallback?.plan ?? plan
   // The old code has repeated its run in this process already.
   const again = {
     ...(!shrunk.hit && { signal }),
     ...(oldCode && { repeats: 'never' as const, takesStacks: needsStacks(first.outcome) }),
   }
-  const run = search.forMs > 0 || oldCode ? await runSimulated(smallest, again) : first
+  const orFallback = (error: unknown): SimulatedRun => {
+    if (error instanceof Interrupted && fallback) return fallback.run
+    throw error
+  }
+  const run = search.forMs > 0 || oldCode ? await runSimulated(smallest, again).catch(orFallback) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const outcome = withFacts(run.outcome, shrunk, 'sim')
@@ -101,6 +117,8 @@ export async function simulatedExample(
     { ...run, outcome },
     { root: trials.root, oldCode, finding: sought.finding, ...own },
   )
+  for (const [file, { plan: tried }] of shrunk.kept ?? [])
+    writeAtomically(dir, file, `${JSON.stringify(oldCode?.withOwnName(tried) ?? tried, undefined, 2)}\n`)
   if (smallest !== plan || original !== given) writeOriginal(dir, original)
   const example = exampleOf({ mode: 'sim', plan: stored, outcome, dir, ...own }, sought, shrunk)
   return search.isForProof ? { ...example, isShrunk: false } : example
@@ -127,6 +145,19 @@ export async function realExample(
   writeReport(dir, undefined, sought.finding)
   linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
+}
+
+/** Simulates a plan up to its first violation. Returns `undefined` if that does not show the sought failure. */
+async function cutAtFailure(
+  whole: Plan,
+  sought: Sought,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly plan: Plan; readonly run: SimulatedRun } | undefined> {
+  if (whole.endsAtViolation || isStall(sought.failure)) return undefined
+  const ending = endingAt(sought.failure, whole)
+  const run = await runSimulated(ending, { repeats: 'never', takesStacks: needsStacks(sought.failure), signal })
+  const isShown = failuresOf(labelOf(ending), run.outcome).some((each, _at, all) => reproduces(each, sought, all))
+  return isShown ? { plan: ending, run } : undefined
 }
 
 function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {

@@ -1,10 +1,13 @@
 /** The last phase of a search: shows what a failure needs, by trying its reproducer with milder or fewer faults. */
 
+import { basename } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
+import { hasNameOf } from '../../../results/findings/grouping.ts'
 import type { Experiment, Variation } from '../../../results/store/experiments.ts'
 import { withoutKind, withTasks } from '../../planning/inputs/fewer-faults.ts'
+import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { type Attempts, type Tally, untried } from './attempts.ts'
 import { chanceOfPasses } from './chance.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
@@ -12,27 +15,44 @@ import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop
 /** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer, or a try without one. */
 const mostTries = 12
 
+export interface Experiments {
+  readonly experiments: readonly Experiment[]
+  /** One hit of each experiment that has failed, by its `keptIn`. */
+  readonly kept?: ReadonlyMap<string, FinishedRun>
+}
+
 /** `rate` is that of the loop. Experiments for which no time is left are omitted. */
-export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts): Promise<Experiment[]> {
-  if (rate.hits === 0) return []
-  if (faultsOf(loop.plan).length === 0) return [{ type: 'no-faults', ...rate }]
+export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts): Promise<Experiments> {
+  if (rate.hits === 0) return { experiments: [] }
+  if (faultsOf(loop.plan).length === 0) return { experiments: [{ type: 'no-faults', ...rate }] }
   const needsMore = ({ hits, passes, tries }: Tally): boolean =>
-    tries < mostTries && (attempts.mode === 'sim' || (hits === 0 && passes === tries && !isBeyondChance(passes, rate)))
+    tries < mostTries && hits === 0 && passes === tries && !isBeyondChance(passes, rate)
   const all = variationsOf(loop, attempts.mode).map(({ variation, varied }) => ({
     variation,
     loop: varied,
     tally: untried,
   }))
-  const left = [...all]
-  await attempts.sideBySide(loop, () => {
-    const next = left.shift()
-    return next && attempts.addUntil(next, (tally) => !needsMore(tally))
-  })
+  if (attempts.mode === 'sim') {
+    for (const each of all) await attempts.addSideBySide(each, ({ tries }, running) => tries + running >= mostTries)
+  } else {
+    const left = [...all]
+    await attempts.sideBySide(loop, () => {
+      const next = left.shift()
+      return next && attempts.addUntil(next, (tally) => !needsMore(tally))
+    })
+  }
+  const kept = new Map<string, FinishedRun>()
   // A vacuous try, or one with another failure, says nothing about this one.
-  return all.flatMap(({ variation, tally: { hits, passes } }) => {
-    const isNeeded = hits === 0 && isBeyondChance(passes, rate)
-    return hits + passes > 0 ? [{ ...variation, hits, tries: hits + passes, ...(isNeeded && { isNeeded }) }] : []
+  const experiments = all.flatMap(({ variation, tally: { best, hits, passes } }): Experiment[] => {
+    const counted = { ...variation, hits, tries: hits + passes }
+    if (hits === 0) return passes === 0 ? [] : [{ ...counted, ...(isBeyondChance(passes, rate) && { isNeeded: true }) }]
+    // A failure with another name may be another bug, so it neither shows nor refutes that the fault is needed.
+    if (!best?.run.failures.some((each) => hasNameOf(each, attempts.sought.finding))) return []
+    const keptIn = best.run.dir === undefined ? `experiment-${kept.size + 1}.json` : basename(best.run.dir)
+    kept.set(keptIn, best)
+    return [{ ...counted, keptIn }]
   })
+  return { experiments, kept }
 }
 
 /** Whether so many passes in a row differ from the rate (p < 0.05). */

@@ -8,6 +8,8 @@ import { finePasses, mainPasses, type Pass, shorter } from './smaller.ts'
 export interface ReduceOptions {
   /** When the phase must end, if this is its result. */
   readonly untilMs: (smallest: Measured) => number
+  /** The fine passes begin no proposal after they have taken this time together. */
+  readonly fineMs: number
   readonly onSmaller: (smaller: Measured) => void
 }
 
@@ -32,15 +34,22 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
   const inTime: Pass = (loop) => (keepsSeed || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
   const seen = new Set<string>()
   const isNew = (loop: Loop): boolean => seen.size < seen.add(JSON.stringify(loop)).size && canRun(loop, mode)
+  // A simulated proposal needs several hits, so its own tries keep the cores busy.
+  const proposalsAtOnce = (): number => (mode === 'sim' && !keepsSeed ? 1 : attempts.jobs(smallest.loop))
+  let { fineMs } = options
   for (let before: Measured | undefined; before !== smallest; ) {
     before = smallest
     for (const pass of [inTime, ...mainPasses, ...(mode === 'sim' ? finePasses : [])]) {
+      const isFine = finePasses.includes(pass)
       // After a success the list is shorter, and the next proposal is at the same place.
       for (let at = 0, proposals = pass(proposing()); at < proposals.length; ) {
         const untilMs = options.untilMs(result())
         if (attempts.isOver(untilMs)) return result()
-        const loops = proposals.slice(at, at + attempts.jobs(smallest.loop))
+        if (isFine && fineMs <= 0) break
+        const beganMs = attempts.nowMs
+        const loops = proposals.slice(at, at + proposalsAtOnce())
         const tallies = await Promise.all(loops.map((loop) => (isNew(loop) ? trial(loop, untilMs) : undefined)))
+        if (isFine) fineMs -= attempts.nowMs - beganMs
         const first = tallies.findIndex((tally) => tally !== undefined)
         const [loop, tally] = [loops[first], tallies[first]]
         if (loop === undefined || tally === undefined) at += loops.length
@@ -62,16 +71,16 @@ function withNewSeeds({ tally: first }: Measured, attempts: Attempts): Trial {
   const wanted = enoughHits[mode]
   const allowedMisses = Math.round((wanted * (first.tries - first.hits)) / first.hits)
   let quickest = costOf(first, mode) / first.hits
+  const isHopeless = (tally: Tally): boolean =>
+    tally.tries - tally.hits > allowedMisses ||
+    costOf(tally, mode) + quickest * (wanted - tally.hits) > slack * quickest * wanted
+  const isDecided = (tally: Tally, running = 0): boolean => tally.hits + running >= wanted || isHopeless(tally)
   return async (loop, untilMs) => {
     const counting = { loop, tally: untried }
-    while (counting.tally.hits < wanted) {
-      if (!(await attempts.add(counting, { untilMs }))) return undefined
-      const { tally } = counting
-      if (tally.tries - tally.hits > allowedMisses) return undefined
-      if (costOf(tally, mode) + quickest * (wanted - tally.hits) > slack * quickest * wanted) return undefined
-    }
+    if (mode === 'sim') await attempts.addSideBySide(counting, isDecided, { untilMs })
+    else await attempts.addUntil(counting, isDecided, { untilMs })
     const { tally } = counting
-    if (!isFaithful(tally)) return undefined
+    if (tally.hits < wanted || isHopeless(tally) || !isFaithful(tally)) return undefined
     quickest = Math.min(quickest, costOf(tally, mode) / wanted)
     return tally
   }

@@ -15,7 +15,7 @@ import { asIfReal, trialsWith } from '../trials.fixture.ts'
 import { keepingOthers, type Trials, withSeed } from '../try-plans.ts'
 import { Attempts } from './attempts.ts'
 import { branchOf } from './branch.ts'
-import { isBeyondChance } from './experiments.ts'
+import { experimentsOn, isBeyondChance } from './experiments.ts'
 import { locate } from './locate.ts'
 import { beginMs } from './loop.ts'
 import { type Progress, shrink } from './shrink.ts'
@@ -352,4 +352,41 @@ test('a failure that shows after the main phase is branched at the earliest mome
     hit: { plan: { world: { branches: [{ atMs: 63_500 }] } } },
     facts: { rate: { hits: 6, tries: 6 }, fingerprint: 'kept' },
   })
+})
+
+test.each([
+  ['the same failure keeps its try', 'missing-write', 'write', ['experiment-1.json']],
+  ['only a symptom claims nothing', 'stale-read', 'read', []],
+] as const)('an experiment that shows %s', async (_what, cause, layer, files) => {
+  const lost = {
+    signature: 'raft-kv/illegal/missing-write',
+    outcome: 'illegal',
+    layer: 'write',
+    symptoms: [],
+    explains: [],
+  } as const
+  const failures = [{ ...lost, signature: `raft-kv/illegal/${cause}`, layer }]
+  const trials = changing(
+    stuckIf(({ seed }) => seed === 'try-3'),
+    (finished) => (finished.run.outcome === 'valid' ? finished : { ...finished, run: { ...finished.run, failures } }),
+  )
+  const loop = { plan: { ...plan, faults: plan.faults.filter(({ fault }) => fault === 'kill') } }
+  const attempts = new Attempts(soughtOf(lost), trials, { forMs, onTry() {} })
+  const { experiments, kept } = await experimentsOn(loop, { hits: 5, tries: 5 }, attempts)
+  expect(experiments.filter(({ type }) => type === 'instead').map(({ keptIn }) => keptIn)).toEqual(files)
+  for (const file of files) expect(kept?.get(file)?.plan.seed).toBe('try-3')
+})
+
+test('a slow simulation removes the faults and measures its rate, but leaves the last details', async () => {
+  let nowMs = 0
+  const trials = changing(
+    stuckIf((tried) => has(tried, 'kill')),
+    (finished) => {
+      nowMs += 1_000
+      return { ...finished, run: { ...finished.run, seconds: 60 } }
+    },
+  )
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs: 150_000, trials: { ...trials, nowMs: () => nowMs } })
+  expect([hit?.plan.faults.length, rate]).toEqual([1, { hits: 20, tries: 20 }])
+  expect(hit?.plan.workload.options.rate).toBe(plan.workload.options.rate)
 })

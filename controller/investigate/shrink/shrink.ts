@@ -15,14 +15,14 @@ import { isRare } from '../../../results/findings/reproducers.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { amountsOf } from '../../../results/store/counts.ts'
-import type { BranchFacts, Experiment, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
+import type { BranchFacts, FailedTry, ReproducerFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { hurryFor } from '../stalls.ts'
 import type { Trials } from '../try-plans.ts'
 import { Attempts, type Counting, fitted, type Measured, rateTries, untried } from './attempts.ts'
 import { type Branched, branchOf } from './branch.ts'
 import { isShortestProof, mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
-import { experimentsOn } from './experiments.ts'
+import { type Experiments, experimentsOn } from './experiments.ts'
 import { aimsAtRule, type FailedRun, firstPlanMs, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
@@ -53,7 +53,7 @@ export interface Progress {
   readonly faults?: number | undefined
 }
 
-export interface Shrunk {
+export interface Shrunk extends Experiments {
   /** The best run of the smallest plan. The files of a real one are kept. Absent if no try reproduced the failure. */
   readonly hit?: FinishedRun
   /** That of the plan of `hit`, or else of the original plan. Absent if no try of that plan has ended in time. */
@@ -63,7 +63,6 @@ export interface Shrunk {
   readonly branch?: BranchFacts
   readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
   readonly keepsSeed?: boolean
-  readonly experiments: readonly Experiment[]
 }
 
 const phases = {
@@ -78,6 +77,8 @@ const phases = {
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
 /** The share of the time that is set aside for real experiments at most, and for the last phases of a simulation at least. */
 const lateShares = { experiments: 0.25, simulated: 0.3 }
+/** The time for the passes that remove no fault and no node. */
+const fine = { share: 0.1, leastMs: 10_000 }
 /** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
 const lateTries = { frequent: 12, rare: 30 }
 /** The share of the remaining time after which a low rate leads to a branch. */
@@ -117,6 +118,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
   const attempts = new Attempts(aimOf(run, sought), trials, { forMs, hurry, runsToEnd, seedPrefix, onTry: report })
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
+  let tested: Experiments = { experiments: [] }
   try {
     enter('locate')
     const { any, better } = locateShares[mode]
@@ -134,6 +136,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
       enter('reduce')
       smallest = await reduce(smallest, attempts, {
         untilMs: (measured) => startMs + forMs * (1 - lateShare(measured, attempts, forMs)),
+        fineMs: Math.max(fine.leastMs, fine.share * forMs),
         onSmaller: (smaller) => {
           smallest = smaller
           report()
@@ -167,11 +170,11 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     const rate = { hits: tally.hits, tries: tally.tries }
 
     enter('experiments')
-    const experiments = isForProof ? [] : await experimentsOn(loop, rate, attempts)
+    if (!isForProof) tested = await experimentsOn(loop, rate, attempts)
     const speed = rate.hits > 0 && { secondsPerFailure: Math.round((10 * tally.seconds) / rate.hits) / 10 }
-    return { ...found, rate, failedTries: tally.failedTries, ...speed, experiments }
+    return { ...found, rate, failedTries: tally.failedTries, ...speed, ...tested }
   } finally {
-    attempts.finish(hit)
+    attempts.finish([hit, ...(tested.kept?.values() ?? [])])
   }
 }
 
@@ -204,7 +207,7 @@ function goesOnCounting(located: Measured, attempts: Attempts): boolean {
 function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
   if (attempts.mode === 'sim') {
     const tries = isRare(tally) ? lateTries.rare : lateTries.frequent
-    return Math.max(lateShares.simulated, (tries * attempts.passMs(loop)) / forMs)
+    return Math.max(lateShares.simulated, (Math.ceil(tries / attempts.jobs(loop)) * attempts.passMs(loop)) / forMs)
   }
   const experimentsMs = (attempts.jobs(loop) === 1 ? 3 : 2) * attempts.passMs(loop)
   return attempts.rateMs({ loop, tally }) / forMs + Math.min(lateShares.experiments, experimentsMs / forMs)
@@ -280,12 +283,7 @@ async function measureRate(
   attempts: Attempts,
   { isKnown, untilMs = attempts.endMs }: { isKnown: IsKnown; untilMs?: number },
 ): Promise<void> {
-  let hasTime = true
-  const add = async (): Promise<void> => {
-    if (!(await attempts.add(counting, { untilMs }))) hasTime = false
-  }
-  await attempts.sideBySide(counting.loop, (running) => {
-    const { hits, tries } = counting.tally
-    return hasTime && !isKnown({ hits, tries: tries + running }) ? add() : undefined
+  await attempts.addSideBySide(counting, ({ hits, tries }, running) => isKnown({ hits, tries: tries + running }), {
+    untilMs,
   })
 }

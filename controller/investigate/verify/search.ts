@@ -12,11 +12,12 @@ import { readWithoutHistory } from '../../../results/store/store.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import type { OldCode } from '../../run/simulate/old-code.ts'
+import { Interrupted } from '../../run/simulate/simulate.ts'
 import { realExample, simulatedExample, soughtIn } from '../shrink/example.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { originalOf } from '../shrink/original.ts'
 import type { ShrinkSearch } from '../shrink/shrink.ts'
-import { nowOf, showing, tryPlans, withSeed } from '../try-plans.ts'
+import { nowOf, showing, tryPlans, withSeed, withTimeLimit } from '../try-plans.ts'
 import { runnablePlan } from './options.ts'
 import { noteShrunk, type Reproducer, reproducerOfFinding, reproducerOfRun, runOf, shrunkFrom } from './reproducer.ts'
 
@@ -60,11 +61,12 @@ export async function betterThan(given: Reproducer, search: BetterSearch): Promi
   if (finished === undefined) return {}
   const left = { ...search, forMs: endMs - nowOf(trials), runsToEnd: others.length > 0 }
   const example = await (finished.run.dir === undefined
-    ? simulatedExample(
-        { plan: finished.plan, original: originalOf(run) ?? plan, repeat: undefined, oldCode },
-        sought,
-        left,
-      )
+    ? simulatedExample({ plan: finished.plan, original: originalOf(run) ?? plan, repeat: undefined, oldCode }, sought, {
+        ...left,
+        signal: withTimeLimit(trials.signal, left.forMs),
+      }).catch((error: unknown): undefined => {
+        if (!(error instanceof Interrupted)) throw error
+      })
     : realExample(readWithoutHistory(finished.run.dir), sought, left))
   if (example?.run === undefined || !hasRecurred(example)) return { ...(hit && { hit }) }
   search.onExample({ finished, failure }, example)

@@ -6,10 +6,11 @@ import type { Experiment, ReproducerFacts } from '../../store/experiments.ts'
 /** One sentence for each experiment, without its subject: `needs a power cut; passed 12 of 12 tries with a kill instead`. */
 export function experimentSentences(experiments: readonly Experiment[]): string[] {
   return experiments.map((experiment) => {
-    const { hits, tries, isNeeded } = experiment
+    const { hits, tries, isNeeded, keptIn } = experiment
+    const kept = keptIn === undefined ? '' : `, such as ${keptIn}`
     const needed = experiment.type === 'no-faults' ? 'a fault' : nounOf(experiment.fault)
     const all = plural(tries, 'try', 'tries')
-    if (hits > 0) return `${hits === tries ? 'fails' : 'can fail'} ${conditionOf(experiment)}: ${hits} of ${all}`
+    if (hits > 0) return `${hits === tries ? 'fails' : 'can fail'} ${conditionOf(experiment)}: ${hits} of ${all}${kept}`
     const how = experiment.type === 'instead' ? `with ${nounOf(experiment.replacement)} instead` : 'without one'
     return `${isNeeded ? 'needs' : 'may need'} ${needed}; passed ${tries} of ${all} ${how}`
   })
