@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { plural } from '../format/figures.ts'
+import { commandOn } from '../format/shell.ts'
 import { endsWithinLine, wrapStoreError } from '../store/disk.ts'
 import { type Revision, revisionText, shortCommit } from '../store/run.ts'
 import type { Finding, Pass, Sighting } from './finding.ts'
@@ -78,4 +79,17 @@ export function revisionsText({ firstRevision, lastPassed }: RevisionRange): str
 export function changesCommand({ firstRevision, lastPassed }: RevisionRange): string | undefined {
   if (!firstRevision || !lastPassed || lastPassed.revision.commit === firstRevision.commit) return undefined
   return `git log --oneline ${shortCommit(lastPassed.revision)}..${shortCommit(firstRevision)}`
+}
+
+/** Finds the commit that brought the bug. Without an earlier commit that passed, the user must name a good one. */
+export function bisectCommands(finding: RevisionRange & Pick<Finding, 'signature'>, root: string): string | undefined {
+  const { firstRevision, lastPassed, signature } = finding
+  if (firstRevision === undefined) return undefined
+  const good = lastPassed && changesCommand(finding) ? shortCommit(lastPassed.revision) : 'GOOD_COMMIT'
+  return [
+    `${commandOn('save', signature, root)} bisect.sh &&`,
+    `git bisect start ${shortCommit(firstRevision)} ${good} -- &&`,
+    'git bisect run sh "$PWD/bisect.sh"',
+    'git bisect reset',
+  ].join('\n')
 }

@@ -1,6 +1,6 @@
-/** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test. */
+/** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test, or as a script for `git bisect run`. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { Command } from 'commander'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
@@ -11,6 +11,7 @@ import { plural } from '../../../results/format/figures.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
+import { passesOfGoodCommit } from '../../investigate/bisect/judge-commit.ts'
 import { savedPassesNeeded } from '../../investigate/shrink/chance.ts'
 import { compare, standingOf } from '../../investigate/verify/comparison.ts'
 import { Experiments } from '../../investigate/verify/experiments.ts'
@@ -18,6 +19,7 @@ import { type Assignments, runnablePlan } from '../../investigate/verify/options
 import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../../investigate/verify/reproducer-file.ts'
 import { setOption } from '../options.ts'
+import { bisectScript } from './bisect-script.ts'
 
 interface SaveOptions {
   readonly set: Assignments
@@ -27,25 +29,30 @@ interface SaveOptions {
 export function saveCommand(): Command {
   return new Command('save')
     .description(
-      'Write a reproducer to a small YAML file for your repository. `verify` runs it, as a command or in a test. If the fix is an option, pass it with --set.',
+      'Write a reproducer to a small YAML file for your repository. `verify` runs it, as a command or in a test. If the fix is an option, pass it with --set. A file that ends in .sh becomes a script with which `git bisect run` finds the commit of the bug.',
     )
     .argument('<finding>', runOrFinding)
-    .argument('<file>', 'the file to write, such as test/lost-write.yaml')
+    .argument('<file>', 'the file to write, such as test/lost-write.yaml or bisect.sh')
     .addOption(setOption())
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(save)
 }
 
 function save(given: string, file: string, { root, set }: SaveOptions): void {
-  if (!/\.ya?ml$/.test(file))
-    throw new UsageError({ given: `the file ${file}`, expected: 'the name of a YAML file', type: `${file}.yaml` })
+  const isScript = file.endsWith('.sh')
+  if (!isScript && !/\.ya?ml$/.test(file))
+    throw new UsageError({
+      given: `the file ${file}`,
+      expected: 'the name of a YAML file, or of a .sh file for `git bisect run`',
+      type: `${file}.yaml`,
+    })
   // The definition of the system is a YAML file too.
   const old = existsSync(file) ? wrapStoreError(file, () => readFileSync(file, 'utf8')) : ''
   if (old !== '' && !isReproducerText(old)) {
     throw new UsageError({
       given: `the file ${file}, which exists and is no reproducer`,
       expected: 'a new file, or one that `save` has written',
-      type: file.replace(/\.ya?ml$/, '-reproducer$&'),
+      type: file.replace(/\.\w+$/, '-reproducer$&'),
     })
   }
   const reproducer = reproducerGiven(root, given)
@@ -64,11 +71,19 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
   // Saving runs nothing, so this machine does not need to support the faults.
   const runnable = (plan: Plan): Plan => onMachine({}, () => runnablePlan(plan, reproducer.mode, changes))
   const { otherPlans = [], plan } = reproducer
-  const text = reproducerText({ ...reproducer, plan: runnable(plan), otherPlans: otherPlans.map(runnable), rate }, file)
+  const saved = { ...reproducer, plan: runnable(plan), otherPlans: isScript ? [] : otherPlans.map(runnable), rate }
+  const text = isScript ? bisectScript(reproducerText(saved, basename(file))) : reproducerText(saved, file)
   wrapStoreError(file, () => {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
   })
+  if (isScript) {
+    console.log(`wrote ${file}; a good commit must pass ${plural(passesOfGoodCommit(rate, reproducer.mode), 'try', 'tries')}
+  git bisect start BAD GOOD
+  git bisect run sh ${quoted(resolve(file))}
+If the start command does not build your store, append the command that does, such as make.`)
+    return
+  }
   const needed = savedPassesNeeded(rate, reproducer.mode)
   console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row, and a few nearby plans
   command  npx faultline verify ${quoted(file)}

@@ -43,8 +43,8 @@ export function reproducerNamed(root: string, given: string): Reproducer {
   return isFile ? readReproducer(given) : reproducerGiven(root, given)
 }
 
-/** Throws a `UsageError` if the file is missing or wrong. */
-export function readReproducer(file: string): Reproducer {
+/** Throws a `UsageError` if the file is missing or wrong. `text` replaces its content. */
+export function readReproducer(file: string, text?: string): Reproducer {
   const wrong = (what: string): UsageError =>
     new UsageError({
       given: `the reproducer ${file}: ${what}`,
@@ -53,7 +53,7 @@ export function readReproducer(file: string): Reproducer {
     })
   let value: unknown
   try {
-    value = parseYaml(readFileSync(file, 'utf8')).toJS()
+    value = parseYaml(text ?? readFileSync(file, 'utf8')).toJS()
   } catch (error) {
     throw wrong(reasonOf(error))
   }

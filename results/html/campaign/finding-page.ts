@@ -2,7 +2,7 @@
 import { findingTitle, type NextStep, nextSteps } from '../../findings/advice.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
 import { issuesFile, linesExcusing } from '../../findings/issues-file.ts'
-import { changesCommand, revisionsText } from '../../findings/revisions.ts'
+import { bisectCommands, changesCommand, revisionsText } from '../../findings/revisions.ts'
 import {
   backText,
   detailsOf,
@@ -18,6 +18,7 @@ import {
 import { plural, shortened } from '../../format/figures.ts'
 import { type Html, html } from '../../format/html.ts'
 import { commandOn } from '../../format/shell.ts'
+import { outcomes } from '../../store/outcome.ts'
 import { revisionText } from '../../store/run.ts'
 import { timeText } from '../../text/campaign/of-campaign.ts'
 import { experimentsHeading } from '../../text/run/experiments.ts'
@@ -96,6 +97,10 @@ function otherSteps(row: FindingRow, root: string): NextStep[] {
   const issue = row.issue ?? (row.outdatedIssue ? `${row.outdatedIssue} reopened` : '123')
   return [
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
+    {
+      command: row.dir && outcomes[row.outcome].exitCode === 1 && bisectCommands(row, root),
+      purpose: 'Find the commit that broke it. If your store needs a build, append that command to the third line',
+    },
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
     { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },
     {
