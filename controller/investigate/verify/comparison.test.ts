@@ -80,6 +80,17 @@ describe('the earlier rate', () => {
   })
 })
 
+test.each([
+  ['pF', 30],
+  ['ppF', 30],
+  ['pFpppppFp', 30],
+  ['ppFppFppFppF', passesNeeded({ hits: 4, tries: 12 }, 2)],
+  [rarely, passesNeeded({ hits: 2, tries: 60 }, 2)],
+])('a few tries of a partial fix raise the count only to a limit: %#', (tries, needed) => {
+  const evidence = evidenceOf([old('F'.repeat(12)), now(tries, { call: 'earlier' })], { mode: 'real' })
+  expect(stateOf(evidence).needed).toBe(needed)
+})
+
 test('a complete count proves nothing if the definition can hide the failure', () => {
   const resultOf = (isHidden: boolean) => next(evidenceOf([old('FFFFFF'), now(tenPasses)], { isHidden }), hourMs)
   expect([resultOf(false), resultOf(true)]).toEqual(['fixed', 'undecided'])

@@ -31,7 +31,9 @@
  *     2      B      1 pass       1 of 10    B may have the bug again, and would pass one try in 40 % of cases
  *     3      B      1 failure    0 of 34    the rate is now 4 of 16, and the second count has the risk 0.83 %
  *
- * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
+ * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too. If a call has
+ * measured such a partial fix, its rate replaces the earlier one. If that call ended after a few tries, they join the earlier
+ * rate as in 4, and `mostAfterFewTries` limits the passes that they add. The bound then holds for that joint rate.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { causeOf, isAmong } from '../../../results/findings/causes.ts'
@@ -81,9 +83,17 @@ export interface Standing {
   /** The tries in a row that have passed, also in earlier calls, and how many must. */
   readonly passes: number
   readonly needed: number
-  /** The rate is that of a partial fix, so the old code says nothing about it. */
-  readonly isLowered: boolean
+  /** The tries of a partial fix, if they have raised `needed`. The old code says nothing about their rate. */
+  readonly partialFix: Rate | undefined
 }
+
+/** A partial fix is measured once it has so many failures, or so many tries. */
+export const measured: Rate = { hits: 4, tries: 10 }
+/**
+ * A failure in fewer tries suggests a rate above 10 %, which so many passes exclude with 95 % confidence. Fisher's test
+ * would ask for 238 after 1 of 2, because two tries cannot rule out a rate near zero.
+ */
+const mostAfterFewTries = 30
 
 export function compare(question: Question): Comparison {
   const { tries, call } = question
@@ -128,18 +138,21 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
   // A partial fix makes a failure rarer. If the last call that saw it has shown that, the other tries say nothing.
   const last = drawn.findLast((each) => each.code === 'current' && isFailed(each))?.call
   const isLatest = ({ call, code }: Try): boolean => call === last && code === 'current'
+  const latest = rateOf(drawn, isHit, isLatest)
   const isLowered = isRarer(
-    rateOf(drawn, isHit, isLatest),
+    latest,
     rateOf(drawn, isHit, (each) => !isLatest(each)),
   )
-  const rate = rateOf(drawn, isHit, (each) => !isLowered || isLatest(each))
+  const isMeasured = latest.hits >= measured.hits || latest.tries >= measured.tries
+  const rate = isLowered && isMeasured ? latest : rateOf(drawn, isHit)
   const isSecondTest = isNarrowed && drawn.some(({ isRelated }) => isRelated)
   const earlier = rate.hits > 0 ? rate : assumedRate(comparison.runsPerFailure, rate.tries)
-  const forBound = passesNeeded(earlier, attempt + Number(isSecondTest))
-  const inCount = mode === 'sim' ? Math.max(forBound, simulatedPassesNeeded(earlier, attempt)) : forBound
+  const passesFor = (known: Rate): number =>
+    Math.max(passesNeeded(known, attempt + Number(isSecondTest)), mode === 'sim' ? simulatedPassesNeeded(known, attempt) : 0)
+  const inCount = Math.max(passesFor(earlier), isLowered ? Math.min(passesFor(latest), mostAfterFewTries) : 0)
   return {
     rate,
-    isLowered,
+    partialFix: isLowered ? latest : undefined,
     passes:
       now.some(isFailed) || now.some(isUnfinished)
         ? 0

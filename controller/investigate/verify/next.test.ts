@@ -228,3 +228,19 @@ test('a partial fix that one call has seen is not called fixed by the later ones
   expect(seen.length).toBeGreaterThan(50)
   expect(seen.filter((answers) => answers.includes('fixed')).length / seen.length).toBeLessThanOrEqual(0.05)
 })
+
+test.for([
+  ['real', 0.15],
+  ['real', 0.4],
+  ['sim', 0.15],
+  ['sim', 0.4],
+] as const)('that also holds if the first call had only three tries: %s, %f', { tags: ['slow'] }, ([mode, rate]) => {
+  const random = seededRandom('few tries')
+  // The first simulated try is the stored run.
+  const calls = [mode === 'sim' ? 4 : 3, 100]
+  const world = { mode, measured: 7, before: { [named]: 0.9 }, after: { [named]: rate }, calls }
+  const seen = Array.from({ length: 500 }, () => played(world, random).answers).filter(([first]) => first === 'still failing')
+  const share = seen.filter((answers) => answers.includes('fixed')).length / seen.length
+  console.log('SHARE', mode, rate, share, seen.length)
+  expect(share).toBeLessThanOrEqual(0.05)
+})

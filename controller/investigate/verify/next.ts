@@ -17,6 +17,7 @@ import {
   isFailed,
   kindsIn,
   mayRefute,
+  measured,
   type Question,
   ratedTries,
   rateOf,
@@ -99,7 +100,7 @@ export interface State extends Comparison, Omit<Evidence, 'tries'>, Standing {
 }
 
 /** With so many failures, a rate is known well enough: more would save fewer passes than they cost. */
-const enoughHits = { current: 4, real: 4, sim: proofHits }
+const enoughHits = { current: measured.hits, real: 4, sim: proofHits }
 /** A call that has seen the failure ends after so many tries, even if its rate is not known well. */
 const mostMeasuring = { real: 20, sim: 100 }
 /** The fewest tries before a call gives up on a rate, or turns to the other failures. */
@@ -225,7 +226,7 @@ function rateOfUnfixedCode(state: State): VerifyExperiment | 'answer' | undefine
   if (hits >= enoughHits.current || now.length >= most || hopeless(state) || hasMoved(state)) return 'answer'
   const afterwards = standingOf(compare({ ...state, call: '' }), plan.id)
   const search =
-    old === 'kept code' && !afterwards.isLowered ? undefined : searchOfCurrentCode({ ...state, ...afterwards })
+    old === 'kept code' && !afterwards.partialFix ? undefined : searchOfCurrentCode({ ...state, ...afterwards })
   return search ?? { reason: 'rate', code: 'current', reproducer: plan.id, times: enoughHits.current - hits }
 }
 
@@ -278,10 +279,10 @@ function unrepeated({ before, candidates, count, mode, tries }: State, id: strin
 }
 
 export function searchOfOldCode(state: State): PlanSearch | undefined {
-  const { isLowered, mode, old, rate } = state
+  const { mode, old, partialFix, rate } = state
   // Real tries are too slow for a search before the plain rate, and a frequent failure needs only more tries.
   const waits = (mode === 'real' || !isRare(rate)) && rateOfOldCode(state) !== undefined
-  return old === undefined || isLowered || waits ? undefined : search(state, 'old')
+  return old === undefined || partialFix || waits ? undefined : search(state, 'old')
 }
 
 /** Without old code, a search can still show that the bug is there. */
@@ -309,7 +310,7 @@ function search(state: State, code: Try['code']): PlanSearch | undefined {
 function rateOfOldCode(state: State): Runs | undefined {
   const { attempt, before, call, leftMs, mode, old, plan, rate, runsPerFailure } = state
   const enough = enoughHits[mode]
-  if (old === undefined || state.isLowered || rate.hits >= enough) return undefined
+  if (old === undefined || state.partialFix || rate.hits >= enough) return undefined
   const own = drawnFrom(before, plan.id).filter((each) => each.call === call)
   const earlier = rate.hits > 0 ? rate : assumedRate(runsPerFailure, 0)
   const better: Rate = { hits: enough, tries: Math.ceil((enough * earlier.tries) / earlier.hits) }

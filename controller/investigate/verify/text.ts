@@ -186,7 +186,7 @@ function reproducerText({ isFromFile, planFile }: Reproducer, { now, used }: Ver
 }
 
 function standingText(verification: Verification): string {
-  const { failure, needed, newer, now, passes, plan } = verification
+  const { failure, needed, newer, now, partialFix, passes, plan } = verification
   if (failure || newer.length > 0) {
     const afterwards = { ...standingOf(compare({ ...verification, call: '' }), plan.id), plan }
     const isUnknown = isOutOfReach(afterwards) || (afterwards.rate.hits === 0 && verification.old === 'kept code')
@@ -196,7 +196,8 @@ function standingText(verification: Verification): string {
   }
   if (isOutOfReach(verification)) return `${count(passes)} in a row, which proves nothing without a failure rate`
   const before = passes - drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
-  return `${count(passes)} in a row${before > 0 ? `, ${count(before)} of them in earlier calls` : ''}; ${count(needed)} are needed`
+  const why = partialFix ? `, as the last unfixed code failed in only ${partialFix.hits} of ${partialFix.tries}` : ''
+  return `${count(passes)} in a row${before > 0 ? `, ${count(before)} of them in earlier calls` : ''}; ${count(needed)} are needed${why}`
 }
 
 function branchText({ hasDiverged, used }: Verification): string {
