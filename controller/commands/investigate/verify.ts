@@ -8,7 +8,7 @@ import { plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { defaultRoot, olderCodeFile } from '../../../results/store/run.ts'
 import { progressText } from '../../investigate/shrink/shrink.ts'
-import { isNearby } from '../../investigate/verify/nearby/nearby.ts'
+import { nearbyPlansIn } from '../../investigate/verify/nearby/nearby.ts'
 import { stateOf } from '../../investigate/verify/next.ts'
 import type { Assignments } from '../../investigate/verify/options.ts'
 import { runOf } from '../../investigate/verify/reproducer.ts'
@@ -115,7 +115,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     onExperiment: (experiment) => print(experimentText(experiment)),
     onTry(made, evidence) {
       const standing = stateOf(evidence)
-      const nearby = standing.count.filter(isNearby).length
+      const nearby = nearbyPlansIn(standing.count)
       state = `${plural(++tries, 'try', 'tries')}, ${passesText(standing)}${nearby > 0 ? `, ${plural(nearby, 'nearby plan')}` : ''}`
       if (mode === 'real') print(tryText(made, standing))
     },

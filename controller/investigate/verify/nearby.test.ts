@@ -13,7 +13,7 @@ import { runSimulated } from '../../run/simulate/simulate.ts'
 import { originalOf, writeOriginal } from '../shrink/original.ts'
 import { seedsOf } from './edited-store.fixture.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
-import { nearbyPlan, nearbySeed } from './nearby/nearby.ts'
+import { isNearby, nearbyPlan, nearbySeed } from './nearby/nearby.ts'
 import { withProbes } from './nearby/probes.ts'
 import type { Reproducer } from './reproducer.ts'
 import { readReproducer, reproducerText } from './reproducer-file.ts'
@@ -81,8 +81,9 @@ describe.each([
 
   test('meets that plan first after the next edit', async () => {
     const { failure } = await verified(fails)
-    const { now } = await verified(() => false)
+    const { now, text } = await verified(() => false)
     expect(now.filter(({ finished }) => finished.plan.seed === failure?.plan.seed)).toHaveLength(4)
+    expect(text).toContain(` in ${now.filter(isNearby).length - 3} nearby plans`)
   })
 })
 
@@ -214,6 +215,21 @@ describe('the faults of nearby plans', () => {
     expect(kindsNear({ seed: 'v5-1', system, isSimulated: false })).toContain('purge')
     expect(kindsNear({ seed: 'v5-plain-1', system, isSimulated: false, faults: ['partition'] })).not.toContain('purge')
   })
+})
+
+test.each<[Partial<PlanOptions>, (plan: Plan) => unknown]>([
+  [{ nodes: 1 }, ({ system }) => system.nodes],
+  [{ nodes: 4 }, ({ system }) => system.nodes],
+  [{ clients: 7 }, ({ clients }) => clients],
+  [{ workload: 'counter' }, ({ workload }) => workload.name],
+])('nearby plans vary a drawn setting, but not the given %j', (given, settingOf) => {
+  const valuesNear = (options: Partial<PlanOptions>): unknown[] => {
+    const plan = planOf({ seed: 'v5-1', isSimulated: true, ...options })
+    const plans = [0, 2, 4, 6, 12, 20, 28, 36].map((turn) => nearbyPlan({ mode: 'sim', plan }, nearbySeed(turn, 'given')))
+    return [...new Set(plans.map(settingOf))]
+  }
+  expect(valuesNear(given)).toEqual(Object.values(given))
+  expect(valuesNear({}).length).toBeGreaterThan(1)
 })
 
 test('nearby plans of all sources differ, and do not accuse a correct store', async () => {

@@ -24,7 +24,7 @@ import {
   type Standing,
   standingOf,
 } from './comparison.ts'
-import { isNearby } from './nearby/nearby.ts'
+import { isNearby, nearbyPlansIn } from './nearby/nearby.ts'
 import type { Try } from './tries.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
@@ -174,7 +174,7 @@ export function isGone(state: State): boolean {
 
 /** The nearby tries that a fix still has to pass. */
 export function missingNearby({ count, mode, refutation }: State): number {
-  return refutation === undefined ? 0 : refutation.otherPlans + variations[mode].least - count.filter(isNearby).length
+  return refutation === undefined ? 0 : refutation.otherPlans + variations[mode].least - nearbyPlansIn(count)
 }
 
 /** The further nearby tries that a call with more time would make. */

@@ -12,7 +12,7 @@ import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
 import { compare, drawnFrom, isFailed, isRarer, mayRefute, rateOf, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem, remainingGrowth } from './judged.ts'
-import { isNearby } from './nearby/nearby.ts'
+import { isNearby, nearbyPlansIn } from './nearby/nearby.ts'
 import {
   type Evidence,
   missingNearby,
@@ -93,8 +93,9 @@ export function experimentText(experiment: VerifyExperiment): string {
 export function tryText(made: Made, standing: State): string {
   const { code, finished, reason, result } = made
   const { outcome, plan, run } = finished
+  const isRepeated = standing.tries.filter(({ seed }) => seed === made.seed).length > 1
   const progress = isNearby(made)
-    ? 'a nearby plan'
+    ? `a nearby plan${isRepeated ? ' that has failed before' : ''}`
     : code === 'current' && standing.passes > 0
       ? passesText(standing)
       : ''
@@ -161,17 +162,17 @@ function shownText({ count: tries, plan }: Verification): string {
   const faults = [...effects]
     .sort(([, a], [, b]) => b.length - a.length)
     .map(([fault, { length }]) => `${fault} in ${count(length)}`)
-  const ofNearby =
-    nearby.length > 0 ? `, and above ${excludedRate(nearby.length)} in ${plural(nearby.length, 'nearby plan')}` : ''
+  const plans = nearbyPlansIn(nearby)
+  const ofNearby = plans > 0 ? `, and above ${excludedRate(plans)} in ${plural(plans, 'nearby plan')}` : ''
   const ofOwn = `above ${excludedRate(own.length)} in ${plural(own.length, 'try', 'tries')} of the reproducer`
   return `Excludes a failure rate ${ofOwn}${ofNearby}. ${faults.length > 0 ? `Faults: ${faults.join(', ')}.` : 'No fault took effect.'}`
 }
 
 /** Explains why the line under `fixed` counts fewer nearby plans than have run. */
 function untestedText({ count: tries }: Verification): string {
-  const nearby = tries.filter(isNearby)
-  const untested = nearby.filter(({ result }) => result !== 'passed').length
-  return untested === 0 ? '' : `${count(untested)} of ${plural(nearby.length, 'plan')} could not have shown the failure`
+  const nearby = nearbyPlansIn(tries)
+  const untested = nearby - nearbyPlansIn(tries.filter(({ result }) => result === 'passed'))
+  return untested === 0 ? '' : `${count(untested)} of ${plural(nearby, 'plan')} could not have shown the failure`
 }
 
 /** With a higher rate, so many passes in a row have a chance below 5 %. */
@@ -243,7 +244,7 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
 function hasFewNearby(verification: Verification): boolean {
   const tried = verification.count.filter(isNearby)
   const passed = tried.filter(({ result }) => result === 'passed')
-  return !verification.isFromFile && 2 * passed.length < tried.length + skippedNearby(verification)
+  return !verification.isFromFile && 2 * nearbyPlansIn(passed) < nearbyPlansIn(tried) + skippedNearby(verification)
 }
 
 function failingAdvice({ plan: { system } }: Reproducer, verification: Verification): string[] {

@@ -112,21 +112,35 @@ function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit
   const original = originalOf(reproducer)
   const { availability, clients, isAudited, opTimeoutMs, prefersLeader, sessionTtl = 0, system, workload } = original
   const { keys: _keys, rate: _rate, ...chosen } = workload.options
+  const ofSeed = original.hasDrawnFaults ? planOfSeed(original, reproducer.mode) : undefined
   const load = original.hasDrawnFaults
-    ? scope === 'aimed' && { workload: workload.name, workloadOptions: chosen }
+    ? {
+        ...((scope === 'aimed' || ofSeed?.workload.name !== workload.name) && { workload: workload.name, workloadOptions: chosen }),
+        ...(ofSeed?.clients !== clients && { clients }),
+      }
     : { clients, workload: workload.name, workloadOptions: workload.options }
   return {
     system: system.name,
     isSimulated: reproducer.mode === 'sim',
     systemOptions: system.options,
     // A wrong majority may be right for the size of the failed run.
-    ...(random.chance(0.5) && { nodes: system.nodes }),
+    ...((random.chance(0.5) || ofSeed?.system.nodes !== system.nodes) && { nodes: system.nodes }),
     ...load,
     opTimeoutMs,
     sessionTtl,
     ...(availability !== undefined && { availability }),
     ...(isAudited !== undefined && { isAudited }),
     ...(prefersLeader !== undefined && { prefersLeader }),
+  }
+}
+
+/** A plan does not record which of its settings were given. One that its seed alone does not draw counts as given. */
+function planOfSeed({ seed, system }: Plan, mode: Mode): Plan | undefined {
+  try {
+    return planOf({ seed, system: system.name, systemOptions: system.options, isSimulated: mode === 'sim' })
+  } catch (error) {
+    if (error instanceof UsageError) return undefined
+    throw error
   }
 }
 

@@ -30,6 +30,11 @@ export function isNearby({ seed }: { readonly seed: string }): boolean {
   return seed.startsWith(prefix)
 }
 
+/** The number of nearby plans in these tries. A real plan that has refuted an earlier edit runs several times. */
+export function nearbyPlansIn(tries: readonly { readonly seed: string }[]): number {
+  return new Set(tries.filter(isNearby).map(({ seed }) => seed)).size
+}
+
 /** Returns `undefined` if the system allows no such plan. */
 type Source = (reproducer: Reproduced, random: Random) => Plan | undefined
 
