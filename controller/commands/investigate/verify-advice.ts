@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import type { Options } from '../../../cluster/base/settings.ts'
 import type { NextStep } from '../../../results/findings/advice.ts'
+import { causeOf } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { issueOf } from '../../../results/findings/known-issues.ts'
@@ -28,14 +29,16 @@ interface Call {
 }
 
 export function stepAfter(verification: Verification, { reproducer, given, root, remaining }: Call): NextStep {
-  const { answer, changes, failure, named, newer, now } = verification
+  const { answer, changes, failure, named, newer, now, others } = verification
   const { isFromFile, plan, planFile } = reproducer
   const withOptions = (command: string): string => `${command} ${setFlags(changes)}`.trimEnd()
   // `latest` has moved on by now.
   const own = given === 'latest' && planFile ? join(planFile, '..') : given
   const name = (!isFromFile && refutingTry(now) && failure?.run.dir) || own
   const again = withOptions(commandOn('verify', name, root))
-  const fix = ({ example, signature }: Finding): NextStep => {
+  const fix = ({ example, signature: stored }: Finding): NextStep => {
+    // A finding is named after its worst outcome. Commands also accept the name in the table.
+    const signature = others.map((each) => each.failure.signature).find((each) => causeOf(each) === causeOf(stored)) ?? stored
     const it = `${signature}${example.run === undefined ? '' : ` (report: ${join(root, example.run, files.page)})`}`
     // Real runs keep no old code, so the rate cannot be measured after the fix.
     return example.mode === 'real' && !failsOften(example)

@@ -28,7 +28,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
 
   expect(await typed(`save ${finding} bug.yaml`)).toEqual(said(254, /has not failed again yet/))
   expect(await typed(`verify ${finding}`)).toEqual(
-    said(1, /^still failing: .+\n +before +now\n {2}stale read.* seen +4 of \d+$/m),
+    said(1, /^still failing: .+\n {2}Fix .+\n +before +now\n {2}stale read.* seen +4 of \d+$/m),
   )
   expect(await typed(`verify ${finding} --set bug= --for 0s`)).toEqual(said(2, /^undecided: /m))
   expect(await typed(`verify ${finding} --set bug=`)).toEqual(

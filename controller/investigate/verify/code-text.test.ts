@@ -162,7 +162,7 @@ test('with unknown code, only the passes of one call count', async () => {
   const { opening, text, ...result } = await verified(reproducer, 4)
   expect(result).toMatchObject({ answer: 'undecided', passes: 4 })
   expect(opening).toMatch(/^Edits .* cannot be detected, so only the passes of this call count\.\n/)
-  expect(text).toMatch(/code +unknown, .*\nGive it more time with --for\.$/)
+  expect(text).toMatch(/^undecided: \S+\n {2}Give it more time with --for\.\n.*code +unknown, /s)
   expect((await verified(reproducer, 5)).answer).toBe('fixed')
 })
 

@@ -40,7 +40,7 @@ test('a handler that ignores the error of a crash is no fix', { tags: ['slow'], 
   expect(reproducer.finding.signature).toContain('node-crash')
   store.edit({ ...bug, ignoresErrors: true })
   expect(verificationText(reproducer, await store.verify(reproducer, { name: 'hidden', seconds: 300 }))).toMatch(
-    /^undecided: .*\nn1 went on after an uncaught error: Error: the journal is not loaded .*\nCatch that error/s,
+    /^undecided: \S+\n {2}Catch the error .*\nn1 went on after an uncaught error: Error: the journal is not loaded /s,
   )
   store.edit({ ...bug, ignoresErrors: true, lateLoadMs: 0 })
   expect(verificationText(reproducer, await store.verify(reproducer, { name: 'fixed', seconds: 600 }))).toMatch(

@@ -149,6 +149,7 @@ describe('another failure of a nearby plan', () => {
     const first = await verified(hasPause, options)
     expect([first.answer, first.newer]).toEqual(['undecided', [crash]])
     expect(first.text).toContain('a nearby plan has a failure that may be the same bug in another form')
+    expect(first.text).toMatch(/node crash +6 of 6 .* may be this bug: /)
     const seed = first.plans.at(-1)?.seed
     expect(await verified((plan) => plan.seed === seed, options)).toMatchObject({ answer: 'undecided' })
     expect(await verified(() => false, options)).toMatchObject({ answer: 'fixed' })

@@ -147,7 +147,7 @@ test('the answer describes the named failure, although its run has a worse one',
 test('a proof beside another failure that lacks only time is completed by the next call', async () => {
   const [tries, changed] = [[lostWrite, {}], { older: [missingWrite] }] as const
   expect(await verified(tries, changed, 35_000)).toMatch(
-    /^undecided: .*3 in a row; 5 are needed\n.*Repeat the command/s,
+    /^undecided: \S+\n {2}Repeat the command.*3 in a row; 5 are needed/s,
   )
   expect(await verified(tries, changed)).toMatch(/^fixed: .*3 of them in earlier calls/s)
 })

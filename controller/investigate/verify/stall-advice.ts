@@ -6,7 +6,7 @@ import { isTooShort, isUnfinished, longestServedMs, ratedTries } from './compari
 import type { Reproducer } from './reproducer.ts'
 import type { Verification } from './verify.ts'
 
-/** Returns `undefined` if neither has. */
+/** Returns `undefined` if neither has. The first sentence says what to do. */
 export function stallAdvice({ finding, plan }: Reproducer, verification: Verification): string[] | undefined {
   const { before, mode, old, rate, tries } = verification
   if (verification.count.some(isUnfinished)) {
@@ -14,18 +14,19 @@ export function stallAdvice({ finding, plan }: Reproducer, verification: Verific
       ? `it may have stalled. A stall can take ${seconds(failoverBoundMs(plan.recoveryMs))} to show`
       : 'it looked like this failure. Only a whole try can tell'
     return [
+      'Repeat the command with a longer --for.',
       `The call ended during a try, and ${why}.`,
-      'The count of passes begins again. Repeat the command with a longer --for.',
+      'The count of passes begins again.',
     ]
   }
   const servedMs = longestServedMs(tries)
   const isOutwaited = ratedTries(before, verification.plan.id, mode).some((each) => isTooShort(each, servedMs))
   if (!isOutwaited || rate.hits >= 2) return undefined
   return [
-    `A try was served only after ${seconds(servedMs)}. The tries that measured the stall gave up sooner, so they do not count.`,
     old === undefined
       ? 'Run this command once on the code that has the bug. Its tries now wait longer.'
       : 'Repeat the command. It measures the old code with longer waits.',
+    `A try was served only after ${seconds(servedMs)}. The tries that measured the stall gave up sooner, so they do not count.`,
   ]
 }
 

@@ -35,11 +35,13 @@ export function tableOf(state: State): string[] {
     const isAlone = kindsIn(now, (kind) => isAmong(kind.signature, [signature]) && !kind.isSymptom).length > 0
     const trend = wholeIn(old).hits > 0 && isRarer(wholeIn(old), wholeIn(later)) ? ', and is more frequent' : ''
     const known = isOnlyAside(now, signature) ? 'in a nearby plan' : `remains${trend}`
-    const status = isAmong(signature, newer) && !isUnedited(state) ? 'new' : known
+    const suspected = before.some(has) ? 'may be this bug' : 'new'
+    const status = isAmong(signature, newer) && !isUnedited(state) ? suspected : known
     const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''
     // The old code has not run the nearby plans.
     const ofOld = isOnlyAside(now, signature) && !before.some(has) ? '-' : cell(rateIn(old), before.some(has))
-    return [labelOf(signature), ofOld, cell(orAll(rateIn(later), has), false), remark]
+    const cells = [ofOld, cell(orAll(rateIn(later), has), false)]
+    return failureNamed({ signature }).outcome === 'harness' ? ['could not run', ...cells] : [labelOf(signature), ...cells, remark]
   })
   const rows = [
     ['', 'before', 'now'],

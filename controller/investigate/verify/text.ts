@@ -108,7 +108,8 @@ export function tryText(made: Made, standing: State): string {
 
 export function passesText(progress: Progress): string {
   const { needed, passes } = progress
-  return isOutOfReach(progress)
+  // Without a failure rate, `needed` is a placeholder that the first measurement replaces.
+  return isOutOfReach(progress) || progress.rate.hits === 0
     ? plural(passes, 'pass', 'passes')
     : `${count(Math.min(passes, needed))} of ${plural(needed, 'pass', 'passes')}`
 }
@@ -123,7 +124,7 @@ export function setFlags(options: Options): string {
 /** A row without a text is left out. */
 type Row = readonly [label: string, text: string]
 
-/** The first line begins with the answer. */
+/** The first line begins with the answer. The second says what to do next, or what a `fixed` rests on. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
   const { answer, changes, differences, failure, now } = verification
   const fields = changedFields(reproducer)
@@ -141,13 +142,14 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ['failure', failureText(reproducer, verification)],
     ['run', failure?.run.dir ?? ''],
   ]
+  const [lead, ...advice] = adviceFor(reproducer, verification)
   return [
     `${answer}: ${reproducer.finding.signature}`,
-    ...(answer === 'fixed' ? [`  ${shownText(verification)}`] : []),
+    `  ${lead}`,
     ...tableOf(verification),
     '',
     ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
-    ...adviceFor(reproducer, verification),
+    ...advice,
   ].join('\n')
 }
 
@@ -219,11 +221,13 @@ function otherText({ failure, made }: OtherFailure): string {
   return failure.headline?.cause ?? explanationOf(made.finished.outcome)
 }
 
+/** The first sentence appears above the table, and the others below it. */
 function adviceFor(reproducer: Reproducer, verification: Verification): string[] {
   const { answer, differences, others } = verification
   if (answer === 'still failing') return failingAdvice(reproducer, verification)
   if (answer === 'undecided') return undecidedAdvice(reproducer, verification)
   return [
+    shownText(verification),
     ...(isUnedited(verification)
       ? ['No edit was detected. Unless your fix is elsewhere, these passes were luck.']
       : []),
@@ -261,12 +265,13 @@ function failingAdvice({ plan: { system } }: Reproducer, verification: Verificat
     rate,
   )
   return [
+    isSymptom ? 'Fix the other failure first.' : 'Fix the failure below, and repeat the command.',
     returnedText(verification),
     failure?.outcome.expectedCrashes &&
       'The definition lists a crash in expectedCrashes, which tolerates it but is no fix.',
     occurrences.length === 0 && 'The failure is another one, but a saved reproducer must pass in every way.',
     isPartial && 'The failure has become rarer, so the edit may be a partial fix.',
-    isSymptom && 'It occurred only after another failure, which may cause it. Fix that one first.',
+    isSymptom && 'It occurred only after another failure, which may cause it.',
     all.length > 0 && `The reproducer has its own options, unless you set them: ${all.join(', ')}.`,
   ].flatMap((text) => text || [])
 }
@@ -277,15 +282,18 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   const hiding = hidingFields(reproducer)
   if (hiding.length > 0)
     return [
-      `The edit of ${hiding.join(', ')} can hide this failure, so it proves no fix. Undo that edit to test your code.`,
+      'Undo the edit of the definition to test your code.',
+      `The edit of ${hiding.join(', ')} can hide this failure, so it proves no fix.`,
     ]
   const [growth] = now.flatMap(({ finished }) => remainingGrowth(reproducer, finished) ?? [])
-  if (growth) return ['The leak may remain below its limit. A longer run of `simulate` decides that.', growth]
+  if (growth) return ['Decide this with a longer run of `simulate`.', 'The leak may remain below its limit.', growth]
   const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
-  if (ignored) return [`${ignored.finished.outcome.ignoredError}.`, 'Catch that error where it occurs, or prevent it.']
+  if (ignored) return ['Catch the error below where it occurs, or prevent it.', `${ignored.finished.outcome.ignoredError}.`]
+  const fixOther = 'Fix the other failure below, and repeat the command.'
   const form = others.find(({ isNew, made }) => isNew && mayRefute(made))
   if (form)
     return [
+      fixOther,
       'The reproducer passes, but a nearby plan has a failure that may be the same bug in another form.',
       otherText(form),
     ]
@@ -295,12 +303,14 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
     const unseen = isUnedited(verification) ? 'this code had not shown yet' : 'is not known from before the edit'
     const since = old && !isUnedited(verification) ? 'the old code did not show' : unseen
     return [
+      fixOther,
       `The named failure ${state}. The tries have a failure that ${since}, which may be the same bug in another form.`,
       otherText(added),
     ]
   }
   if (newer.length > 0 && others.every(({ isNew }) => !isNew))
     return [
+      fixOther,
       'The definition now tolerates a crash that is new since the edit, which may be the same bug in another form.',
     ]
   const ofWaits = stallAdvice(reproducer, verification)
@@ -308,22 +318,25 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   const addsUp = verification.codeFingerprint !== undefined
   const again = addsUp ? 'Repeat the command, or give it more time with --for.' : 'Give it more time with --for.'
   if (verification.isInterrupted)
-    return [`The call was interrupted.${addsUp ? ' The next one continues its count.' : ''}`]
+    return ['Repeat the command.', `The call was interrupted.${addsUp ? ' The next one continues its count.' : ''}`]
   const last = now.at(-1)
   if (last === undefined) {
     const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`
-    return [`No try ended in time.${mode === 'real' ? need : ''}`]
+    return ['Give it more time with --for.', `No try ended in time.${mode === 'real' ? need : ''}`]
   }
   // The files of these tries are removed, so only this text says what went wrong.
   if (isUntested(verification)) {
     const { outcome } = last.finished
     return [
+      outcome.outcome === 'harness' && !isUnedited(verification)
+        ? 'Check your last edit, because the store no longer runs.'
+        : 'Find out why the tries were not counted, and repeat the command.',
       last.isRelated ? 'The tries had a failure that may be this bug in another form.' : 'No try tested the bug.',
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
   if (verification.isGone)
-    return [`The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too. ${again}`]
+    return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
   const known =
     rate.tries === 0
@@ -331,7 +344,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       : `has failed in only ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`
   return [
     ...(isOutOfReach(verification) && !isFromFile
-      ? []
+      ? ['Measure how often the unfixed code fails.']
       : [isFromFile ? 'It needs more time.' : `${again}${addsUp ? ' The passes add up.' : ''}`]),
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),
     ...(rate.hits < 2 ? [`The reproducer ${known}. To measure it, ${way}.`] : []),

@@ -50,6 +50,7 @@ test('a bug is fixed after enough passes, each with a new seed', async () => {
 test('a bug that fails is still failing', async () => {
   expect((await verified(() => stuck)).text).toMatchInlineSnapshot(`
     "still failing: raft-kv/stuck
+      Fix the failure below, and repeat the command.
                              before     now
       stuck                  4 of 5     1 of 1
 
@@ -148,6 +149,12 @@ test.each<[string, FakeOutcome]>([
   expect([answer, passes, plans.length]).toEqual(['undecided', 0, 5])
   expect(text).toMatch(/not counted +.+ \(5\)\nNo try tested the bug\.(\nThe last one: .+)?$/)
   expect(text.includes('The last one: ')).toBe(outcome.outcome !== undefined)
+})
+
+test('a store that no longer starts is blamed on the edit, and not on the tester', async () => {
+  const { text } = await verified(() => ({ outcome: 'harness' }))
+  expect(text).toMatch(/^undecided: \S+\n {2}Check your last edit.*could not run +0 of 5 +5 of 5\n/s)
+  expect(text).not.toContain('harness')
 })
 
 const crash: FakeOutcome = { outcome: 'node-crash', counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
