@@ -93,7 +93,7 @@ export function storeAnswer(
 /** What `verify` has left when it has answered. */
 export interface Afterwards {
   readonly trials: Omit<Trials, 'mode'>
-  readonly forMs: number
+  readonly leftMs: () => number
   readonly print: (text: string) => void
 }
 
@@ -127,8 +127,9 @@ const fewestTries = 5
  * the rate of the other tries, unless it has a good one. Returns these findings.
  */
 export async function storeRemaining(verification: Verification, afterwards: Afterwards): Promise<Finding[]> {
-  const { root } = afterwards.trials
-  const { answer, now, used } = verification
+  const { leftMs, trials } = afterwards
+  const { root, signal } = trials
+  const { answer, mode, now, used } = verification
   const isApart = answer === 'fixed' || (answer === 'undecided' && now.length >= fewestTries)
   const others = verification.others.filter(
     ({ failure }) => outcomes[failure.outcome].exitCode === 1 && (isApart || !shows(failure, used.finding)),
@@ -159,7 +160,12 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
     const measured = measuredIn(verification, other)
     const isWanted = known.run === undefined || (!failsOften(known) && measured?.rate?.hits)
     found.push(signature)
-    if (!isWanted && !(await isOutdated(finding, verification, afterwards))) continue
+    // Storing a simulated run repeats it. After Ctrl-C, its plan is enough to repeat it later.
+    if (mode === 'sim' && signal.aborted) {
+      if (!known.plan) record(root, { type: 'outdated', signature, example: { ...known, plan: other.made.finished.plan } })
+      continue
+    }
+    if (!isWanted && !(await isOutdated(finding, verification, { trials, forMs: leftMs() }))) continue
     const example = await exampleFrom(root, { ...other, finished: other.made.finished }, measured)
     if (example && isWanted) record(root, { type: 'reproduced', signature, example })
     else if (example) replaceReproducer(finding, example, afterwards)

@@ -1,7 +1,7 @@
 /** Single rules of `comparison.ts` and `next.ts`, each on a short list of tries. `next.test.ts` tests them together. */
 import { describe, expect, test } from 'vitest'
 import { passesNeeded } from '../shrink/chance.ts'
-import { type Evidence, next, stateOf } from './next.ts'
+import { type Evidence, next, type Runs, stateOf } from './next.ts'
 import type { Try } from './tries.ts'
 
 const named = 'kv/illegal/missing-write'
@@ -100,6 +100,18 @@ test('the passes begin with the seeds that have failed', () => {
   const tries = [old('FFFFF'), old('F', { seed: 'unlucky' })]
   expect(next(evidenceOf(tries), hourMs)).toMatchObject({ reason: 'test', seed: 'unlucky', times: 1 })
   expect(next(evidenceOf([...tries, now('p', { seed: 'unlucky' })]), hourMs)).not.toHaveProperty('seed')
+})
+
+test('the runs that can go beside a try are those that would follow it', () => {
+  const more = { candidates: [{ ...given, mayDelay: true }] } as const
+  const tries = [old(rarely), old('F', { seed: 'a' }), old('F', { seed: 'b', isExact: true })]
+  const nextRuns = () => next(evidenceOf(tries, more), hourMs) as Runs
+  const { following = [], ...first } = nextRuns()
+  expect(following.length).toBeGreaterThan(10)
+  for (const run of [first, ...following]) {
+    expect({ ...nextRuns(), following: undefined }).toEqual(run)
+    tries.push(now('p', { seed: run.seed ?? '', isExact: run.isExact ?? false }))
+  }
 })
 
 describe('the old code', () => {

@@ -76,6 +76,7 @@ export class EditedStore {
     let nowMs = 0
     return {
       mode: 'sim',
+      jobs: 1,
       root: mkdtempSync(join(this.#dir, 'runs-')),
       signal: new AbortController().signal,
       nowMs: () => nowMs,

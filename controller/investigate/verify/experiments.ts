@@ -9,12 +9,14 @@ import { codeFingerprintOf, isOfTwoVersions } from '../../run/code-fingerprint.t
 import { doRunsHere, type RunsOptions } from '../../run/parallel/do-runs.ts'
 import { type FinishedRun, finishedRun } from '../../run/parallel/finished-run.ts'
 import { hasOldCode, type OldCode, type OldCodeOptions, oldCodeOf } from '../../run/simulate/old-code.ts'
+import { isIsolated } from '../../run/simulate/simulate.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { withoutLivenessChecks } from '../shrink/loop.ts'
 import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
-import { overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
+import { longestTimerMs, overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
 import { hidingFields, observedIn, type RunBehaviour } from './changes.ts'
 import { compare, isFailed, kindsIn, longestServedMs } from './comparison.ts'
+import { inOrder } from './in-order.ts'
 import { type Beside, isOfSystem, judged, judgedNearby, remainingGrowth } from './judged.ts'
 import { isNearby, nearbySeed, nearbySeedOf } from './nearby/nearby.ts'
 import {
@@ -120,7 +122,7 @@ export class Experiments {
   async run(experiment: VerifyExperiment, limits: { forMs: number; isOver: () => boolean }): Promise<boolean> {
     try {
       if (experiment.reason === 'search') await this.#search(experiment)
-      else if (experiment.code === 'old' && this.evidence.old === 'kept code' && !this.#keptCode) await this.#open()
+      else if (experiment.code === 'old' && this.evidence.old === 'kept code' && !this.#keptCode) return await this.#open(limits.forMs)
       else return await this.#repeat(experiment, limits)
     } catch (error) {
       // The old code may need a file or a program that today's project no longer has.
@@ -212,15 +214,25 @@ export class Experiments {
   }
 
   async #repeat(runs: Runs, { forMs, isOver }: { forMs: number; isOver: () => boolean }): Promise<boolean> {
-    // Each simulated try may change the next one, but nearby plans do not depend on each other.
-    const isParallel = this.given.mode === 'real' || runs.firstTurn !== undefined
-    const plans = Array.from({ length: Math.min(runs.times, isParallel ? 100 : 1) }, () => runs)
+    const { mode, plan } = this.given
+    // A built-in store is simulated in this thread. With one job, each try can still decide the next one.
+    const hasCores = mode === 'sim' && isIsolated(plan.system.name) && this.#options.trials.jobs !== 1
+    const isParallel = mode === 'real' || runs.firstTurn !== undefined || hasCores
+    const plans = isParallel ? [...Array<Runs>(Math.min(runs.times, 100)).fill(runs), ...(runs.following ?? [])] : [runs]
     const isFirstOfKind = (finished: FinishedRun): boolean => runs.code === 'current' && this.#isFirstOfKind(finished)
     const { finding } = this.given
     const own = this.reproducer(runs.reproducer)
     const hurry = isStall(finding) ? hurryFor(finding, runOf(own) ?? own, this.#servedMs) : undefined
     // Only the whole bound can show that the current code still stalls.
     const isDeciding = (): boolean => runs.code === 'current' && !this.#hasFailed
+    const onTry = (finished: FinishedRun): void => {
+      this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
+      const made = this.add(finished, plans[Number(finished.run.id) - 1] ?? runs)
+      if (runs.reason === 'stored run' && runs.code === 'current') this.#offerBranch(made)
+      if (runs.reason === 'refutation' && refutingTry(this.made) === made) this.#adopt(made)
+    }
+    const isOrdered = hasCores && runs.reason !== 'refutation'
+    const isUrgent = (finished: FinishedRun): boolean => runs.reason === 'test' && judged(own, finished).result === 'failed'
     const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
       forMs,
       isParallel,
@@ -230,12 +242,7 @@ export class Experiments {
       overheadMs: this.#overheadMs,
       isHit: () => false,
       isOver: (tried) => tried.tries > 0 && isOver(),
-      onTry: (finished) => {
-        this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
-        const made = this.add(finished, runs)
-        if (runs.reason === 'stored run' && runs.code === 'current') this.#offerBranch(made)
-        if (runs.reason === 'refutation' && refutingTry(this.made) === made) this.#adopt(made)
-      },
+      onTry: isOrdered ? inOrder(onTry, isUrgent) : onTry,
     })
     const mayHaveFailed = (each: FinishedRun): boolean =>
       mayHaveStalled(finding, each) || judged(own, each).result === 'failed'
@@ -300,17 +307,24 @@ export class Experiments {
     return firsts.some((each) => each?.finished === finished)
   }
 
-  /** Kept code that does not repeat its run may have other bugs, so it is not used. */
-  async #open(): Promise<void> {
+  /** Kept code that does not repeat its run may have other bugs, so it is not used. Returns false if it was cut short. */
+  async #open(forMs: number): Promise<boolean> {
+    const { keptCode, trials } = this.#options
+    const timeUp = new AbortController()
+    const timer = trials.nowMs ? undefined : setTimeout(() => timeUp.abort(), Math.min(forMs, longestTimerMs)).unref()
+    const signal = AbortSignal.any([trials.signal, timeUp.signal])
     const run = runOf(this.given)
-    this.#keptCode = run && (await oldCodeOf(run, this.#options.keptCode))
+    this.#keptCode = run && (await oldCodeOf(run, { ...keptCode, signal }))
+    clearTimeout(timer)
+    if (signal.aborted) return false
     if (this.#keptCode === undefined) {
       this.evidence = { ...this.evidence, old: this.#oldOptions() }
-      return
+      return true
     }
     const { outcome, seconds } = this.#keptCode.again
     const finished = finishedRun({ id: '1', mode: 'sim', group: '', plan: this.given.plan }, outcome, { seconds })
     this.add(finished, { code: 'old', reproducer: idOf(this.given), isExact: true })
+    return true
   }
 
   async #search(search: PlanSearch): Promise<void> {

@@ -73,6 +73,8 @@ export interface Runs extends Pick<Try, 'code' | 'reproducer' | 'isExact'> {
   /** Default: a new one for each run. */
   readonly seed?: string
   readonly isDelayed?: boolean
+  /** The single runs that follow this one if it passes. They can run beside it. */
+  readonly following?: readonly Runs[]
   /** The runs have nearby plans, from this turn on. */
   readonly firstTurn?: number
   /** Default: a run ends at its first violation. */
@@ -118,6 +120,9 @@ const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { pass
 const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16 } }
 /** A real try need not fail again, so a nearby plan that has refuted an earlier edit gets so many. */
 const repetitions = { sim: 1, real: 4 }
+
+/** The most runs that are chosen before the first of them has ended. */
+const mostAhead = 32
 
 type Step = (state: State) => VerifyExperiment | 'answer' | undefined
 
@@ -361,11 +366,15 @@ function passes(state: State): Runs | undefined {
   if (isGone(state)) return undefined
   const times = Math.max(1, missing(state))
   const runs = { reason: 'test', code: 'current', reproducer: plan.id, runsToEnd: !isFromFile, times } as const
-  const [failed] = unrepeated(state, plan.id)
-  if (failed) return { ...runs, seed: failed.seed, isExact: failed.isExact ?? false, times: 1 }
+  const failed = unrepeated(state, plan.id)
   const mayDelay = plan.mayDelay === true && isRare(rate) && !isFromFile
-  if (mayDelay && now.length % 3 === 0) return { ...runs, isDelayed: true, isExact: true, times: 1 }
-  return mayDelay ? { ...runs, times: 1 } : runs
+  if (failed.length === 0 && !mayDelay) return runs
+  const runAt = (at: number): Runs => {
+    const earlier = failed[at]
+    if (earlier) return { ...runs, seed: earlier.seed, isExact: earlier.isExact ?? false, times: 1 }
+    return { ...runs, ...(mayDelay && (now.length + at) % 3 === 0 && { isDelayed: true, isExact: true }), times: 1 }
+  }
+  return { ...runAt(0), following: Array.from({ length: Math.min(times, mostAhead) - 1 }, (_none, at) => runAt(at + 1)) }
 }
 
 /** Completes the table, if an old failure remains and too few tries of the old code have lasted long enough to count it. */

@@ -15,7 +15,7 @@ import { differences, differenceText } from './differences.ts'
 import { type Archive, baseOf, mirrorOf, unpacked } from './kept-code/archive.ts'
 import { isKept, keptAs } from './kept-code/cache.ts'
 import { archiveOfCommit, hasCommit } from './kept-code/commit.ts'
-import { checkNodeSupport, isIsolated, runSimulated, type SimulatedRun } from './simulate.ts'
+import { checkNodeSupport, Interrupted, isIsolated, runSimulated, type SimulatedRun } from './simulate.ts'
 
 /** The code of a stored run, in a temporary directory. */
 export interface OldCode {
@@ -34,6 +34,8 @@ export interface OldCodeOptions {
   readonly trustsRuns?: boolean | undefined
   /** Called before any old code runs. `source` completes "the old code …". */
   readonly onOldCode?: ((source: string) => void) | undefined
+  /** Ends the repetition of the run. There is then no old code. */
+  readonly signal?: AbortSignal | undefined
 }
 
 interface Source {
@@ -67,7 +69,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     useScriptsOf(baseOf(name), mirror)
     const copy = join(mirror, basename(name))
     const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
-    const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast, cutoff })
+    const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast, cutoff, signal: options.signal })
     const different = differences(readRun(run.dir), again)
     if (different.length === 0)
       return { run, archive, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }
@@ -76,6 +78,7 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
       `the old code ${source.text} is not used, because it needs a file that has changed. ${differenceText(different)}`,
     )
   } catch (error) {
+    if (error instanceof Interrupted) return undefined
     warn(
       `the old code ${source.text} cannot be used: ${error instanceof UsageError ? error.usage.given : reasonOf(error)}`,
     )
