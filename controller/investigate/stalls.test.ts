@@ -130,7 +130,7 @@ test('a slow fix without the old code says how to measure the stall again', { ta
     failedTries: Array(5).fill({ seed: '', failures: [{ signature }], isHit: true, waitMs: 8000 }),
   }
   const verification = await verify(reproducer, { trials: trialsOf(() => failingOverIn(25_000)), forMs: 200_000 })
-  expect(verificationText(reproducer, verification)).toMatch(/^undecided.*served only after 25 s.*that has the bug/s)
+  expect(verificationText(reproducer, verification)).toMatch(/^undecided.*that has the bug.*served only after 25 s/s)
 })
 
 test('passes do not add up while the time limit ends each try that stalls', { tags: ['slow'] }, async () => {
