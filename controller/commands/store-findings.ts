@@ -162,7 +162,8 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
     found.push(signature)
     // Storing a simulated run repeats it. After Ctrl-C, its plan is enough to repeat it later.
     if (mode === 'sim' && signal.aborted) {
-      if (!known.plan) record(root, { type: 'outdated', signature, example: { ...known, plan: other.made.finished.plan } })
+      if (!known.plan)
+        record(root, { type: 'outdated', signature, example: { ...known, plan: other.made.finished.plan } })
       continue
     }
     if (!isWanted && !(await isOutdated(finding, verification, { trials, forMs: leftMs() }))) continue

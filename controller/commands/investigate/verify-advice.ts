@@ -38,7 +38,8 @@ export function stepAfter(verification: Verification, { reproducer, given, root,
   const again = withOptions(commandOn('verify', name, root))
   const fix = ({ example, signature: stored }: Finding): NextStep => {
     // A finding is named after its worst outcome. Commands also accept the name in the table.
-    const signature = others.map((each) => each.failure.signature).find((each) => causeOf(each) === causeOf(stored)) ?? stored
+    const signature =
+      others.map((each) => each.failure.signature).find((each) => causeOf(each) === causeOf(stored)) ?? stored
     const it = `${signature}${example.run === undefined ? '' : ` (report: ${join(root, example.run, files.page)})`}`
     // Real runs keep no old code, so the rate cannot be measured after the fix.
     return example.mode === 'real' && !failsOften(example)

@@ -58,7 +58,10 @@ export function verifyCommand(): Command {
     .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
     .addOption(setOption())
     .addOption(
-      new Option('--for <duration>', 'time limit, such as 90s, 10m or 2h. Building the store and storing a simulated failure can exceed it')
+      new Option(
+        '--for <duration>',
+        'time limit, such as 90s, 10m or 2h. Building the store and storing a simulated failure can exceed it',
+      )
         .argParser(duration)
         .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
     )
@@ -125,7 +128,11 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
   // Storing a try takes another simulation, for which the answer need not wait.
-  const afterwards = { trials, leftMs: () => timeLeft(options.for), print: (text: string) => console.log(visible(text)) }
+  const afterwards = {
+    trials,
+    leftMs: () => timeLeft(options.for),
+    print: (text: string) => console.log(visible(text)),
+  }
   if (!isFromFile && mode === 'sim' && verification.others.length > fewFailures && !trials.signal.aborted)
     console.log('Storing a run for each other failure. This can exceed the time limit.')
   if (!isFromFile) storeMoved(reproducer, verification, afterwards)

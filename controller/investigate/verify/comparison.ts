@@ -148,7 +148,10 @@ export function standingOf(comparison: Comparison, reproducer: string): Standing
   const isSecondTest = isNarrowed && drawn.some(({ isRelated }) => isRelated)
   const earlier = rate.hits > 0 ? rate : assumedRate(comparison.runsPerFailure, rate.tries)
   const passesFor = (known: Rate): number =>
-    Math.max(passesNeeded(known, attempt + Number(isSecondTest)), mode === 'sim' ? simulatedPassesNeeded(known, attempt) : 0)
+    Math.max(
+      passesNeeded(known, attempt + Number(isSecondTest)),
+      mode === 'sim' ? simulatedPassesNeeded(known, attempt) : 0,
+    )
   const inCount = Math.max(passesFor(earlier), isLowered ? Math.min(passesFor(latest), mostAfterFewTries) : 0)
   return {
     rate,

@@ -13,7 +13,15 @@ import { isIsolated } from '../../run/simulate/simulate.ts'
 import { focusedPlans } from '../shrink/focus.ts'
 import { withoutLivenessChecks } from '../shrink/loop.ts'
 import { hurryFor, isStall, mayHaveStalled } from '../stalls.ts'
-import { longestTimerMs, overheadOf, runningToEnd, type Trials, tryPlans, usualOverheadMs, withSeed } from '../try-plans.ts'
+import {
+  longestTimerMs,
+  overheadOf,
+  runningToEnd,
+  type Trials,
+  tryPlans,
+  usualOverheadMs,
+  withSeed,
+} from '../try-plans.ts'
 import { hidingFields, observedIn, type RunBehaviour } from './changes.ts'
 import { compare, isFailed, kindsIn, longestServedMs } from './comparison.ts'
 import { inOrder } from './in-order.ts'
@@ -122,7 +130,8 @@ export class Experiments {
   async run(experiment: VerifyExperiment, limits: { forMs: number; isOver: () => boolean }): Promise<boolean> {
     try {
       if (experiment.reason === 'search') await this.#search(experiment)
-      else if (experiment.code === 'old' && this.evidence.old === 'kept code' && !this.#keptCode) return await this.#open(limits.forMs)
+      else if (experiment.code === 'old' && this.evidence.old === 'kept code' && !this.#keptCode)
+        return await this.#open(limits.forMs)
       else return await this.#repeat(experiment, limits)
     } catch (error) {
       // The old code may need a file or a program that today's project no longer has.
@@ -218,7 +227,9 @@ export class Experiments {
     // A built-in store is simulated in this thread. With one job, each try can still decide the next one.
     const hasCores = mode === 'sim' && isIsolated(plan.system.name) && this.#options.trials.jobs !== 1
     const isParallel = mode === 'real' || runs.firstTurn !== undefined || hasCores
-    const plans = isParallel ? [...Array<Runs>(Math.min(runs.times, 100)).fill(runs), ...(runs.following ?? [])] : [runs]
+    const plans = isParallel
+      ? [...Array<Runs>(Math.min(runs.times, 100)).fill(runs), ...(runs.following ?? [])]
+      : [runs]
     const isFirstOfKind = (finished: FinishedRun): boolean => runs.code === 'current' && this.#isFirstOfKind(finished)
     const { finding } = this.given
     const own = this.reproducer(runs.reproducer)
@@ -232,7 +243,8 @@ export class Experiments {
       if (runs.reason === 'refutation' && refutingTry(this.made) === made) this.#adopt(made)
     }
     const isOrdered = hasCores && runs.reason !== 'refutation'
-    const isUrgent = (finished: FinishedRun): boolean => runs.reason === 'test' && judged(own, finished).result === 'failed'
+    const isUrgent = (finished: FinishedRun): boolean =>
+      runs.reason === 'test' && judged(own, finished).result === 'failed'
     const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
       forMs,
       isParallel,

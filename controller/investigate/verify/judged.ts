@@ -36,7 +36,9 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const hiding = found.find(
     (each) => displaces(each, reproducer, finished) || cutsOff(reproducer, finished, isAmong(each.signature, beside)),
   )
-  const hidden = hiding && (hiding.outcome === 'harness' ? headlineOf(outcome).title : `${hiding.signature} may have hidden this failure`)
+  const hidden =
+    hiding &&
+    (hiding.outcome === 'harness' ? headlineOf(outcome).title : `${hiding.signature} may have hidden this failure`)
   const reason = hidden ?? whyUntested(reproducer, finished)
   return {
     ...seen,

@@ -222,11 +222,13 @@ test.each<[Partial<PlanOptions>, (plan: Plan) => unknown]>([
   [{ nodes: 1 }, ({ system }) => system.nodes],
   [{ nodes: 4 }, ({ system }) => system.nodes],
   [{ clients: 7 }, ({ clients }) => clients],
-  [{ workload: 'counter' }, ({ workload }) => workload.name],
+  [{ workload: 'append' }, ({ workload }) => workload.name],
 ])('nearby plans vary a drawn setting, but not the given %j', (given, settingOf) => {
   const valuesNear = (options: Partial<PlanOptions>): unknown[] => {
     const plan = planOf({ seed: 'v5-1', isSimulated: true, ...options })
-    const plans = [0, 2, 4, 6, 12, 20, 28, 36].map((turn) => nearbyPlan({ mode: 'sim', plan }, nearbySeed(turn, 'given')))
+    const plans = [0, 2, 4, 6, 12, 20, 28, 36].map((turn) =>
+      nearbyPlan({ mode: 'sim', plan }, nearbySeed(turn, 'given')),
+    )
     return [...new Set(plans.map(settingOf))]
   }
   expect(valuesNear(given)).toEqual(Object.values(given))

@@ -237,12 +237,18 @@ test.for([
   ['real', 0.9, 0.4, 0.08],
   ['sim', 0.9, 0.15, 0.05],
   ['sim', 0.9, 0.4, 0.05],
-] as const)('after a failure in three %s tries, a rate that went from %f to %f passes in at most %f of the cases', { tags: ['slow'] }, ([mode, before, after, most]) => {
-  const random = seededRandom('few tries')
-  // The first simulated try is the stored run.
-  const calls = [mode === 'sim' ? 4 : 3, 100]
-  const world = { mode, measured: 7, before: { [named]: before }, after: { [named]: after }, calls }
-  const seen = Array.from({ length: 500 }, () => played(world, random).answers).filter(([first]) => first === 'still failing')
-  const share = seen.filter((answers) => answers.includes('fixed')).length / seen.length
-  expect(share).toBeLessThanOrEqual(most)
-})
+] as const)(
+  'after a failure in three %s tries, a rate that went from %f to %f passes in at most %f of the cases',
+  { tags: ['slow'] },
+  ([mode, before, after, most]) => {
+    const random = seededRandom('few tries')
+    // The first simulated try is the stored run.
+    const calls = [mode === 'sim' ? 4 : 3, 100]
+    const world = { mode, measured: 7, before: { [named]: before }, after: { [named]: after }, calls }
+    const seen = Array.from({ length: 500 }, () => played(world, random).answers).filter(
+      ([first]) => first === 'still failing',
+    )
+    const share = seen.filter((answers) => answers.includes('fixed')).length / seen.length
+    expect(share).toBeLessThanOrEqual(most)
+  },
+)

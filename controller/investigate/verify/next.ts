@@ -374,7 +374,10 @@ function passes(state: State): Runs | undefined {
     if (earlier) return { ...runs, seed: earlier.seed, isExact: earlier.isExact ?? false, times: 1 }
     return { ...runs, ...(mayDelay && (now.length + at) % 3 === 0 && { isDelayed: true, isExact: true }), times: 1 }
   }
-  return { ...runAt(0), following: Array.from({ length: Math.min(times, mostAhead) - 1 }, (_none, at) => runAt(at + 1)) }
+  return {
+    ...runAt(0),
+    following: Array.from({ length: Math.min(times, mostAhead) - 1 }, (_none, at) => runAt(at + 1)),
+  }
 }
 
 /** Completes the table, if an old failure remains and too few tries of the old code have lasted long enough to count it. */

@@ -41,7 +41,9 @@ export function tableOf(state: State): string[] {
     // The old code has not run the nearby plans.
     const ofOld = isOnlyAside(now, signature) && !before.some(has) ? '-' : cell(rateIn(old), before.some(has))
     const cells = [ofOld, cell(orAll(rateIn(later), has), false)]
-    return failureNamed({ signature }).outcome === 'harness' ? ['could not run', ...cells] : [labelOf(signature), ...cells, remark]
+    return failureNamed({ signature }).outcome === 'harness'
+      ? ['could not run', ...cells]
+      : [labelOf(signature), ...cells, remark]
   })
   const rows = [
     ['', 'before', 'now'],

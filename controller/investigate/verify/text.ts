@@ -288,7 +288,8 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
   const [growth] = now.flatMap(({ finished }) => remainingGrowth(reproducer, finished) ?? [])
   if (growth) return ['Decide this with a longer run of `simulate`.', 'The leak may remain below its limit.', growth]
   const ignored = newer.includes(ignoredError) && now.find(({ finished }) => finished.outcome.ignoredError)
-  if (ignored) return ['Catch the error below where it occurs, or prevent it.', `${ignored.finished.outcome.ignoredError}.`]
+  if (ignored)
+    return ['Catch the error below where it occurs, or prevent it.', `${ignored.finished.outcome.ignoredError}.`]
   const fixOther = 'Fix the other failure below, and repeat the command.'
   const form = others.find(({ isNew, made }) => isNew && mayRefute(made))
   if (form)

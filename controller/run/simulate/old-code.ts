@@ -69,7 +69,12 @@ export async function oldCodeOf(run: RunWithoutHistory, options: OldCodeOptions 
     useScriptsOf(baseOf(name), mirror)
     const copy = join(mirror, basename(name))
     const named = (plan: Plan, as: string): Plan => ({ ...plan, system: { ...plan.system, name: as } })
-    const again = await runSimulated(named(run.plan, copy), { repeats: 'never', failFast, cutoff, signal: options.signal })
+    const again = await runSimulated(named(run.plan, copy), {
+      repeats: 'never',
+      failFast,
+      cutoff,
+      signal: options.signal,
+    })
     const different = differences(readRun(run.dir), again)
     if (different.length === 0)
       return { run, archive, again, planOf: (plan) => named(plan, copy), withOwnName: (plan) => named(plan, name) }

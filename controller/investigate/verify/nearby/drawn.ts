@@ -115,7 +115,10 @@ function settingsFor(reproducer: Reproduced, random: Random, scope: Scope): Omit
   const ofSeed = original.hasDrawnFaults ? planOfSeed(original, reproducer.mode) : undefined
   const load = original.hasDrawnFaults
     ? {
-        ...((scope === 'aimed' || ofSeed?.workload.name !== workload.name) && { workload: workload.name, workloadOptions: chosen }),
+        ...((scope === 'aimed' || ofSeed?.workload.name !== workload.name) && {
+          workload: workload.name,
+          workloadOptions: chosen,
+        }),
         ...(ofSeed?.clients !== clients && { clients }),
       }
     : { clients, workload: workload.name, workloadOptions: workload.options }
