@@ -38,9 +38,10 @@ function inWorld(plan: Plan, roll: number): Plan {
 function viewsOf({ run }: Witnessed): { view: View; sought: Sought }[] {
   return (run.outcome.problems ?? []).flatMap(({ anomaly, origin }) => {
     const trail = origin?.clues?.trail ?? []
-    const table = trail.find((view) => view.type === 'value')
-    const sought = { key: anomaly?.key ?? '', value: table ? JSON.parse(table.value) : '' }
-    return trail.map((view) => ({ view, sought }))
+    return trail.map((view) => {
+      const table = [view, ...trail].find((each) => each.type === 'value')
+      return { view, sought: { key: anomaly?.key ?? '', value: table ? JSON.parse(table.value) : '' } }
+    })
   })
 }
 
@@ -79,6 +80,13 @@ test.for<[string, () => Plan[]]>([
     expect(falsehoodsIn(view, sought, seen)).toEqual([])
     expect(mutantsOf(view).filter((mutant) => falsehoodsIn(mutant, sought, seen).length === 0)).toEqual([])
   }
+})
+
+test('an entry of a term with two leaders is not taken for its rival', { tags: ['slow'] }, async () => {
+  const seen = await witnessed(inWorld(stored('regressions/bug-duplicate-vote-counted.json')[0]!, 6))
+  const tables = viewsOf(seen).filter(({ view }) => view.type === 'value')
+  expect(tables).not.toEqual([])
+  expect(tables.flatMap(({ view, sought }) => falsehoodsIn(view, sought, seen))).toEqual([])
 })
 
 test('the trails of 200 failed runs are true', { tags: ['long'], timeout: 3_000_000 }, async ({ annotate }) => {

@@ -132,9 +132,10 @@ function logCells(node: string, travel: Travel, evidence: Evidence): Partial<Cop
   const since = { from: entry.first.sent, to: window.to }
   const [sent, inputs] = [messages.sentBy(node, since), messages.inputsOf(node, since)]
   // An index stands for this entry only in the terms whose leaders are known to have had it. Two logs that share a later
-  // entry of the same term share this one.
+  // entry of the same term share this one, unless that term had two leaders.
+  const hadOneLeader = messages.firstsOfLeaders(window.to).filter(({ term }) => term === entry.term).length < 2
   const hasEntry = (each: TapedMessage): boolean =>
-    carriers.has(each) || (each.raft?.logTerm === entry.term && (each.raft.index ?? 0) >= entry.index)
+    carriers.has(each) || (hadOneLeader && each.raft?.logTerm === entry.term && (each.raft.index ?? 0) >= entry.index)
   const reignOf = (each: TapedMessage): string => `${isReply(each) ? each.to : each.from} ${each.term}`
   const reigns = new Set(
     messages
