@@ -37,6 +37,8 @@ test.each([
   ['a line that names the separator', `sep=;\n${german}`],
   ['a title and empty rows', `Run 7,,,,,\n\n${plain.replaceAll('\n', '\n,,,,,\n')}`],
   ['quotes around all cells', eachRow((row) => `"${row.replaceAll(',', '","')}"`)],
+  ['a comma in the name of a column', plain.replace('start,end', '"Start, s","End, s"')],
+  ['a byte order mark before a quoted name', `\ufeff${plain.replace('client', '"client"')}`],
   ['blanks after the commas', plain.replaceAll(',', ', ')],
   ['empty columns', eachRow((row, place) => `${row},${place === 0 ? 'comment' : ''},`)],
   ['the numbers of the rows', eachRow((row, place) => `${place === 0 ? '' : place},${row}`)],

@@ -122,13 +122,23 @@ function headerOf(text: string, options: ReadOptions): Header | undefined {
   for (const line of lines) {
     // JSON and EDN have such names, too.
     for (const separator of /[{}]/.test(line) ? [] : separators) {
-      const cells = line.split(separator, maxCells).map((cell) => cell.replace(/^\s*"(.*)"\s*$/, '$1'))
+      const cells = namesIn(line, separator)
       const roles = new Set(cells.flatMap((cell) => likelyRole(nameOf(cell), options) ?? []))
       if (roles.size >= 3) return { at, cells, separator, end: at + line.length + 1 }
     }
     at += line.length + 1
   }
   return undefined
+}
+
+/** Splits a possible header. Unlike `rowsIn`, it accepts stray quotes, because the line may be a title. */
+function namesIn(line: string, separator: string): readonly string[] {
+  const cell = new RegExp(`[${separator}](?: *"([^"]*(?:""[^"]*)*)" *(?=[${separator}]|$)|([^${separator}]*))`, 'g')
+  const names: string[] = []
+  for (const [, quoted, plain = ''] of `${separator}${line}`.matchAll(cell)) {
+    if (names.push(quoted ?? plain) === maxCells) break
+  }
+  return names
 }
 
 function nameOf(cell: string): string {
