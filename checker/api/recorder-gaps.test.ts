@@ -69,3 +69,13 @@ test('a strict test needs a call that shows the state', async () => {
   await counter.record({ f: 'increment' }, () => 1)
   counter.assertLinearizable()
 })
+
+test('a read that found nothing shows the state only if its key was changed', async () => {
+  const { record, assertLinearizable } = recorder(objects['conditional-kv'], { strict: true })
+  await record({ ...write, key: 'a' }, nothing)
+  await record({ ...read, key: 'b' }, nothing)
+  expect(assertLinearizable).toThrow('no call showed the state')
+  await record({ f: 'delete', key: 'a' }, nothing)
+  await record({ ...read, key: 'a' }, nothing)
+  assertLinearizable()
+})

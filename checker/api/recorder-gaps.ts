@@ -35,11 +35,15 @@ export function unfinishedLines(calls: readonly Call[], isExpected: IsExpected |
 export function unobservedLines(model: AnyModel, calls: readonly Call[]): readonly string[] {
   const signatures = signaturesOf(model)
   if (signatures === undefined) return []
+  const changes = calls.filter((each) => !model.readOnly?.(each.input, isCompleted(each) ? each.end.output : undefined))
+  const changedKeys = new Set(changes.map(({ input }) => model.key?.(input)))
   const isObserved = calls.filter(isCompleted).some(({ input, end: { output } }) => {
     const signature = signatureOf(signatures, input)
     if (signature === undefined || signature.isAlwaysLegal?.(output)) return false
     // A change can show the state too, as an add does that returns the sum.
-    return signature.isBlind?.(undefined, input) || !isEqualValue(output, signature.outputOf(undefined, input))
+    if (!isEqualValue(output, signature.outputOf(undefined, input))) return true
+    // A read that found nothing counts only if the test changed its key.
+    return signature.isBlind?.(undefined, input) && changedKeys.has(model.key?.(input))
   })
   return isObserved ? [] : ['no call showed the state, so any system would pass. Add a read that returns a value']
 }
