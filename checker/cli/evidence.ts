@@ -65,6 +65,7 @@ function shownBy(
   const f = functionOf(known, name)
   const facts: readonly Json[] = isFields(output) ? Object.values(output) : [output]
   if (f === 'txn' && Array.isArray(output)) return output.some((part) => partIn(part)?.f === 'r') ? 'state' : 'changed'
+  if (f === 'delete' && !hasCondition && isFields(output) && output.existed === false) return 'empty'
   if (changes.includes(f))
     return hasCondition || (/^(?:write|append|delete|add|remove)$/.test(f) && facts.some((each) => each !== null))
       ? 'state'

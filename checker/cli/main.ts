@@ -126,6 +126,7 @@ async function reportOn(
       ...args.reading,
       workload,
       initial: args.checking.initial,
+      checkedKey: args.checking.key,
       keepsAllFields: args.checking.customModel !== undefined,
       otherModels: harness.models,
     })

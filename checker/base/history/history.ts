@@ -85,6 +85,8 @@ export interface ReadOptions {
   readonly keepsAllFields?: boolean
   /** The initial value that the check will use. It can decide whether the verdict depends on an ambiguous name. */
   readonly initial?: KvValue | undefined
+  /** The only key that the check will cover. All keys are read, but only this one decides about an ambiguous name. */
+  readonly checkedKey?: string | undefined
   /** Fields to skip. */
   readonly ignoredFields?: readonly string[]
   /**

@@ -45,7 +45,8 @@ const storeNames: Readonly<Record<string, string>> = {
 
 /** The name of a function of a key-value store, such as `read` for `GET` or `OP_READ`. Other names stay as they are. */
 export function storeFunction(name: string): string {
-  return storeNames[plainName(name).replace(/^op/, '')] ?? name
+  const plain = plainName(name).replace(/^op/, '')
+  return Object.hasOwn(storeNames, plain) ? (storeNames[plain] ?? name) : name
 }
 
 export function isStoreFunction(f: string): boolean {

@@ -60,12 +60,17 @@ function attempt(read: () => History): History | FormatError {
   }
 }
 
-function verdictOf(history: History, { failedCasObserves, initial = history.initial }: ReadOptions): Verdict {
+function verdictOf(
+  history: History,
+  { failedCasObserves, checkedKey, initial = history.initial }: ReadOptions,
+): Verdict {
   const events = failedCasObserves ? withRefusals(history.events) : history.events
+  const isChecked = ({ input }: { readonly input: { readonly key?: string | undefined } }) =>
+    checkedKey === undefined || input.key === checkedKey
   if (history.model !== 'conditional-kv')
-    return checkInClientOrder(withInitial(plainKv, initial), pairs(events).operations).verdict
+    return checkInClientOrder(withInitial(plainKv, initial), pairs(events).operations.filter(isChecked)).verdict
   const model = conditionalKv.withInitial?.(initial) ?? conditionalKv
-  return checkInClientOrder(model, decodedOperations(events, model.codec)).verdict
+  return checkInClientOrder(model, decodedOperations(events, model.codec).filter(isChecked)).verdict
 }
 
 function refusal(ambiguities: readonly Ambiguity[], cause?: FormatError): FormatError {

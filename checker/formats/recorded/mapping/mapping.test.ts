@@ -42,10 +42,12 @@ const rows: readonly Row[] = [
   ...[[0, 1], [false, true]].map(([no = 0, yes = 1]): Row => [`a remove that returns ${no}`, lines(put(no), call('remove', null, no), put(yes), call('remove', null, yes), got(null)), /^refused/, { 'result:remove=previous': 'valid', 'result:remove=flag': 'illegal' }]),
   ['the counts of Redis', lines(put(0), put(1), call('del', null, 1), call('del', null, 0)), /^valid/],
   ['unknown functions', lines(call('store', 1), call('ping', null), call('load', 2)), /^refused.*f:store=/, { 'f:store=write,f:load=read,f:ping=skip': 'illegal' }],
+  ['a function named like a field of all objects', lines(call('constructor', null), put(1), get(1)), /^refused/, { 'f:constructor=skip': 'valid' }],
   ['numbered functions', lines({ op: 7, value: 1 }, { op: 1, value: 1 }), /^refused/, { 'f:7=write,f:1=read': 'valid' }],
 
   ['an unknown status', lines(put('a', { status: 'busy' }), get('a', { status: 'ok' })), /^refused.*status:busy=/, { 'status:busy=info': 'valid', 'outcome=status,status:busy=fail': 'illegal' }],
   ['statuses that are numbers', lines(put('a', { rc: 0 }), get(null, { rc: 5 }), get('a', { rc: 0 })), /^refused/, { 'outcome=rc,status:0=ok,status:5=missing': 'illegal', 'outcome=rc,status:0=ok,status:5=info': 'valid' }],
+  ...['ok', 200].map((status): Row => [`the status ${status} without an end`, lines(put('a', { status }), put('b', { status, end: null }), get('a', { status })), /^valid.*no end, first in line 2/]),
   ['a conflict', lines(created, put('b', { if_match: 'e1', status: 409 })), /^valid.*status:409=mismatch/, { 'status:409=mismatch': 'illegal' }],
   ['an unknown error', lines(put('a'), get(null, { error: 'ENOENT' }), get('a')), /^valid not checked/, { 'status:ENOENT=missing': 'illegal' }],
   ['a nested status', lines(put('a', { response: { status: 503 } }), { op: 'get', response: { status: 200, body: 'a' } }), /^valid/, { 'status:503=fail': 'illegal' }],
@@ -66,6 +68,7 @@ const rows: readonly Row[] = [
   ['only writes', lines(put('a'), put('b'), del()), /^unknown.*no response shows/],
   ['reads that all timed out', lines(put('a', { status: 200 }), get(null, { status: 503 })), /^unknown/],
   ['writes that all failed', lines(put('a', { status: 403 }), get(null, { status: 404 })), /^unknown.*found nothing/],
+  ['a delete that found nothing', lines(put('a', { status: 500 }), del({ status: 404 }), get(null, { status: 404 })), /^unknown/],
   ['reads of another key', lines(put('a'), get(null, { key: 'K', value: null })), /^unknown/],
   ['only enqueues', lines(call('enqueue', 1)), /^unknown/],
   ['a read after a delete', lines(put('a'), del(), get(null, { value: null })), /^valid $/],
@@ -80,6 +83,16 @@ test.each(rows.map((row) => [row[0], row] as const))('%s', (_, [, text, expected
     const { mapping = {}, events } = readHistory(text, undefined, { fields })
     expect(readHistory(text, undefined, { fields: mapping }).events, option).toEqual(events)
   }
+})
+
+test('an anomaly of a key that is not checked settles no ambiguous name', () => {
+  const text = lines(put(1, { key: 'z' }), get(2, { key: 'z' }), call('insert', 5), call('insert', 6), get(6))
+  expect(outcomeOf(text, { checkedKey: 'k' }).verdict).toBe('refused')
+  expect(outcomeOf(text, { checkedKey: 'z' }).verdict).toBe('illegal')
+})
+
+test('the only entry about reads is read:empty', () => {
+  expect(() => readHistory(lines(created), undefined, { fields: { 'read:0': 'absent' } })).toThrow('read:empty')
 })
 
 test('the mapping names each field, function and status', () => {

@@ -4,7 +4,8 @@
  */
 
 import { isFields, type Json } from '../../../base/data/json.ts'
-import { functionOf, remembered } from '../../events/functions.ts'
+import { plural } from '../../../base/text/plural.ts'
+import { remembered } from '../../events/functions.ts'
 import { nameIn } from '../mapping/functions.ts'
 import { functionIn, kindOf, knownName } from '../names/conditions.ts'
 import { answerRoleOf } from '../names/roles.ts'
@@ -89,7 +90,10 @@ export function contradictionsIn(reading: Reading): readonly string[] {
     known.push(row)
     rows.set(pair, known)
   }
+  const endless: number[] = []
   for (let row = 0; row < table.length; row++) {
+    const hasEnd = isLog || !Number.isNaN(reading.times.ends[row])
+    if (!hasEnd && claimsAt(row).some(([, claim]) => claim === 'ok' || claim === 'applied')) endless.push(row)
     if (isPlain(row)) continue
     const claims = claimsAt(row)
     for (const [field, claim] of claims) {
@@ -102,10 +106,13 @@ export function contradictionsIn(reading: Reading): readonly string[] {
     for (const row of otherDurations(duration, reading))
       report(row, (columns.end ?? columns.duration)?.written ?? '', duration.written)
   }
-  return Array.from(rows, ([pair, [first = 0, ...others]]) => {
+  const notes = Array.from(rows, ([pair, [first = 0, ...others]]) => {
     const more = others.length === 0 ? '' : ` and ${others.length} more`
     return `${pair} contradict each other in line ${table.lineOf(first)}${more}; pass --ignore-field NAME for the one that is wrong`
   })
+  if (endless[0] === undefined) return notes
+  const some = `${plural(endless.length, 'successful operation')} had no end, first in line ${table.lineOf(endless[0])}`
+  return [...notes, `${some}; such an operation may take effect at any later time`]
 }
 
 function claimOf(
