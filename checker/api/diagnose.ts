@@ -36,6 +36,8 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly shown: readonly Op[]
   /** Those of `shown` that the text is about. The core may need others, such as earlier writes of the same value. */
   readonly mentioned: readonly Op[]
+  /** The ids of the failed operations that the text mentions. No partition has them. */
+  readonly failedIds?: readonly number[]
   /** The wrong one of `shown`, and its value. Absent if no single operation is wrong. */
   readonly focus?: Focus<Op> | undefined
   /** Which weaker kinds of consistency the key still has, if the model is one of a key-value store. */
@@ -118,6 +120,8 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
     return ({ id }: Op) => ids.has(id)
   }
   const shown = illegal.operations.filter(isIn([...found.core, ...(operations ?? [])])).toSorted(byCall)
+  const isShown = isIn(shown)
+  const failedIds = explained?.failedIds ?? operations?.filter((each) => !isShown(each)).map(({ id }) => id) ?? []
   const blamed = deadEnd ? { wrong: deadEnd.stuck } : explained?.focus
   const focus = mapFocus(blamed, ({ id }) => shown.find((each) => each.id === id))
   return {
@@ -130,6 +134,7 @@ export function diagnosisOf<S, I, O, Op extends Operation<I, O>>(
     ...(description !== undefined && { description }),
     shown,
     mentioned: shown.filter(isIn(operations ?? found.core)),
+    ...(failedIds.length > 0 && { failedIds }),
     ...(focus && { focus }),
     weaker: hasWeaker ? input.weaker?.(illegal.operations) : undefined,
     ...(deadline.isOver() && { isCutShort: true }),

@@ -128,6 +128,8 @@ export interface CoreExplanation<Op> {
   readonly extent?: { readonly count: number; readonly of: number; readonly isLowerBound?: boolean }
   /** One anomaly of each further kind in the partition. */
   readonly others?: readonly CoreExplanation<Op>[]
+  /** The ids of the failed operations that the text mentions, unless they are in `operations`. */
+  readonly failedIds?: readonly number[]
 }
 
 /** One operation must come before another one, because of what the text says. */

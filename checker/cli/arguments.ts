@@ -5,7 +5,7 @@ import type { KvValue } from '../base/history/kv-operations.ts'
 import { type IsolationLevel, isolationLevels } from '../base/object-model.ts'
 import { type FormatName, formats } from '../formats/guess.ts'
 import { entriesIn, meanings } from '../formats/recorded/names/entries.ts'
-import { problemWithEntry, roles } from '../formats/recorded/names/roles.ts'
+import { contradictionIn, problemWithEntry, roles } from '../formats/recorded/names/roles.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { readScalar } from '../formats/text/value-reader.ts'
 import { type WriterName, writers } from '../formats/write.ts'
@@ -153,9 +153,9 @@ function isKeyOf<Name extends string>(known: Readonly<Record<Name, unknown>>, na
 /** Reads `client=worker,end=+took`. */
 function toFields(text: string): Readonly<Record<string, string>> {
   const entries = entriesIn(text)
-  const [problem] = Object.entries(entries).flatMap((entry) => problemWithEntry(...entry) ?? [])
+  const [problem = contradictionIn(entries)] = entries.flatMap((entry) => problemWithEntry(...entry) ?? [])
   if (problem !== undefined) throw new UsageError(`--fields ${text}: ${problem}`)
-  return entries
+  return Object.fromEntries(entries)
 }
 
 function toBudget(text: string): number {

@@ -261,19 +261,16 @@ function checkedKind({ input, key, kind, text, description, time, times }: Anoma
   return { key, kind, text, description, count: times.length, first: timeFormatOf(input.operations)(times[0] ?? time) }
 }
 
-function placeOf({ mentioned, core }: Pick<Anomaly, 'mentioned' | 'core'>, history: History): Pick<Cause, 'lines'> {
-  const lines = linesOf(mentioned.length > 0 ? mentioned : core, history)
+function placeOf({ mentioned, core, failedIds = [] }: Anomaly, history: History): Pick<Cause, 'lines'> {
+  const lines = linesOf([...(mentioned.length > 0 ? mentioned : core), ...failedIds.map((id) => ({ id }))], history)
   return lines.length === 0 ? {} : { lines }
 }
 
 function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined, history: History): Cause {
-  const described = ({ key, kind, text, core, mentioned, input }: Anomaly) => ({
-    key,
-    kind,
-    text,
-    core: describeCore(input, core),
-    ...placeOf({ mentioned, core }, history),
-  })
+  const described = (each: Anomaly) => {
+    const { key, kind, text, core, input } = each
+    return { key, kind, text, core: describeCore(input, core), ...placeOf(each, history) }
+  }
   const { confirmed, damage, weaker } = anomaly
   return {
     ...described(anomaly),

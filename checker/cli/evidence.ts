@@ -38,13 +38,22 @@ function lackOf(history: History, model: string, { key, failedCasObserves }: Che
   if (hasRules || model === customModelName || isWorkloadName(model) || history.header !== undefined) return undefined
   const invocations = new Map<number, HistoryEvent>()
   const keys = { changed: new Set<string | undefined>(), empty: new Set<string | undefined>() }
+  const tagged = new Set<string | undefined>()
   for (const event of events) {
     if (event.type === 'invoke') invocations.set(event.process, event)
     if (event.type !== 'ok') continue
     const invocation = invocations.get(event.process) ?? event
-    const shown = shownBy(event, model === 'conditional-kv' && isFields(invocation.value))
+    const condition = model === 'conditional-kv' && isFields(invocation.value) ? invocation.value : undefined
+    // The first create of a key succeeds like any write, also in a store that ignores conditions.
+    const isFirstCreate = condition?.ifExists === false && !keys.changed.has(invocation.key)
+    const shown = shownBy(event, condition !== undefined && !isFirstCreate)
     if (shown === 'state') return undefined
-    if (shown !== 'nothing') keys[shown].add(invocation.key)
+    if (shown === 'tag') {
+      // Any first tag is legal. A second one can contradict it.
+      if (tagged.has(invocation.key)) return undefined
+      tagged.add(invocation.key)
+    }
+    if (shown !== 'nothing') keys[shown === 'tag' ? 'changed' : shown].add(invocation.key)
   }
   if (keys.empty.size === 0) return 'no response shows the state, as that of a read would'
   return [...keys.empty].some((each) => keys.changed.has(each))
@@ -55,17 +64,20 @@ function lackOf(history: History, model: string, { key, failedCasObserves }: Che
 /** These succeed in any state. */
 const changes = ['write', 'append', 'delete', 'add', 'remove', 'enqueue', 'push', 'insert', 'transfer']
 const reads = ['read', 'dequeue', 'drain', 'pop', 'remove-min']
+const tags = ['tag', 'version', 'revision']
 const known = [...changes, ...reads, 'txn']
 
-/** `changed`: only that a change was acknowledged. `empty`: that the key or the object was empty. */
+/** `changed`: only that a change was acknowledged. `tag`: also its new tag or version. `empty`: that the key or the object was empty. */
 function shownBy(
   { f: name, output = null }: HistoryEvent,
   hasCondition: boolean,
-): 'state' | 'changed' | 'empty' | 'nothing' {
+): 'state' | 'tag' | 'changed' | 'empty' | 'nothing' {
   const f = functionOf(known, name)
   const facts: readonly Json[] = isFields(output) ? Object.values(output) : [output]
   if (f === 'txn' && Array.isArray(output)) return output.some((part) => partIn(part)?.f === 'r') ? 'state' : 'changed'
   if (f === 'delete' && !hasCondition && isFields(output) && output.existed === false) return 'empty'
+  const isTag = isFields(output) && facts.length > 0 && Object.keys(output).every((each) => tags.includes(each))
+  if (changes.includes(f) && !hasCondition && isTag) return 'tag'
   if (changes.includes(f))
     return hasCondition || (/^(?:write|append|delete|add|remove)$/.test(f) && facts.some((each) => each !== null))
       ? 'state'

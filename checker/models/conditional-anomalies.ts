@@ -241,7 +241,7 @@ function anomalyOfValues(
   if (read === undefined || source === undefined) return { ...explained, ...proof }
   const kind = 'value of a failed write'
   const text = `${sentenceOf(read, at)}. Only event ${source.id} tried to write this value, and it failed.`
-  return { ...explained, ...namedText(kind, text), ...proof }
+  return { ...explained, ...namedText(kind, text), ...proof, failedIds: [source.id] }
 }
 
 function coreOfValues<Recorded extends Op>(plain: ReturnType<typeof plainModel>, history: readonly Recorded[]) {

@@ -2,8 +2,7 @@
 
 import { type Fields, isFields, type Json } from '../../base/data/json.ts'
 import type { HistoryEvent } from '../../base/history/history.ts'
-import { partIn } from '../../engines/transactions/codec.ts'
-import { functionOf, isTxnFunction } from './functions.ts'
+import { withNumbers } from './numbers.ts'
 
 /** Returns the changed events and a note about the change; `undefined` if nothing is to be changed. */
 type Normalizer = (events: readonly HistoryEvent[]) => readonly [readonly HistoryEvent[], note: string] | undefined
@@ -11,7 +10,7 @@ type Normalizer = (events: readonly HistoryEvent[]) => readonly [readonly Histor
 /** Adds a note about each change. */
 export function normalized(given: readonly HistoryEvent[], notes: string[]): readonly HistoryEvent[] {
   const hasVersions = given.some(({ output }) => versionIn(output) !== undefined)
-  return [...(hasVersions ? [versionsFromZero, versionsAfterDeletes, revisions] : []), numbers].reduce(
+  const versioned = (hasVersions ? [versionsFromZero, versionsAfterDeletes, revisions] : []).reduce(
     (events, normalize) => {
       const [changed, note] = normalize(events) ?? [events]
       if (note !== undefined) notes.push(note)
@@ -19,6 +18,7 @@ export function normalized(given: readonly HistoryEvent[], notes: string[]): rea
     },
     given,
   )
+  return withNumbers(versioned, notes)
 }
 
 /** In ZooKeeper, a key has version 0 after its first change, not 1. */
@@ -86,66 +86,6 @@ function withOutputs(events: readonly HistoryEvent[], change: (output: Fields) =
 function versionIn(output: Json | undefined): number | undefined {
   return isFields(output) && typeof output.version === 'number' ? output.version : undefined
 }
-
-/**
- * Some clients, such as those of Redis, write numbers but read strings. If all written values are numbers, and all read
- * values are strings with numbers in them, these strings become numbers.
- */
-const numbers: Normalizer = (events) => {
-  if (events.some(({ f, output }) => f === 'read' && isFields(output) && isOtherScalar(output.value ?? null)))
-    return undefined
-  // Whole numbers with too many digits are strings on both sides.
-  const long = new Set<Json>()
-  for (const value of events.flatMap(writtenBy)) {
-    if (typeof value === 'string' && /^-?\d{16,}$/.test(value)) long.add(value)
-    else if (value !== null && typeof value !== 'number') return undefined
-  }
-  let example: string | undefined
-  let areStrings = true
-  const toNumber = (value: Json): Json => {
-    if (Array.isArray(value)) return areStrings ? value.map(toNumber) : value
-    if (value === null || long.has(value)) return value
-    if (isNumeric(value)) example ??= value
-    else areStrings = false
-    return Number(value)
-  }
-  const changed = events.map((event) => (areStrings ? withReads(event, toNumber) : event))
-  if (example === undefined || !areStrings || !events.some((event) => writtenBy(event).length > 0)) return undefined
-  return [changed, `${example} was written as a number and read as a string; such values are treated as equal`]
-}
-
-function isOtherScalar(value: Json): boolean {
-  return typeof value === 'number' || (typeof value === 'string' && Number.isNaN(Number(value)))
-}
-
-function isNumeric(value: Json): value is string {
-  return typeof value === 'string' && String(Number(value)) === value
-}
-
-function writtenBy({ f, value }: HistoryEvent): readonly Json[] {
-  if (f === 'read' || value === undefined) return []
-  const values: readonly Json[] = Array.isArray(value) ? value : [value]
-  if (!isTxnFunction(f)) return values
-  return values.map(partIn).flatMap((part) => (part === undefined || part.f === 'r' ? [] : [part.value ?? null]))
-}
-
-/** Changes the values that an operation read or took out of an object. */
-function withReads(event: HistoryEvent, change: (value: Json) => Json): HistoryEvent {
-  const { f, output } = event
-  if (output === undefined) return event
-  if (isFields(output)) {
-    return output.value === undefined ? event : { ...event, output: { ...output, value: change(output.value) } }
-  }
-  if (takers.includes(functionOf(takers, f))) return { ...event, output: change(output) }
-  if (!isTxnFunction(f) || !Array.isArray(output)) return event
-  const parts = output.map((each: Json) => {
-    const part = partIn(each)
-    return part?.f === 'r' && part.value !== undefined ? [part.f, part.key, change(part.value)] : each
-  })
-  return { ...event, output: parts }
-}
-
-const takers = ['dequeue', 'drain', 'pop', 'remove-min']
 
 /** Whether a compare-and-set failed without an error, as it does if the key holds another value. */
 export function isRefusal({ type, f, error }: HistoryEvent): boolean {

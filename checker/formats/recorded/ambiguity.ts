@@ -4,6 +4,7 @@
  * checked under each meaning, and refused if the verdicts differ.
  */
 
+import { groupBy } from '../../base/data/group-by.ts'
 import type { History, ReadOptions } from '../../base/history/history.ts'
 import { decodedOperations, pairs } from '../../base/history/pairs.ts'
 import type { Verdict } from '../../base/result.ts'
@@ -32,22 +33,27 @@ export function unambiguous(read: Read, options: ReadOptions): History {
   const count = ambiguities.reduce((product, { choices }) => product * choices.length, 1)
   if (count > maxReadings || usual instanceof FormatError)
     throw refusal(ambiguities, usual instanceof FormatError ? usual : undefined)
-  const [first, ...others] = ambiguities.reduce<readonly Entries[]>(
+  const [first = {}, ...others] = ambiguities.reduce<readonly Entries[]>(
     (combined, { choices }) => combined.flatMap((some) => choices.map(({ entries }) => ({ ...some, ...entries }))),
     [{}],
   )
-  const verdict = verdictOf(usual, options)
+  const { verdict, illegalKeys } = outcomeOf(usual, options)
+  // The explanation must not blame a key that another meaning makes legal.
+  let best = { history: usual, entries: first, illegalKeys }
   for (const entries of others) {
-    const other = attempt(() => read(entries, []))
+    const history = attempt(() => read(entries, []))
     // A meaning that does not fit the responses is ruled out.
-    if (other instanceof FormatError) continue
-    if (verdict === 'unknown' || verdictOf(other, options) !== verdict) throw refusal(ambiguities)
+    if (history instanceof FormatError) continue
+    const other = verdict === 'unknown' ? undefined : outcomeOf(history, options)
+    if (other?.verdict !== verdict) throw refusal(ambiguities)
+    if (other.illegalKeys < best.illegalKeys) best = { history, entries, illegalKeys: other.illegalKeys }
   }
-  const note = `the explanation rests on ${optionFor(first ?? {})}; the other common meanings give no legal history either`
+  const { history, entries } = best
+  const note = `the explanation rests on ${optionFor(entries)}; the other common meanings give no legal history either`
   return {
-    ...usual,
-    mapping: { ...usual.mapping, ...first },
-    notes: verdict === 'illegal' ? [...usual.notes, note] : usual.notes,
+    ...history,
+    mapping: { ...history.mapping, ...entries },
+    notes: verdict === 'illegal' ? [...history.notes, note] : history.notes,
   }
 }
 
@@ -60,17 +66,28 @@ function attempt(read: () => History): History | FormatError {
   }
 }
 
-function verdictOf(
+function outcomeOf(
   history: History,
   { failedCasObserves, checkedKey, initial = history.initial }: ReadOptions,
-): Verdict {
+): { readonly verdict: Verdict; readonly illegalKeys: number } {
   const events = failedCasObserves ? withRefusals(history.events) : history.events
-  const isChecked = ({ input }: { readonly input: { readonly key?: string | undefined } }) =>
-    checkedKey === undefined || input.key === checkedKey
+  function outcome<Op extends { readonly input: { readonly key?: string | undefined } }>(
+    all: readonly Op[],
+    check: (operations: readonly Op[]) => { readonly verdict: Verdict },
+  ) {
+    const operations = all.filter(({ input }) => checkedKey === undefined || input.key === checkedKey)
+    const { verdict } = check(operations)
+    // A check of all keys stops at the first illegal one.
+    const keys = verdict === 'illegal' ? [...groupBy(operations, ({ input }) => input.key).values()] : []
+    return {
+      verdict,
+      illegalKeys: keys.filter((each) => keys.length === 1 || check(each).verdict === 'illegal').length,
+    }
+  }
   if (history.model !== 'conditional-kv')
-    return checkInClientOrder(withInitial(plainKv, initial), pairs(events).operations.filter(isChecked)).verdict
+    return outcome(pairs(events).operations, (some) => checkInClientOrder(withInitial(plainKv, initial), some))
   const model = conditionalKv.withInitial?.(initial) ?? conditionalKv
-  return checkInClientOrder(model, decodedOperations(events, model.codec).filter(isChecked)).verdict
+  return outcome(decodedOperations(events, model.codec), (some) => checkInClientOrder(model, some))
 }
 
 function refusal(ambiguities: readonly Ambiguity[], cause?: FormatError): FormatError {

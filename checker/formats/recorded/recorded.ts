@@ -13,7 +13,7 @@
 
 import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
 import { isStoreName } from '../../models/index.ts'
-import { isStoreFunction } from '../events/functions.ts'
+import { isStoreFunction, plainName } from '../events/functions.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrderOfTime, ofLog } from '../events/order.ts'
 import { FormatError, type Text } from '../text/text.ts'
@@ -21,7 +21,8 @@ import { unambiguous } from './ambiguity.ts'
 import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
 import { mappingOf } from './mapping/mapping.ts'
-import { isId, isSkipped, problemWithEntry } from './names/roles.ts'
+import { aboutUnmatched, applyPaths, statedPaths } from './mapping/stated.ts'
+import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
 import { contradictionsIn } from './ops/contradictions.ts'
 import { eventsIn } from './ops/events.ts'
 import { type Ambiguity, findOp, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
@@ -40,6 +41,8 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
     const problem = subject.includes(':') ? problemWithEntry(subject, meaning) : undefined
     if (problem !== undefined) throw new TypeError(`fields: ${problem}`)
   }
+  const contradiction = contradictionIn(Object.entries(options.fields ?? {}))
+  if (contradiction !== undefined) throw new TypeError(`fields: ${contradiction}`)
   if (!options.keepsAllFields) {
     return unambiguous(
       (entries, ambiguities) =>
@@ -51,7 +54,11 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
   }
   const others = { ...options, keepsAllFields: false }
   const skipping = { isSkipped: (name: string) => isSkipped(name, options), isId: () => false, keepsRequests: true }
-  const whole = () => (notation === 'csv' ? readCsv(text, options) : readRecords(text, notation, skipping))
+  const whole = () => {
+    const table = notation === 'csv' ? readCsv(text, options) : readRecords(text, notation, skipping)
+    applyPaths(table, options)
+    return table
+  }
   try {
     return readMapped(text, notation, others, { whole })
   } catch (error) {
@@ -76,6 +83,9 @@ function readMapped(
   const skipping = {
     isSkipped: (name: string) => isSkipped(name, options) && !isFinalMark(name, options),
     isId: (name: string) => isId(name, options),
+    paths: statedPaths(options)
+      .map(plainName)
+      .filter((name) => isIgnored(name, options)),
   }
   const table = notation === 'csv' ? readCsv(text, options) : readRecords(text, notation, skipping)
   const finals = takeWorkloadFields(table, options)
@@ -91,7 +101,8 @@ function readMapped(
     historyOf(ops, reading, whole)
   if (notation === 'csv' && isStoreName(history.model)) refuseEmptyKeys(ops, reading)
   const stated = Object.entries(options.fields ?? {}).filter(([subject]) => subject.includes(':'))
-  return { ...history, mapping: { ...reading.entries, ...Object.fromEntries(stated) } }
+  const notes = [...history.notes, ...aboutUnmatched(table, reading.entries, options)]
+  return { ...history, notes, mapping: { ...reading.entries, ...Object.fromEntries(stated) } }
 }
 
 function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History {

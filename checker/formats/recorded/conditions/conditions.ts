@@ -16,6 +16,7 @@ import { Remarks } from './notes.ts'
 import { Responses } from './responses.ts'
 import { resultsOf } from './results.ts'
 import { hasSucceeded, isBefore, Tags, unusedConditions } from './tags.ts'
+import { addAmbiguousOptions } from './unknown-options.ts'
 
 /** Whether any field, function or value needs `withConditions`. */
 export function needsConditions(survey: Survey, { taken, table, functions, options }: ConditionContext): boolean {
@@ -64,6 +65,7 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
   const all = recordedIn(ops, context)
   const tags = new Tags(all, context.taken.namedTag)
   refuseAmbiguousTags(all, tags, { ...context, remarks })
+  addAmbiguousOptions(all, tags, context)
   const exchanges = all.map((each): Exchange => {
     const { invocation, request, response, completion, variant } = each
     const { condition, doubt } = tags.conditionOf(each, remarks)

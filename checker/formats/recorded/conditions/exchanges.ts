@@ -143,19 +143,22 @@ function lift(given: Json, fields: Record<string, Json>, op: Op, context: Condit
   return others.length === 0 && plainName(name) === 'value' ? only : rest
 }
 
-/** An unknown option is refused like an unknown field of the record. Most headers of HTTP are harmless, so they get a note. */
+/** An unknown condition is refused. An unknown header or option gets a note, and `unknown-options.ts` examines the latter. */
 function reportOthers(
   parent: string,
   others: Json,
   { f, row }: Op,
-  { options, unchecked, entries, fail }: ConditionContext,
+  { options, unchecked, unknownOptions, entries, fail }: ConditionContext,
 ): void {
   for (const [written, value] of Object.entries(isFields(others) ? others : { value: others })) {
     const name = nameIn(written)
     if (isNothing(value)) continue
     if (isBookkeeping(plainName(name)) && !mayBeResponse(name, options)) entries[`field:${name}`] = 'unused'
     else if (isBookkeeping(plainName(name)) || /headers$/i.test(parent)) unchecked.add(`${parent}.${name}`, f)
-    else {
+    else if (!/conditions?$/i.test(parent)) {
+      unchecked.add(`${parent}.${name}`, f)
+      unknownOptions.push({ name, value, row })
+    } else {
       const stating = `${optionFor({ [`field:${name}`]: 'KIND' })} if it is a condition (if-absent, if-exists, if-match or if-none-match)`
       fail(`in ${JSON.stringify(nameIn(parent))}, ${unknownFields([name], false)}, or ${stating}`, row)
     }

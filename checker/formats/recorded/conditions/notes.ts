@@ -2,6 +2,12 @@
 
 import { plural } from '../../../base/text/plural.ts'
 
+/** The line that decided how other lines were read, and the option that states their meaning instead. */
+export interface Basis {
+  readonly line?: number
+  readonly entry?: string
+}
+
 const sentences = {
   conflict: (count: string) =>
     `${count} ended with a conflict, which proves neither a mismatch nor a failure, and counted as a timeout; ` +
@@ -24,12 +30,14 @@ const sentences = {
   weak: (count: string) => `the refusal of ${count} was not checked, as a weak ETag need not match`,
   omitted: (count: string, field: string) => `${field} is never false, so ${count} without it counted as refused`,
   silent: (count: string) => `${count} with a condition did not say whether it was applied, and counted as a timeout`,
-  found: (_: string, field: string) =>
-    `${field} of a delete was read as whether it found a value, since the history has both responses`,
+  found: (_: string, field: string, { line, entry }: Basis) =>
+    `${field} of a delete was read as whether it found a value, since the history has both responses (the negative one in line ${line}); ${entry} states that`,
+  unusedFlag: (_: string, field: string, { line, entry }: Basis) =>
+    `not checked: ${field} of delete, which seems unused, as the write in line ${line} has the same; pass ${entry} if it says whether the delete found a value`,
   alwaysDone: (count: string, field: string) =>
     `whether ${count} found a value was not checked, as ${field} is the same for all deletes; record it as "found", or pass --fields result:FUNCTION=found`,
-  mayBeSuccess: (count: string) =>
-    `whether ${count} found a value was not checked, as the result of a delete may only mean success, like that of a write; record it as "found"`,
+  mayBeSuccess: (count: string, _: string, { line, entry }: Basis) =>
+    `whether ${count} found a value was not checked, as the result of a delete may only mean success, like that of the write in line ${line}; record it as "found", or pass ${entry}`,
   noFlag: (count: string) =>
     `whether ${count} found a value was not checked, as only other deletes say so; record false, too`,
   created: (count: string) => `201 may not mean that the key was absent, so that was not checked for ${count}`,
@@ -44,18 +52,18 @@ const sentences = {
 export class Remarks {
   readonly #counts = new Map<
     string,
-    { readonly about: keyof typeof sentences; readonly field: string; count: number }
+    { readonly about: keyof typeof sentences; readonly field: string; readonly basis: Basis; count: number }
   >()
 
-  add(about: keyof typeof sentences, field = ''): void {
-    const known = this.#counts.get(about + field) ?? { about, field, count: 0 }
+  add(about: keyof typeof sentences, field = '', basis: Basis = {}): void {
+    const known = this.#counts.get(about + field) ?? { about, field, basis, count: 0 }
     known.count++
     this.#counts.set(about + field, known)
   }
 
   notes(): readonly string[] {
-    return Array.from(this.#counts.values(), ({ about, field, count }) =>
-      sentences[about](plural(count, 'operation'), field),
+    return Array.from(this.#counts.values(), ({ about, field, basis, count }) =>
+      sentences[about](plural(count, 'operation'), field, basis),
     )
   }
 }

@@ -5,12 +5,12 @@
 
 import type { Json } from '../../../base/data/json.ts'
 import { isCount, kindOf } from '../names/conditions.ts'
-import { statedAs } from '../names/entries.ts'
+import { optionFor, statedAs } from '../names/entries.ts'
 import { codeIn, errorIn, isError, isInconclusive, type Status, statusIn } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
 import type { ConditionContext } from './exchanges.ts'
 import { type Exchange, type Flag, flagsOf, groupOf, hasCondition, result, status, statusOf } from './flags.ts'
-import type { Remarks } from './notes.ts'
+import type { Basis, Remarks } from './notes.ts'
 import { existenceIn } from './results.ts'
 
 interface Context extends ConditionContext {
@@ -25,6 +25,8 @@ export class Responses {
   readonly #context: Context
   /** Entries such as `delete found true`: a group of operations, a flag, and a value that it has. */
   readonly #seen = new Set<string>()
+  /** The first row with each value of a flag, by its entry in `#seen`. */
+  readonly #rows = new Map<string, number>()
   readonly #surelyExists: (invocation: Op) => boolean
   readonly #keysWithEmptyValue = new Set<Json>()
   /** For each group, the flag that is true wherever it appears. */
@@ -37,12 +39,13 @@ export class Responses {
       const group = groupOf(each)
       const { completion, invocation, tag, f } = each
       const flags = flagsOf(each)
-      for (const [name, flag] of flags) this.#seen.add(`${group} ${name} ${flag}`)
+      const { row } = completion ?? invocation
+      for (const [name, flag] of flags) this.#see(`${group} ${name} ${flag}`, row)
       if (flags.some(([name]) => name === result)) this.#seen.add(`${group} returns ${typeof completion?.value}`)
       if (flags.some(([name, flag]) => flag && kindOf(name) !== 'done')) this.#seen.add(`${group} has findings`)
       if (flags.length > 0) this.#seen.add(`${group} has flags`)
       const said = statusOf(each)
-      if (said === 'ok' || said === 'missing') this.#seen.add(`${group} ${status} ${said === 'ok'}`)
+      if (said === 'ok' || said === 'missing') this.#see(`${group} ${status} ${said === 'ok'}`, row)
       if (said === 'ok' && each.response.status !== undefined) this.#seen.add(`${f} has statuses`)
       if (tag !== undefined) this.#seen.add(`${group} has tags`)
       if (f === 'read' && (completion?.value ?? null) !== null) this.#seen.add('read has values')
@@ -125,9 +128,10 @@ export class Responses {
   #isEmptyValue({ invocation, response, tag }: Exchange, exists = false): boolean {
     const { options, remarks } = this.#context
     const stated = statedAs('read', 'empty', options)
+    if (this.#keysWithEmptyValue.has(invocation.key)) return true
     if (stated !== undefined) return stated === 'value'
     const showsKey = exists || (codeIn(response.status) !== undefined && typeof tag === 'string')
-    if (showsKey || this.#keysWithEmptyValue.has(invocation.key)) return true
+    if (showsKey) return true
     remarks.add('empty')
     return false
   }
@@ -194,10 +198,16 @@ export class Responses {
   #ofDelete(exchange: Exchange, op: Op): Op {
     const { remarks } = this.#context
     const group = groupOf(exchange)
-    const flags = flagsOf(exchange).filter(([name]) => !this.#isUnused(group, name))
-    const done = flags.find(([name]) => kindOf(name) === 'done')
+    const isStated = this.#context.results.get(op.name) === 'found'
     const isAboutDelete = ([name]: Flag) =>
       kindOf(name) !== 'done' && !/created|inserted|stored|written|updated/.test(name)
+    const flags = flagsOf(exchange).filter((each) => {
+      const [name, flag] = each
+      if (!this.#isUnused(group, name) || (isStated && isAboutDelete(each))) return true
+      if (isAboutDelete(each)) remarks.add('unusedFlag', this.#text(name), this.#basis(`write ${name} ${flag}`, op))
+      return false
+    })
+    const done = flags.find(([name]) => kindOf(name) === 'done')
     const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
     const isConditional = hasCondition(exchange)
     if (name === 'existed' && !flag) return this.#notFound(exchange, op, [name, done?.[0]])
@@ -207,8 +217,7 @@ export class Responses {
     const hasBoth = this.#has(group, name, true) && this.#has(group, name, false)
     // A count and `found` are clear. `deleted: true` may only mean done, and `exists: false` may describe the result.
     const isCount = kindOf(name) === 'changed' && (flag === false || typeof exchange.response[name] === 'number')
-    const isClear =
-      isCount || this.#context.results.get(op.name) === 'found' || /^(?:found|existed|waspresent)$/.test(name)
+    const isClear = isCount || isStated || /^(?:found|existed|waspresent)$/.test(name)
     // If writes return the same kind of flag, it may only say whether the request succeeded.
     const mayBeFailure =
       name === result &&
@@ -219,7 +228,7 @@ export class Responses {
     if (isConditional && !flag && (isClear || hasBoth || op.value === false))
       return this.#refused(exchange, op, 'mismatch', name)
     if (isClear || (hasBoth && !mayBeFailure && (!isConditional || name === status))) {
-      if (!isClear) remarks.add('found', this.#text(name))
+      if (!isClear) remarks.add('found', this.#text(name), this.#basis(`${group} ${name} false`, op))
       return flag
         ? { ...this.#ok(exchange, op, used, { existed: true }), value: plain }
         : this.#notFound(exchange, op, used)
@@ -230,7 +239,8 @@ export class Responses {
       return endedAs('info', exchange, op)
     }
     const saysMore = name !== status || codeIn(exchange.response.status) !== undefined
-    if (mayBeFailure && hasBoth && !isConditional) remarks.add('mayBeSuccess')
+    if (mayBeFailure && hasBoth && !isConditional)
+      remarks.add('mayBeSuccess', '', this.#basis(`write ${result} true`, op))
     else if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
     else if (!isConditional && this.#seen.has('delete has findings')) remarks.add('noFlag')
     const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure)
@@ -293,6 +303,16 @@ export class Responses {
       }
     }
     return { ...op, type: 'ok', value: null, answer, error: undefined, facts }
+  }
+
+  #see(entry: string, row: number): void {
+    if (!this.#seen.has(entry)) this.#rows.set(entry, row)
+    this.#seen.add(entry)
+  }
+
+  #basis(seen: string, { name, row }: Op): Basis {
+    const line = this.#context.table.lineOf(this.#rows.get(seen) ?? row)
+    return { line, entry: optionFor({ [`result:${name}`]: 'found' }) }
   }
 
   #has(group: string, name: string, flag: boolean): boolean {

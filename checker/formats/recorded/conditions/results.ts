@@ -4,12 +4,13 @@
  */
 
 import { groupBy } from '../../../base/data/group-by.ts'
-import type { Json } from '../../../base/data/json.ts'
-import { plainName } from '../../events/functions.ts'
+import { isFields, type Json } from '../../../base/data/json.ts'
+import { plainName, withPlainNames } from '../../events/functions.ts'
 import { kindOf, nameOfVariant } from '../names/conditions.ts'
-import { statedAs } from '../names/entries.ts'
+import { optionFor, statedAs } from '../names/entries.ts'
 import { flagIn, statusIn } from '../names/statuses.ts'
 import type { Op } from '../ops/op.ts'
+import { comparable } from '../table/table.ts'
 import type { ConditionContext } from './exchanges.ts'
 import { type Exchange, flagsOf, result, statusOf } from './flags.ts'
 import { hasSucceeded, isBefore } from './tags.ts'
@@ -28,8 +29,16 @@ export function resultsOf(exchanges: readonly Exchange[], context: ConditionCont
     )
     return stored.has(idOf(each, resultOf(each)))
   }
-  const returnsNull = ({ completion }: Exchange) =>
-    completion?.type === 'ok' && (columns.answer ?? (isLog ? columns.value : undefined))?.cell(completion.row) === null
+  const responseOf = ({ completion }: Exchange) =>
+    completion?.type === 'ok'
+      ? (columns.answer ?? (isLog ? columns.value : undefined))?.cell(completion.row)
+      : undefined
+  const returnsNull = (each: Exchange) => responseOf(each) === null
+  const hasNullResult = (each: Exchange) => {
+    const response = responseOf(each)
+    const fields = comparable(response)
+    return response === null || (isFields(fields) && withPlainNames(fields).value === null)
+  }
   for (const [name, calls] of groupBy(exchanges, ({ invocation }) => invocation.name)) {
     const [
       {
@@ -62,6 +71,19 @@ export function resultsOf(exchanges: readonly Exchange[], context: ConditionCont
     if (meaning !== undefined) {
       results.set(name, meaning)
       entries[`result:${name}`] = meaning
+    }
+    if (stated === 'previous' && returned.length === 0) {
+      const entry = optionFor({ [`result:${name}`]: stated })
+      if (calls.some(hasNullResult))
+        context.notes.push(
+          `all results of ${name} are empty, which by ${entry} means that the key was absent each time`,
+        )
+      else {
+        results.delete(name)
+        context.notes.push(
+          `${entry} was not applied, as no ${name} has a recorded result; write null for an absent key`,
+        )
+      }
     }
     // A call with its own condition does not depend on its name.
     const isNamed =

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { recorder } from '../../../api/index.ts'
 import type { Fields, Json } from '../../../base/data/json.ts'
+import { readArguments } from '../../../cli/arguments.ts'
 import { checkHistory } from '../../../cli/check-history.ts'
 import { objects } from '../../../models/index.ts'
 import { readHistory } from '../../guess.ts'
@@ -14,6 +15,7 @@ const ok = (etag: string, more: Fields = {}) => ({ status: 200, etag, ...more })
 const created = put('a', ok('e1', { if_none_match: '*' }))
 const twice = (more: Fields) => lines(put('a', more), put('b', more), get('b'))
 const replaced = [put('b', ok('e2')), put('c', { status: 503 }), put('d', ok('e4', { if_match: 'e1' }))]
+const other = { key: 'z' }
 const events = '[0 :invoke :write 4] [0 :ok :write 4] [0 :invoke :read nil] [0 :ok :read 4]'
 
 /** A history, its verdict and notes without options, and its verdict for each value of `--fields`. */
@@ -26,6 +28,25 @@ const rows: readonly Row[] = [
   ['the same in an unknown object', twice({ cfg: { when: { fresh: true } } }), /^refused.*"cfg"/, { 'field:cfg=options,field:when=options,field:fresh=if-absent': 'illegal' }],
   ['an unknown header', twice({ headers: { 'X-Create': '1' } }), /^valid.*headers.X-Create/, { 'field:X-Create=if-absent': 'illegal' }],
   ['an unknown condition', lines(put('a', { generation: 1 }), ...[2, 3].map((generation) => put(`v${generation}`, { generation, conditions: { GenerationMatch: 1 } }))), /^refused.*GenerationMatch/, { 'field:GenerationMatch=if-match': 'illegal' }],
+  ...[{ timeout: 5 }, { consistent: true }, { retry: { max: 3 } }].flatMap((options): Row[] => [
+    [`the option ${JSON.stringify(options)}`, lines(put('a', { options }), put('b', { options }), get('b', { options })), /^valid not checked: "options\./],
+    [`${JSON.stringify(options)} on one write`, lines(put('a', { options }), get('a')), /^valid not checked: "options\./],
+    [`${JSON.stringify(options)} on a stale read`, lines(put('a'), put('b'), get('a', { options })), /^illegal not checked: "options\./],
+  ]),
+  ['an option that is no tag', twice({ options: { timeout: 5 } }), /^valid not checked/],
+  ['an option with an earlier tag', lines(created, ...['e2', 'e3'].map((tag) => put(tag, ok(tag, { options: { match: 'e1' } })))), /^refused.*field:match=if-match/, { 'field:options.match=if-match': 'illegal', 'field:options.match=unused': 'valid' }],
+
+  ...[[put('a', other), get('a', other)], [put('1', other), get('1', other)], [put(2, other), get(2, other)], [put('a'), get('a')]].map((more): Row => [`a number read as a string before ${JSON.stringify(more)}`, lines(put(1), get('1'), ...more), /^valid 1 was written as a number/]),
+  ['a key that stores 1 and "1"', lines(put('1'), put(1), get('1')), /^illegal/],
+  ['a key that returns 1 and "1"', lines(put(1), get(1), get('1')), /^illegal.*number in line 2/],
+  ...[[put('', other), get('', other)], [put(1, other)], [del(other)]].map((more): Row => [`an empty read before ${JSON.stringify(more)}`, lines(get(''), put('a'), get('a'), ...more), /^illegal.*line 4 has.*read:empty=absent/, { 'read:empty=absent': 'valid' }]),
+  ...([['result', true], ['value', 7]] as const).map(([name, value]): Row => [`the ${name} of a delete beside that of a write`, lines(put('a'), get('a'), put('b', { ...other, [name]: value }), ...[1, 1, 0].map((flag) => del({ [name]: name === 'value' ? flag : flag === 1 }))), /^valid.*line 3.*result:delete=found/, { 'result:delete=found': 'illegal' }]),
+  ['a flag that a write has, too', lines(put('a'), get('a'), del({ found: false }), put('b', { ...other, found: false })), /^valid.*line 4.*result:delete=found/, { 'result:delete=found': 'illegal' }],
+  ['a negative flag on another key', lines(put('a'), del({ result: true }), del({ result: true }), del({ ...other, result: false })), /^illegal.*line 4.*result:delete=found/],
+  ['a release by the holder of another lock', lines({ op: 'acquire' }, { op: 'acquire', ...other }, { op: 'release', client: 1 }), /^valid.*never acquired.*line 3/],
+  ['a lock whose events are paired by ids', [[0, 'invoke', 'acquire', 1], [0, 'ok', 'acquire', 1], [1, 'invoke', 'release', 2], [1, 'ok', 'release', 2], [2, 'invoke', 'acquire', 3], [2, 'invoke', 'acquire', 4]].map(([process, type, f, id]) => JSON.stringify({ process, type, f, id })).join('\n'), /^illegal.*line 6.*value=NAME/],
+  ['writes without results', twice({}), /^valid $/, { 'result:put=previous': 'valid' }],
+  ['writes that both return null', twice({ result: null }), /^valid $/, { 'result:put=previous': 'illegal' }],
 
   ['two inserts', lines(call('insert', 5), call('insert', 6), get(6)), /^refused.*f:insert=write-if-absent if.*f:insert=write if/, { 'f:insert=write': 'valid', 'f:insert=write-if-absent': 'illegal' }],
   ['one insert', lines(call('insert', 5), get(5)), /^valid $/],
@@ -48,7 +69,7 @@ const rows: readonly Row[] = [
   ['an unknown status', lines(put('a', { status: 'busy' }), get('a', { status: 'ok' })), /^refused.*status:busy=/, { 'status:busy=info': 'valid', 'outcome=status,status:busy=fail': 'illegal' }],
   ['statuses that are numbers', lines(put('a', { rc: 0 }), get(null, { rc: 5 }), get('a', { rc: 0 })), /^refused/, { 'outcome=rc,status:0=ok,status:5=missing': 'illegal', 'outcome=rc,status:0=ok,status:5=info': 'valid' }],
   ...['ok', 200].map((status): Row => [`the status ${status} without an end`, lines(put('a', { status }), put('b', { status, end: null }), get('a', { status })), /^valid.*no end, first in line 2/]),
-  ['a conflict', lines(created, put('b', { if_match: 'e1', status: 409 })), /^valid.*status:409=mismatch/, { 'status:409=mismatch': 'illegal' }],
+  ['a conflict', lines(created, get('a', ok('e1')), put('b', { if_match: 'e1', status: 409 })), /^valid.*status:409=mismatch/, { 'status:409=mismatch': 'illegal' }],
   ['an unknown error', lines(put('a'), get(null, { error: 'ENOENT' }), get('a')), /^valid not checked/, { 'status:ENOENT=missing': 'illegal' }],
   ['a nested status', lines(put('a', { response: { status: 503 } }), { op: 'get', response: { status: 200, body: 'a' } }), /^valid/, { 'status:503=fail': 'illegal' }],
 
@@ -70,6 +91,9 @@ const rows: readonly Row[] = [
   ['writes that all failed', lines(put('a', { status: 403 }), get(null, { status: 404 })), /^unknown.*found nothing/],
   ['a delete that found nothing', lines(put('a', { status: 500 }), del({ status: 404 }), get(null, { status: 404 })), /^unknown/],
   ['reads of another key', lines(put('a'), get(null, { key: 'K', value: null })), /^unknown/],
+  ['one tag and a read that failed', lines(put('a', { response: ok('e1') }), get(null, { status: 503 })), /^unknown/],
+  ['one create and a read that failed', lines(created, get(null, { status: 503 })), /^unknown/],
+  ['one tag for each key', lines(put('a', ok('e1')), put('b', ok('e2', other))), /^unknown/],
   ['only enqueues', lines(call('enqueue', 1)), /^unknown/],
   ['a read after a delete', lines(put('a'), del(), get(null, { value: null })), /^valid $/],
 ]
@@ -78,9 +102,10 @@ test.each(rows.map((row) => [row[0], row] as const))('%s', (_, [, text, expected
   const { verdict, says } = outcomeOf(text)
   expect(`${verdict} ${says}`).toMatch(expected)
   for (const [option, wanted] of Object.entries(stated)) {
-    const fields = entriesIn(option)
+    const fields = Object.fromEntries(entriesIn(option))
     expect(outcomeOf(text, { fields }), option).toMatchObject({ verdict: wanted })
     const { mapping = {}, events } = readHistory(text, undefined, { fields })
+    expect(outcomeOf(text, { fields: mapping }).says, option).not.toContain('nothing in this file matches')
     expect(readHistory(text, undefined, { fields: mapping }).events, option).toEqual(events)
   }
 })
@@ -90,6 +115,40 @@ test('an anomaly of a key that is not checked settles no ambiguous name', () => 
   expect(outcomeOf(text, { checkedKey: 'k' }).verdict).toBe('refused')
   expect(outcomeOf(text, { checkedKey: 'z' }).verdict).toBe('illegal')
 })
+
+test('the explanation blames no key that another meaning makes legal', () => {
+  const text = lines(call('insert', 5), call('insert', 6), get(6), put(1, other), put(2, other), get(1, other))
+  const { kinds } = checkHistory(readHistory(text, undefined, { keepsAllFields: false }))
+  expect(kinds).toMatchObject([{ key: 'z', kind: 'stale read' }])
+})
+
+test.each(['f:putt=write', 'result:putt=flag', 'status:3=fail', 'field:tll=unused', 'field:options.tll=unused'])(
+  '%s matches nothing, and gets a note',
+  (entry) => {
+    const fields = Object.fromEntries(entriesIn(`f:PUT=write,status:ok=ok,field:TTL=unused,${entry}`))
+    const { says } = outcomeOf(twice({ status: 'ok', options: { ttl: 1 } }), { fields })
+    expect(says).toBe(`nothing in this file matches --fields ${entry}`)
+  },
+)
+
+test.each([
+  ['f:put=write', 'f:put=read'],
+  ['client=a', 'client=b'],
+  ['begin_ms=t', 'begin_us=t'],
+  ['field:only_new=unused', 'field:onlyNew=if-absent'],
+])('%s contradicts %s', (first, second) => {
+  expect(() => readArguments(['h', '--fields', first, '--fields', second])).toThrow(`${first} contradicts ${second}`)
+  expect(() => readArguments(['h', '--fields', `${first},${first}`])).not.toThrow()
+})
+
+test.each(['options', 'headers', 'conditions', 'request', 'response'])(
+  '%s.ttl can be ignored by its path',
+  (parent) => {
+    const options = { ignoredFields: [`${parent}.ttl`] }
+    expect(outcomeOf(twice({ [parent]: { ttl: 1 } }), options)).toEqual({ verdict: 'valid', says: '' })
+    expect(outcomeOf(twice({ ttl: 1 }), options).verdict).toBe('refused')
+  },
+)
 
 test('the only entry about reads is read:empty', () => {
   expect(() => readHistory(lines(created), undefined, { fields: { 'read:0': 'absent' } })).toThrow('read:empty')
@@ -102,11 +161,13 @@ test('the mapping names each field, function and status', () => {
       'field:if_none_match=if-none-match,field:node=unused,f:put=write,f:get=read,status:200=ok,status:503=info',
   )
   const odd = { "status:can't, a=1%": 'fail' }
-  expect(entriesIn(optionFor(odd).slice("--fields '".length, -1))).toEqual(odd)
+  expect(entriesIn(optionFor(odd).slice("--fields '".length, -1))).toEqual(Object.entries(odd))
 })
 
 test.each([
   [`\n${lines(put('a'), put('b', { key: 'x' }), got(null))}`, [2, 4]],
+  [lines(put('a', { status: 'fail' }), get('a', { status: 'ok' })), [1, 2]],
+  [lines(created, put('b', { status: 403 }), get('b', ok('e2'))), [2, 3]],
   ['title\nop,key,value,start,end\nput,x,"1\n2",1,2\n\nput,k,a,3,4\nget,k,,5,6\n', [6, 7]],
   [
     '[0 :invoke :write 1]\r\n[:nemesis :info :kill]\r\n[0 :ok :write 1]\r\n[0 :invoke :read]\r\n[0 :ok :read nil]',

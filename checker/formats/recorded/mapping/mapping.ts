@@ -11,6 +11,7 @@ import { processesOf } from './clients.ts'
 import { type ConditionFields, takeConditionFields } from './condition-fields.ts'
 import { type Columns, type FoundFields, fieldsOf, missing } from './fields.ts'
 import { functionsOf, type MappedFunction, nameIn, removeSkipped } from './functions.ts'
+import { applyPaths } from './stated.ts'
 import { replaceStatuses, statusEntries } from './statuses.ts'
 import { type Times, timesOf } from './times.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
@@ -30,6 +31,7 @@ export interface Mapping extends Pick<FoundFields, 'columns' | 'further'> {
 
 /** Fails if a field has no meaning. */
 export function mappingOf(table: Table, options: ReadOptions, readsConditions: boolean): Mapping {
+  const paths = applyPaths(table, options)
   const statuses = replaceStatuses(table, options)
   const ofAllRows = fieldsOf(table, options)
   const skipped = removeSkipped(table, options, ofAllRows.columns)
@@ -45,6 +47,7 @@ export function mappingOf(table: Table, options: ReadOptions, readsConditions: b
   const entries = {
     ...fieldEntries(table, found, { times, taken }),
     ...Object.fromEntries(Array.from(functions.values(), ({ name, f }) => [`f:${name}`, f])),
+    ...paths,
     ...skipped,
     ...statusEntries(taken?.status ?? columns.outcome),
     ...statuses,

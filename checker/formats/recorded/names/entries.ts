@@ -37,18 +37,24 @@ export type Topic = keyof typeof meanings | 'f'
 /** The meaning that the user has stated for a name. Another spelling counts if this one has no entry. */
 export function statedAs(topic: Topic, name: string, { fields }: ReadOptions): string | undefined {
   if (fields === undefined) return undefined
-  // The statuses -1 and 1 differ, and so do the functions kv/get and lock/get.
-  const spellingOf = topic === 'field' ? plainName : (text: string) => text.replace(/^:/, '').toLowerCase()
-  const isSame = (subject: string) =>
-    subject.startsWith(`${topic}:`) && spellingOf(subject.slice(topic.length + 1)) === spellingOf(name)
-  return fields[`${topic}:${name}`] ?? fields[Object.keys(fields).find(isSame) ?? '']
+  const wanted = `${topic}:${name}`
+  const isSame = (subject: string) => subject.startsWith(`${topic}:`) && spellingOf(subject) === spellingOf(wanted)
+  return fields[wanted] ?? fields[Object.keys(fields).find(isSame) ?? '']
 }
 
+/** One form for all spellings of a subject. The statuses -1 and 1 differ, and so do the functions kv/get and lock/get. */
+export function spellingOf(subject: string): string {
+  if (subject.startsWith('field:')) return `field:${plainName(subject.slice('field:'.length))}`
+  return subject.replace(/^(\w+:):/, '$1').toLowerCase()
+}
+
+export type Entry = readonly [subject: string, meaning: string]
+
 /** Reads `client=worker,f:store=write`. In a name, `%2C` is a comma and `%3D` an equals sign. */
-export function entriesIn(text: string): Entries {
+export function entriesIn(text: string): readonly Entry[] {
   const decoded = (part: string) => part.replace(/%(?:25|27|2C|3D)/g, decodeURIComponent)
   const pairs = text.split(',').map((pair) => pair.split('=').map(decoded))
-  return Object.fromEntries(pairs.map(([subject = '', meaning = '']) => [subject, meaning]))
+  return pairs.map(([subject = '', meaning = '']) => [subject, meaning])
 }
 
 /** The option that states these entries, for a shell. */

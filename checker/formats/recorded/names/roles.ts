@@ -5,7 +5,7 @@
 
 import type { ReadOptions } from '../../../base/history/history.ts'
 import { plainName, remembered } from '../../events/functions.ts'
-import { meanings, statedAs } from './entries.ts'
+import { type Entry, meanings, spellingOf, statedAs } from './entries.ts'
 import { positionNames } from './logs.ts'
 
 /** In the order in which fields are assigned. Each role takes the first name that is free and whose values fit. */
@@ -168,6 +168,23 @@ export function problemWithEntry(subject: string, meaning: string): string | und
     return expected.includes(meaning) ? undefined : `expected one of ${expected.join(', ')} for ${subject}`
   if (meaning !== '' && (subject.startsWith('f:') || roleNamed(subject) !== undefined)) return undefined
   return `expected ROLE=NAME,… with the roles ${roles.join(', ')}, or an entry such as f:store=write; see --help`
+}
+
+/** Names two entries that give one subject different meanings. The functions `Put` and `put` may differ. */
+export function contradictionIn(entries: readonly Entry[]): string | undefined {
+  const earlier = new Map<string, { readonly text: string; readonly claim: string }>()
+  for (const [subject, meaning] of entries) {
+    const [[role, name = '', places] = []] = namedRoles({ fields: { [subject]: meaning } })
+    const id = role ?? (subject.startsWith('field:') ? spellingOf(subject) : subject)
+    const entry = {
+      text: `${subject}=${meaning}`,
+      claim: role === undefined ? meaning : `${plainName(name)} ${places}`,
+    }
+    const other = earlier.get(id) ?? entry
+    if (other.claim !== entry.claim) return `${other.text} contradicts ${entry.text}; omit one of them`
+    earlier.set(id, entry)
+  }
+  return undefined
 }
 
 type NamedRole = readonly [role: Role, name: string, places?: number | undefined]

@@ -78,6 +78,8 @@ export interface Reading extends Mapping {
   /** Later steps add the entries that depend on values, such as `result:remove=previous`. */
   readonly entries: Record<string, string>
   readonly ambiguities: Ambiguity[]
+  /** Each occurrence of a field inside `options` that has no known meaning. */
+  readonly unknownOptions: { readonly name: string; readonly value: Json; readonly row: number }[]
 }
 
 /** A name with several common meanings. */
@@ -95,5 +97,14 @@ export function readingOf(mapping: Mapping, options: ReadOptions, ambiguities: A
     new Map(Object.entries(mapping.columns).map(([role, { written }]) => [role, written])),
   )
   for (const name of skipped) if (mayBeResponse(name, options)) unchecked.add(name)
-  return { ...mapping, options, fail, notes, unchecked, entries: { ...mapping.entries }, ambiguities }
+  return {
+    ...mapping,
+    options,
+    fail,
+    notes,
+    unchecked,
+    entries: { ...mapping.entries },
+    ambiguities,
+    unknownOptions: [],
+  }
 }

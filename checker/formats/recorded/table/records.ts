@@ -14,6 +14,8 @@ export type Notation = 'edn' | 'json' | 'lines'
 /** Which fields are not read, so that they can have any value, and which of these are ids. Both take plain names. */
 interface Skipping {
   isSkipped(name: string): boolean
+  /** The plain names of the ignored paths, such as that of `request.ttl`. */
+  readonly paths?: readonly string[]
   isId(name: string): boolean
   /** Whether a request stays one field. By default its fields count as fields of the record. */
   readonly keepsRequests?: boolean
@@ -167,6 +169,8 @@ class RecordReader {
     const field = this.#fieldNamed(written, request !== undefined)
     const { kind, name } = field
     if (kind === 'skipped') return this.#skip(field)
+    if (request !== undefined && this.#skipping.paths?.some((path) => path === request + plainName(written)))
+      return this.#skip({ ...field, written: `${request}.${plainName(written)}`, column: undefined })
     if (kind === 'request' && reader.peek() === '{') return this.#readFields(name)
     if (kind === 'variant' && request !== undefined) {
       this.#table.column(request).cells[row] = written

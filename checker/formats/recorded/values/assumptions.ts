@@ -17,7 +17,7 @@ export function assumptionsOf(
   { addsReturnSums }: ReadOptions,
 ): readonly string[] {
   if (model === 'bank') return [anyBalances, ...aboutAccounts(events)]
-  if (model === 'mutex') return aboutOwners(events)
+  if (model === 'mutex' || model === 'fenced-lock') return aboutOwners(events)
   const hasNil = () => events.some(({ type, output }) => type === 'ok' && isFields(output) && output.value === null)
   if (model === 'set' || model === 'list')
     return hasNil() ? [`a read of nil counts as a read of the empty ${model}`] : []
@@ -36,16 +36,18 @@ const anyBalances =
 
 /** A lock has an owner only if its operations have a value, or events that name their client beside their process. */
 function aboutOwners(events: readonly HistoryEvent[]): readonly string[] {
-  const holders = new Set<number>()
-  for (const { type, f, process, client, value } of events) {
-    if (type !== 'invoke' || value !== undefined) continue
-    if (functionOf(['acquire'], f) === 'acquire') holders.add(client ?? process)
-    else if (!holders.has(client ?? process)) {
-      const rule = client === undefined ? 'was allowed' : 'was not allowed'
-      return [
-        `a release by a client that never acquired the lock ${rule}; record the owner as the value of each operation`,
-      ]
-    }
+  const advice = 'record the owner as the value of each operation, or pass --fields value=NAME if a field holds it'
+  const unowned = events.filter(({ type, value }) => type === 'invoke' && value === undefined)
+  const overlap = events.find(({ process, client = process }) => client !== process)
+  if (overlap !== undefined && unowned.length > 0) {
+    const reason = `as a client calls again before its response in line ${overlap.line}`
+    return [`only the client that acquired a lock was allowed to release it, ${reason}; ${advice}`]
+  }
+  const holders = new Set<string>()
+  for (const { f, key, process, line } of unowned) {
+    if (functionOf(['acquire'], f) === 'acquire') holders.add(`${process} ${key}`)
+    else if (!holders.has(`${process} ${key}`))
+      return [`a release by a client that never acquired the lock was allowed, first in line ${line}; ${advice}`]
   }
   return []
 }

@@ -3,6 +3,7 @@
 import { type Fields, isFields, type Json } from '../../../base/data/json.ts'
 import { isStoreName } from '../../../models/index.ts'
 import { isStoreFunction } from '../../events/functions.ts'
+import { keysOf } from '../../events/numbers.ts'
 import type { Draft } from '../../events/order.ts'
 import { statedAs } from '../names/entries.ts'
 import { isPoll } from '../names/logs.ts'
@@ -102,22 +103,30 @@ export function settleEmptyReads(events: readonly Draft[], { options, entries, n
   const stated = statedAs('read', 'empty', options)
   const hasRead = ({ output }: Draft, value: Json) => isFields(output) && output.value === value
   if (stated === 'value' || !events.some((event) => hasRead(event, ''))) return null
-  const written = events.flatMap(({ value }) => (value === undefined ? [] : [value].flat()))
-  const isInitial =
-    written.length > 0 &&
-    written.every((value) => typeof value === 'string' && value !== '') &&
-    events.every(({ f }) => f !== 'delete')
+  const valuesOf = ({ value }: Draft) => (value === undefined ? [] : [value].flat())
+  const obstacle = events.find(
+    (event) => event.f === 'delete' || valuesOf(event).some((value) => typeof value !== 'string' || value === ''),
+  )
+  const isInitial = obstacle === undefined && events.some((event) => valuesOf(event).length > 0)
+  const keys = keysOf(events)
+  // The last value of a compare-and-set is the one that it stores.
+  const storing = new Set(events.flatMap((event, place) => (valuesOf(event).at(-1) === '' ? [keys[place]] : [])))
   if (!isInitial && stated === undefined) {
-    const keys = new Set(events.flatMap(({ key, value }) => ([value].flat().includes('') ? [key] : [])))
-    if (events.some((event) => hasRead(event, '') && !keys.has(event.key)))
-      notes.push('a read of "" counted as a value; pass --fields read:empty=absent if it means an absent key')
+    const read = events.find((event, place) => hasRead(event, '') && !storing.has(keys[place]))
+    const what = obstacle?.f === 'delete' ? 'a delete' : `the value ${JSON.stringify(obstacle?.value)}`
+    const reason = obstacle === undefined ? 'nothing is written' : `line ${obstacle.line} has ${what}`
+    if (read !== undefined)
+      notes.push(
+        `the read of "" in line ${read.line} counted as a value, as ${reason}; pass --fields read:empty=absent if it means an absent key`,
+      )
     return null
   }
   const [initial, other] = isInitial ? (['', null] as const) : ([null, ''] as const)
   if (stated === undefined && events.some((event) => hasRead(event, null)))
     notes.push('reads of "" and of null both counted as an absent key; pass --fields read:empty=value if "" is a value')
-  for (const event of events)
-    if (isFields(event.output) && hasRead(event, other)) event.output = { ...event.output, value: initial }
+  for (const [place, event] of events.entries())
+    if (isFields(event.output) && hasRead(event, other) && !storing.has(keys[place]))
+      event.output = { ...event.output, value: initial }
   entries['read:empty'] = 'absent'
   return initial
 }
