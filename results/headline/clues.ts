@@ -150,7 +150,7 @@ function silenceSentence(silence: Silence): string {
   const after = last
     ? `${last.name === 'append' ? 'an' : 'a'} ${last.name} at ${time}${lastAnswers[last.answer]}`
     : time
-  const beats = `${plural(heartbeats, 'heartbeat')}${areRefused ? `, which ${to} refused,` : ''} but no entry or snapshot`
+  const beats = `at least ${plural(heartbeats, 'heartbeat')}${areRefused ? `, which ${to} refused,` : ''} but no entry or snapshot`
   const acknowledged = behind?.[0] ? `only entry ${count(behind[0])}` : 'none'
   const lack = behind && !areRefused ? `, although ${to} had acknowledged ${acknowledged} of ${count(behind[1])}` : ''
   return `After ${after}, the leader ${from} sent ${to} ${heartbeats === 0 ? 'nothing' : beats}${lack}`

@@ -1,4 +1,4 @@
-/** Writes the sentences for the certain facts about the origin of a failure. */
+/** Writes the sentences for the certain facts about the origin of a failure. A role may have changed before it was observed. */
 
 import type { Recovery } from '../../nemesis/plan/plan.ts'
 import { duration, moment } from '../format/figures.ts'
@@ -43,7 +43,7 @@ export function sentencesOf(fact: Fact, trail?: Trail): string[] {
       return followerSentences(fact, trail)
     case 'deposed':
       return [
-        `${responseText(fact.response)}, although it had stepped down at ${moment(fact.timeUs)}, while that request was open`,
+        `${responseText(fact.response)}, although it had stepped down by ${moment(fact.timeUs)}, while that request was open`,
       ]
     case 'member-change': {
       const { node, what, timeUs } = fact.change
@@ -101,7 +101,7 @@ function followerSentences({ response, leader }: Extract<Fact, { type: 'follower
   const { sent, received } = requestViewOf(response, trail)?.traffic ?? {}
   return [
     `${subjectOf(response)} was not the leader`,
-    `${leader.node} had been leader for ${duration(response.timeUs - leader.timeUs)}`,
+    `${leader.node} had been leader for at least ${duration(response.timeUs - leader.timeUs)}`,
     ...(sent === 0 || received === 0 ? [] : [`It is unknown whether ${response.node} passed the read on`]),
   ]
 }
@@ -122,8 +122,9 @@ function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] 
   const state = `${subjectOf(response)} ${states.join(' and ')}`
   if (successor === undefined) return [state]
   const { node, timeUs } = successor
-  if (states.length === 0) return [`${responseText(response)} ${before(timeUs)} after ${node} had taken over as leader`]
-  return [state, `${node} had taken over ${before(timeUs)} earlier`]
+  if (states.length === 0)
+    return [`${responseText(response)} at least ${before(timeUs)} after ${node} had taken over as leader`]
+  return [state, `${node} had taken over at least ${before(timeUs)} earlier`]
 }
 
 /** The clients asked these nodes, which may have passed the requests on. */

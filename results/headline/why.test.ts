@@ -17,7 +17,8 @@ interface Case extends Omit<RunRecords, 'operations'> {
 }
 
 const unknown = ''
-const ofFollower = 'was not the leader. n2 had been leader for 3 s. It is unknown whether n1 passed the read on.'
+const ofFollower =
+  'was not the leader. n2 had been leader for at least 3 s. It is unknown whether n1 passed the read on.'
 
 const started = ['n1', 'n2', 'n3'].map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
 const before = fault('kill', 'n2', 1, 1.5)
@@ -29,7 +30,7 @@ test.each<[string, Partial<Case>, string]>([
   [
     'an isolated leader answers a read although another node leads',
     { events: [...role('n1', 1, 5), ...cut('n1', 7.2), ...role('n2', 2, 7.6), ...role('n1', 2, 11, 'follower')] },
-    'n1 had been isolated for 2.8 s and still acted as leader. n2 had taken over 2.4 s earlier.',
+    'n1 had been isolated for 2.8 s and still acted as leader. n2 had taken over at least 2.4 s earlier.',
   ],
   [
     'an isolated leader acknowledges a write before another node leads',
@@ -45,12 +46,12 @@ test.each<[string, Partial<Case>, string]>([
       events: [...role('n1', 1, 5), ...cut('n1', 7), ...role('n2', 2, 9.5), ...cut('n1', 9.9, 'link-healed')],
       operations: [write],
     },
-    'n1 still acted as leader. n2 had taken over 500 ms earlier.',
+    'n1 still acted as leader. n2 had taken over at least 500 ms earlier.',
   ],
   [
     'the end of a leadership was perhaps recorded late, as no node reports candidates',
     { events: [...role('n1', 1, 5), ...role('n2', 2, 9.83), ...role('n1', 1, 10.1, 'follower')], operations: [write] },
-    'n1 acknowledged this write 170 ms after n2 had taken over as leader.',
+    'n1 acknowledged this write at least 170 ms after n2 had taken over as leader.',
   ],
   [
     'an old leader acknowledges a write while the term of the new one is not known yet',
@@ -64,7 +65,7 @@ test.each<[string, Partial<Case>, string]>([
       ],
       operations: [write],
     },
-    'n1 still acted as leader. n2 had taken over 1 s earlier.',
+    'n1 still acted as leader. n2 had taken over at least 1 s earlier.',
   ],
   [
     'a follower answers a read-only operation of another name',
@@ -93,17 +94,17 @@ test.each<[string, Partial<Case>, string]>([
         ...cut('n1', 9.99, 'link-healed'),
       ].sort((a, b) => a.timeUs - b.timeUs),
     },
-    'n1 still acted as leader. n2 had taken over 500 ms earlier.',
+    'n1 still acted as leader. n2 had taken over at least 500 ms earlier.',
   ],
   [
     'a follower takes long to answer a read, under a new leader',
     { events: role('n2', 1, 9.7), operations: [{ ...read, callUs: 9.75e6 }] },
-    'n1 was not the leader. n2 had been leader for 300 ms. It is unknown whether n1 passed the read on.',
+    'n1 was not the leader. n2 had been leader for at least 300 ms. It is unknown whether n1 passed the read on.',
   ],
   [
     'a replaced leader answers a read after its successor has died',
     { events: [...role('n1', 1, 5), ...role('n2', 2, 9), ...death('n2', 9.5)] },
-    'n1 still acted as leader. n2 had taken over 1 s earlier.',
+    'n1 still acted as leader. n2 had taken over at least 1 s earlier.',
   ],
   ['a follower answers a read', { events: role('n2', 1, 7) }, `n1 ${ofFollower}`],
   [
@@ -177,7 +178,7 @@ test.each<[string, Partial<Case>, string]>([
   [
     'a restart in the same term is no takeover',
     { events: [...role('n1', 1, 1), ...role('n2', 2, 3), ...death('n2', 5), ...role('n2', 2, 6)], operations: [write] },
-    'n1 still acted as leader. n2 had taken over 7 s earlier.',
+    'n1 still acted as leader. n2 had taken over at least 7 s earlier.',
   ],
   [
     'two nodes lead the same term',
@@ -281,7 +282,11 @@ test.each<[string, Partial<Case>, OriginKind]>([
 
 test.each<[string, Partial<RequestSubject>, string | undefined]>([
   ['passed the read on', { node: 'n2', forwarder: 'n1' }, undefined],
-  ['sent nothing', { traffic: { sent: 0, received: 1 } }, 'n1 was not the leader. n2 had been leader for 3 s.'],
+  [
+    'sent nothing',
+    { traffic: { sent: 0, received: 1 } },
+    'n1 was not the leader. n2 had been leader for at least 3 s.',
+  ],
   ['exchanged messages', { traffic: { sent: 1, received: 1 } }, `n1 ${ofFollower}`],
   ['passed another read on', { node: 'n2', forwarder: 'n1', fromUs: 8e6, toUs: 9e6 }, `n1 ${ofFollower}`],
 ])('the trail shows that a follower %s', (_title, subject, why) => {

@@ -23,8 +23,9 @@ export function withRepetitions(verdict: Verdict, repetitions: Repetitions | und
 }
 
 function explained(anomaly: Anomaly, { writes }: Repetitions): Anomaly {
-  const { core, description, sentence } = anomaly
-  const write = writes.find(({ process, timeUs }) => core.some((op) => op.process === process && op.callUs === timeUs))
+  const { core, description, focus, sentence } = anomaly
+  const named = core.filter((_op, place) => focus?.flaw !== 'repeated' || place === (focus.source ?? place))
+  const write = writes.find(({ process, timeUs }) => named.some((op) => op.process === process && op.callUs === timeUs))
   if (write === undefined) return anomaly
   const repeated = `The ${write.f} that began at ${moment(write.timeUs)} was sent again with the same client id and serial, as \`promises.exactlyOnce\` allows.`
   return {

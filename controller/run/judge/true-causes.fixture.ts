@@ -108,15 +108,15 @@ const forms: readonly (readonly [string, Check])[] = [
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
   ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
   [
-    'NODE had (?:taken over|been leader for) SPAN(?: earlier)?',
+    'NODE had (?:taken over|been leader for) at least SPAN(?: earlier)?',
     ([node = '', span], { run, subjects }) => subjects.some((at) => tookOver(run, at, node, span)),
   ],
   [
-    'RESPONSE SPAN after NODE had taken over as leader',
+    'RESPONSE at least SPAN after NODE had taken over as leader',
     ([node, span, other = ''], r) => about(r, node, (at) => tookOver(r.run, at, other, span)),
   ],
   [
-    'RESPONSE although it had stepped down at TIME, while that request was open',
+    'RESPONSE although it had stepped down by TIME, while that request was open',
     ([node, time], { run }) =>
       roles(run).some((each) => each.node === node && each.role !== 'leader' && isAt(time, each.us)) &&
       matched(run.history).some(

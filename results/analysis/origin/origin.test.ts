@@ -73,7 +73,7 @@ test('a write that its leader acknowledged after it had stepped down is blamed f
   )
   const { why } = explain({ type: 'anomaly', origin })
   expect(why).toMatch(
-    /^n1 acknowledged the write at 1.000 s, although it had stepped down at 0.800 s, while that request was open\./,
+    /^n1 acknowledged the write at 1.000 s, although it had stepped down by 0.800 s, while that request was open\./,
   )
 })
 
@@ -93,7 +93,7 @@ test('a leader that serves a stale read is outdated even if its successor has di
   const events = [leader(0.1, 'n1', 1), leader(0.8, 'n2', 2), death]
   expect(explained('stale read', history, [1, 2], { events })).toMatchObject({
     kind: 'outdated-node',
-    why: expect.stringContaining('n2 had taken over 1.2'),
+    why: expect.stringContaining('n2 had taken over at least 1.2'),
   })
 })
 

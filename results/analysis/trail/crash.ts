@@ -74,11 +74,16 @@ function startRows(node: string, life: { from: Instant; to: Instant }, evidence:
 function inputRows(node: string, life: Window, evidence: Evidence): Draft['rows'] {
   const changes = changesOf(evidence, node, life.to).filter(({ at }) => isWithin(at, life))
   const start = lastStartOf(evidence, node, life.to)
+  // A process that has written nothing still has the files as its predecessor left them.
+  const inherited =
+    start && !changes.some(({ type }) => type === 'write') ? changesOf(evidence, node, start.at).slice(-3) : []
   return [
     ...messageRows(node, life, evidence),
     ...changes.slice(-3).map((each) => changeRow(each)),
     start?.read[0] && startRow(start),
     ...eventRows(evidence, node, life).slice(1, 2),
+    ...inherited.map((each) => changeRow(each)),
+    start && inherited[0] && eventRows(evidence, node, { to: start.at }).find(isDeath),
   ]
 }
 

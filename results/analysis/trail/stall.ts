@@ -99,5 +99,6 @@ function stateRows(node: string, { onset, end }: { onset: Instant; end: Instant 
     ({ type, at }) => at.timeUs > 0 && (type === 'write' || type === 'error' || type === 'damage'),
   )
   const lasts = lastOfEach(changes, (each) => `${each.type} ${kindOfFile(each)}`).slice(-3)
-  return [start && startRow(start), death, events[0], ...lasts.reverse().map((each) => changeRow(each))]
+  const interruption = eventRows(evidence, node, { from: onset, to: end }).findLast(isDeath)
+  return [start && startRow(start), death, events[0], interruption, ...lasts.reverse().map((each) => changeRow(each))]
 }

@@ -109,11 +109,11 @@ test.each<[string, Play]>([
     (t) => t.call('n1', 'n3', append(100, 5, 100)),
   ],
   [
-    'After an append at 9.900 s, the leader n1 sent n3 200 heartbeats but no entry or snapshot, although n3 had acknowledged only entry 100 of 300.',
+    'After an append at 9.900 s, the leader n1 sent n3 at least 200 heartbeats but no entry or snapshot, although n3 had acknowledged only entry 100 of 300.',
     (t) => t.call('n1', 'n3', append(100, 0, 100), yes),
   ],
   [
-    'After a snapshot at 10.000 s that did not arrive, the leader n1 sent n3 190 heartbeats, which n3 refused, but no entry or snapshot.',
+    'After a snapshot at 10.000 s that did not arrive, the leader n1 sent n3 at least 190 heartbeats, which n3 refused, but no entry or snapshot.',
     (t, round) => {
       if (round === 100) t.send('n1', 'n3', snapshot, {}, false)
       if (round >= 110) t.call('n1', 'n3', append(round, 0, round), no)
