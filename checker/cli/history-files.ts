@@ -56,7 +56,10 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)) await collectSooner()
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
-  return { format: known, history: readHistory(isLog ? text : textWith('fail'), known, options) }
+  return {
+    format: known,
+    history: readHistory(isLog ? text : textWith('fail'), known, { ...options, keepsLines: true }),
+  }
 }
 
 const longFileBytes = 1_000_000

@@ -13,9 +13,8 @@ import { FormatError, piecesIn, startOf, type Text, wholeOf } from './text/text.
 
 type Reader = (text: Text, options?: ReadOptions) => History
 
-/** The readers of all formats, by name. */
-export const formats = {
-  faultline: readJsonl,
+/** These readers give each event its line, which their own notes need. */
+const numbering = {
   jepsen: (text, options = {}) => readRecorded(text, 'edn', options),
   'jepsen-json': (text, options = {}) => readRecorded(text, 'json', options),
   'jepsen-text': (text, options = {}) => readRecorded(text, 'lines', options),
@@ -27,8 +26,19 @@ export const formats = {
       'a failed compare-and-set was taken as proof that the key held another value; --format jepsen-text takes none'
     return observed(history.events.some(isRefusal) ? { ...history, notes: [...history.notes, note] } : history)
   },
-  'etcd-report': (text, options = {}) => readEtcdOperations(wholeOf(text), options),
   csv: (text, options = {}) => readRecorded(text, 'csv', options),
+} satisfies Record<string, Reader>
+
+/** The readers of all formats, by name. */
+export const formats = {
+  faultline: readJsonl,
+  jepsen: withOptionalLines(numbering.jepsen),
+  'jepsen-json': withOptionalLines(numbering['jepsen-json']),
+  'jepsen-text': withOptionalLines(numbering['jepsen-text']),
+  porcupine: withOptionalLines(numbering.porcupine),
+  'etcd-log': withOptionalLines(numbering['etcd-log']),
+  'etcd-report': (text, options = {}) => readEtcdOperations(wholeOf(text), options),
+  csv: withOptionalLines(numbering.csv),
 } satisfies Record<string, Reader>
 
 export type FormatName = keyof typeof formats
@@ -94,6 +104,14 @@ function withoutRemarks(text: Text, format: FormatName, read: (text: Text) => Hi
       ...history,
       notes: [`${plural(count, 'line')} with a comment or a Markdown fence left out`, ...history.notes],
     }
+  }
+}
+
+/** Programs compare and encode events, so these keep their lines only on request. */
+function withOptionalLines(read: Reader): Reader {
+  return (text, options) => {
+    const history = read(text, options)
+    return options?.keepsLines ? history : { ...history, events: history.events.map(({ line: _, ...event }) => event) }
   }
 }
 

@@ -18,7 +18,7 @@ test.each([
   ['history.txt', '0\t:invoke\t:write\t3\n0\t:ok\t:write\t3'],
   ['named processes', `[${one} ${two}]`.replaceAll('0', '"client-a"')],
 ])('a history can be %s', (_, text) => {
-  expect(readHistory(text).events.map(({ line: _, ...event }) => event)).toEqual([
+  expect(readHistory(text).events).toEqual([
     { index: 0, timeUs: 0, process: 0, type: 'invoke', f: 'write', value: 3 },
     { index: 1, timeUs: 1, process: 0, type: 'ok', f: 'write', value: 3, output: {} },
   ])

@@ -53,7 +53,7 @@ export interface HistoryEvent {
   readonly isPipelined?: boolean
   /** The further recorded fields of an invocation, if it was read with `keepsAllFields`. */
   readonly fields?: Fields
-  /** The line of its record, from 1. Absent in faultline's own format and in the reports of etcd. */
+  /** The line of its record, from 1, with `keepsLines`. Absent in faultline's own format and in the reports of etcd. */
   readonly line?: number
 }
 
@@ -83,6 +83,8 @@ export interface ReadOptions {
    * model, so names such as `putIfAbsent` become writes. By default, that needs a field such as `if_match` or a status.
    */
   readonly keepsAllFields?: boolean
+  /** Gives each event its `line`, so that explanations can name it. */
+  readonly keepsLines?: boolean | undefined
   /** The initial value that the check will use. It can decide whether the verdict depends on an ambiguous name. */
   readonly initial?: KvValue | undefined
   /** The only key that the check will cover. All keys are read, but only this one decides about an ambiguous name. */

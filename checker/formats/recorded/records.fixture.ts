@@ -19,7 +19,7 @@ export const del = (more: Fields = {}) => ({ op: 'delete', ...more })
 /** `says` has the notes and the advice, or the reason for a refusal. */
 export function outcomeOf(text: string, options: ReadOptions = {}): { verdict: string; says: string } {
   try {
-    const history = readHistory(text, undefined, { keepsAllFields: false, ...options })
+    const history = readHistory(text, undefined, { keepsAllFields: false, keepsLines: true, ...options })
     const { verdict, notes, advice } = withEvidenceRequired(checkHistory(history), history, {})
     return { verdict, says: [...notes, ...advice].join('; ') }
   } catch (error) {

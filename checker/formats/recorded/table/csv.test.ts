@@ -49,7 +49,7 @@ test.each([
   ['capitals and units in the header', plain.replace(rows[0]!, 'Client ID,Operation,Key,Value,Start (s),End (s)')],
   ['a repeated header', plain.replace('2,read,b', `${rows[0]}\n2,read,b`)],
 ])('a table may have %s', (_, text) => {
-  const eventsIn = (table: string) => readHistory(table).events.map(({ line: _, ...event }) => event)
+  const eventsIn = (table: string) => readHistory(table).events
   expect(eventsIn(text)).toEqual(eventsIn(plain))
 })
 
