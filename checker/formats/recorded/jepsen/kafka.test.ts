@@ -145,7 +145,7 @@ test('--key checks one key of polls that cover several', () => {
 
 test('the report and the page show each kind of anomaly with its operations, and no order', () => {
   const textsOf = (rows: readonly Row[]) => {
-    const checked = checkHistory(readHistory(edn(rows)))
+    const checked = checkHistory(readHistory(edn(rows), undefined, { keepsLines: true }))
     expect(checked.page('h').replace(/<style>.*<\/style>/s, '')).not.toMatch(
       /lineariz|\border\b|single copy|configuration/,
     )

@@ -175,7 +175,7 @@ test.each([
   ],
 ])('the explanation of %j names its lines', (text, wanted) => {
   for (const given of [text, text.split(/(?<=\n)/)])
-    expect(checkHistory(readHistory(given)).cause?.lines).toEqual(wanted)
+    expect(checkHistory(readHistory(given, undefined, { keepsLines: true })).cause?.lines).toEqual(wanted)
 })
 
 test('nanoseconds since 1970 stay exact, and milliseconds get advice', () => {
