@@ -34,7 +34,8 @@ test('nights pass, find a new bug, accept its known issue, and see that it is go
   expect(developer.read('results/campaigns/night-2-1/index.html')).toContain(signature)
   expect(await developer.type(`npx faultline replay ${signature}`, 1)).toMatch(/^identical: /m)
 
-  await developer.write('faultline-known-issues.yaml', `${signature}: 123\n`)
+  // A run that ends before its final reads may show the loss only as a stale read, which needs its own line.
+  await developer.write('faultline-known-issues.yaml', `${signature}: 123\nmy-store/illegal/stale-read: 123\n`)
   await nightsUntil('its failure rate is known', ({ issue, rate, status }) => {
     expect([status, issue]).toEqual(['known', '123'])
     return rate !== undefined && rate.hits >= 3
