@@ -25,7 +25,9 @@ function shrink(...words: string[]) {
 test('--finding aims at a failure that is not in the headline, which is then stored as a finding', async () => {
   const log = vi.spyOn(console, 'log').mockImplementation(() => {})
   await shrink('--finding', 'raft-kv/node-crash/sigabrt')
-  expect(log.mock.lastCall?.[0]).toMatch(/^raft-kv\/node-crash\/sigabrt: .*\n {2}before .*\n {2}after +unchanged/)
+  expect(log.mock.lastCall?.[0]).toMatch(
+    /^No failure rate was measured.*\nraft-kv\/node-crash\/sigabrt: .*\n {2}before .*\n {2}after +unchanged/,
+  )
   expect(readFindings(root)).toMatchObject([
     { signature: 'raft-kv/node-crash/sigabrt', example: { run: 'twice' }, sightings: [{ isFromCommand: true }] },
   ])
