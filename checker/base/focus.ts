@@ -16,7 +16,7 @@ export interface Focus<Op> {
   readonly wrong: Op
   /** The written value or element that it lacks, has twice, or should not have. A delete writes `null`. */
   readonly value?: Json
-  /** What is wrong about `value`. */
+  /** How the result is wrong about `value`. */
   readonly flaw?: (typeof flaws)[number]
   /** The value that an outdated read returned instead. */
   readonly found?: Json

@@ -1,4 +1,4 @@
-/** Finds the wrong piece of an appended string, for the anomalies that have no name of their own. */
+/** Finds the wrong piece of an appended string, for unnamed anomalies. */
 
 import type { RecordedOperation } from '../base/history/pairs.ts'
 import {

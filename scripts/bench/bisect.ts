@@ -1,6 +1,6 @@
 /**
  * `npm run bench:bisect -- [TRIALS]`: bisects 30 commits for a bug that fails a third of its tries. One commit does not
- * start. Each trial measures the rate anew. Fails unless 19 of 20 trials name the right commit.
+ * start. Each trial measures the rate again. Fails unless 19 of 20 trials name the right commit.
  */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

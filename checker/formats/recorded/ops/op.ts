@@ -37,7 +37,7 @@ export interface Op {
 /** The recorded answer to an operation. `value` is the returned value, or an object with fields of these roles. */
 export type Answer = { readonly [role in AnswerRole | 'value']?: Json | undefined }
 
-/** An array, or a view that makes the ops anew for each pass, so that a long history needs no memory for them. */
+/** An array, or a view that rebuilds the ops in each pass, so that a long history needs no memory for them. */
 export interface Ops {
   /** Visits the ops in order, up to the first one for which the test holds. */
   some(test: (op: Op) => boolean): boolean
