@@ -145,7 +145,8 @@ async function installPackageManagers(): Promise<void> {
 async function testSimulationOn(major: number): Promise<Step> {
   const node = await installNode(major).catch(console.log)
   if (node === undefined) return { name: `the installation of Node.js ${major}`, ok: false }
-  return step(['nice', node, 'node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot'])
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot', ...tagsFilter]
+  return step(['nice', node, ...vitest])
 }
 
 function isInstalled(program: string): boolean {
