@@ -130,6 +130,8 @@ export class DiskTape {
       failed: (code) => {
         // Many programs create their directory at each start, and ignore this error.
         if (syscall === 'mkdir' && code === 'EEXIST') return
+        // A recursive `rm` of Node.js learns from this error that it must empty the directory first.
+        if (syscall === 'rmdir' && code === 'ENOTEMPTY') return
         const call = kind === 'name' || code === 'ENOENT' ? syscall : kind
         const found = entry ?? (files.isReal(path) ? undefined : files.find(path))
         this.called(self, { path, entry: found }, { type: 'error', call, code })
