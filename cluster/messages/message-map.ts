@@ -14,7 +14,7 @@ type WithEntries = WireMessage & { [entries]?: Entry }
 
 /**
  * Like a `WeakMap` with messages as its keys, but each message holds its values. Two weak maps with all messages of a run
- * double the cost of recording, in the garbage collector (`npm run bench:messages`).
+ * double the cost of recording, in the garbage collector.
  */
 export class MessageMap<Value> {
   readonly #key = Symbol()
