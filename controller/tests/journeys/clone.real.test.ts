@@ -1,4 +1,4 @@
-/** The first screen of the README, which works in a clone. An ordinary user also repeats the tests that make namespaces. */
+/** The first two sections of the README, which work in a clone. An ordinary user also repeats the tests that make namespaces. */
 import { cpSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
@@ -17,20 +17,26 @@ const root = join(import.meta.dirname, '../../..')
 
 test('the commands find the planted bug, repeat it, and pass the correct store', async (context) => {
   const user = await inClone(context)
-  const [install, campaign, serve, replay, withBug, start, ...others] = new ManualPage(user.read('README.md'))
-    .section('# faultline')
-    .commands()
-    .map(({ command }) => command)
-  expect([install, ...others]).toEqual(['npm ci', 'npm test'])
+  const readme = new ManualPage(user.read('README.md'))
+  const commandsOf = (heading: string) => Array.from(readme.section(heading).commands(), ({ command }) => command)
+  const [install, campaign, ...tests] = commandsOf('# faultline')
+  const [nightly, start, serve, replay, simulate, ...others] = commandsOf('## Search, read, reproduce')
+  // The next test runs `npm test`, and the journey of the workflow runs `nightly`.
+  expect([install, ...tests, nightly, ...others]).toEqual(['npm ci', 'npm test', 'npx faultline nightly --for 8h'])
 
   const lines = (await user.type('npx --foreground-scripts faultline --version 2>/dev/null')).split('\n')
   const printed = lines.filter((line) => line !== '' && !line.startsWith('> '))
   expect(printed, 'the first npx builds nothing').toEqual([version])
-  expect(await user.type(campaign!, 1)).toMatch(/^new +raft-kv\/illegal\/stale-read-from-deposed-leader /m)
+  // The first run of a campaign always finishes. This one deposes leaders until one of them serves a stale read.
+  const oneAimedRun = '--scenario sleeper --first-seed v5-1 --for 1s'
+  expect(await user.type(`${campaign} ${oneAimedRun}`, 1)).toMatch(/^new +raft-kv\/illegal\//m)
+  expect(user.read('results/runs/latest/report.html')).toContain('<script')
+
+  // Only a simulated finding is certain to repeat.
+  await user.type('rm -r results/runs results/campaigns')
+  expect(await user.type(simulate!, 1)).toMatch(/^new +raft-kv\/illegal\/stale-read-from-deposed-leader /m)
   expect(await servedPage(user, serve!)).toContain('Stale read')
   expect(await user.type(replay!, 1)).toMatch(/^identical: .*\nillegal: Stale read/m)
-  expect(await user.type(withBug!, 1)).toMatch(/^ILLEGAL/m)
-  expect(user.read('results/runs/latest/report.html')).toContain('<script')
 
   // The seed is new, and a drawn fault may have no effect.
   const { exitCode, output } = await user.start(start!).exited
