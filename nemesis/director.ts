@@ -43,7 +43,7 @@ export interface DirectorOptions {
   /** Whether the last list of members contradicts an earlier one. */
   hasOddList(): boolean
   /** Called after each scenario. Begins its liveness check, if any, during which `clock` stands still. */
-  checkLiveness?(examination: LivenessCheck | undefined): void
+  checkLiveness?(livenessCheck: LivenessCheck | undefined): void
   /** The liveness check before the first scenario. */
   readonly opening?: LivenessCheck | undefined
 }

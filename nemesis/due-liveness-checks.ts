@@ -24,7 +24,7 @@ export interface DueLivenessChecksOptions {
   readonly clock: Clock
   /** All faults of the run so far. */
   readonly entries: readonly Entry[]
-  readonly checkLiveness: ((examination: LivenessCheck, aftermath: Aftermath) => void) | undefined
+  readonly checkLiveness: ((livenessCheck: LivenessCheck, aftermath: Aftermath) => void) | undefined
   /** Whether the plan still runs, and neither a fault nor a liveness check is active. */
   readonly mayCheckLiveness: () => boolean
   /** Begins a wipe, and returns the function that ends it. */
@@ -58,7 +58,7 @@ export class DueLivenessChecks {
     if (this.#due !== undefined && this.#options.mayCheckLiveness()) this.checkLiveness(this.#due)
   }
 
-  checkLiveness(examination: LivenessCheck): void {
+  checkLiveness(livenessCheck: LivenessCheck): void {
     const { clock, entries, checkLiveness, system } = this.#options
     const hit = entries.filter((entry) => (entry.beganUs ?? -1) >= this.#livenessCheckUs && !isOfLivenessCheck(entry))
     // A fault that hits most nodes does not single one out.
@@ -69,7 +69,7 @@ export class DueLivenessChecks {
     this.#livenessCheckUs = clock.monotonicUs()
     const due = this.#wipe
     const wipe = due && { isIdle: due.planned.target.pick === 'idle', begin: () => this.#beginWipe(due) }
-    checkLiveness?.(examination, { faulted, wipe })
+    checkLiveness?.(livenessCheck, { faulted, wipe })
   }
 
   #beginWipe(entry: Entry): ReturnType<DueWipe['begin']> {

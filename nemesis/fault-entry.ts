@@ -55,9 +55,9 @@ export function skip(entry: Entry, why: string): void {
 
 export function evidenceOf(entry: Entry, run: RunSoFar): FaultEvidence {
   const { resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
-  const { examination, ...unchecked } = entry.planned
+  const { examination: livenessCheck, ...unchecked } = entry.planned
   return {
-    planned: examination ? unchecked : entry.planned,
+    planned: livenessCheck ? unchecked : entry.planned,
     ...(entry.occurrence && { isOwn: true as const }),
     ...(brokenUs === undefined ? {} : { beganUs: brokenUs - run.startUs }),
     ...(repairedUs === undefined ? {} : { endedUs: repairedUs - run.startUs }),

@@ -24,13 +24,13 @@ export interface ScheduleOptions extends InjectorOptions {
   /** With the length of the main phase. */
   readonly scenarios?: (Scenarios & { readonly durationMs: number }) | undefined
   /** The liveness check of the calm cluster. Without scenarios, it begins at `atMs`. */
-  readonly opening?: { readonly examination: LivenessCheck; readonly atMs: number } | undefined
+  readonly opening?: { readonly livenessCheck: LivenessCheck; readonly atMs: number } | undefined
   /** See `Plan`. Default: false. */
   readonly hasOpenPace?: boolean | undefined
   /** Default: false. */
   readonly isSimulated?: boolean | undefined
   /** Called when a liveness check is due. */
-  readonly checkLiveness?: (examination: LivenessCheck, aftermath: Aftermath) => void
+  readonly checkLiveness?: (livenessCheck: LivenessCheck, aftermath: Aftermath) => void
   /** The clients, for the steps of scenarios. */
   readonly cues?: Cues
   /** Time 0 of the main phase and of the history, on `clock`. */
@@ -73,7 +73,7 @@ export class Schedule {
     this.#unsubscribe = system.subscribe((event) => this.#see(event))
     if (opening && !scenarios)
       this.#cancelOpening = this.after(opening.atMs * 1000, () =>
-        this.#livenessChecks.checkLiveness(opening.examination),
+        this.#livenessChecks.checkLiveness(opening.livenessCheck),
       )
     for (const entry of this.#entries) {
       const { begin } = entry.planned
@@ -92,9 +92,9 @@ export class Schedule {
         cues: options.cues,
         isSimulated: options.isSimulated,
         begin: (fault) => this.beginNow(fault),
-        opening: opening?.examination,
-        checkLiveness: (examination) =>
-          (examination || this.#livenessChecks.hasWipe) && this.#livenessChecks.checkLiveness(examination ?? []),
+        opening: opening?.livenessCheck,
+        checkLiveness: (livenessCheck) =>
+          (livenessCheck || this.#livenessChecks.hasWipe) && this.#livenessChecks.checkLiveness(livenessCheck ?? []),
         hasOddList: () => this.#injector.membership?.hasContradiction === true,
       })
   }

@@ -57,7 +57,7 @@ export function guarded<Op extends AnyOperation>(
   decide: (operations: readonly Op[]) => CheckResult<Op>,
 ): CheckResult<Op> {
   const signatures = signaturesOf(model)
-  const { operations, notes, allBlind, doubtful } = inspect(
+  const { operations, notes, allBlind, possiblyFailed } = inspect(
     given,
     signatures,
     signatures && fieldOf(model.init(), 'value'),
@@ -69,12 +69,12 @@ export function guarded<Op extends AnyOperation>(
     const completed = asCompleted(operations, new Set(allBlind.map(({ id }) => id)), signatures)
     if (completed === undefined || decide(completed).verdict === 'illegal') throw provesNothing(blind)
   }
-  if (result.verdict === 'illegal' && doubtful[0] !== undefined) {
+  if (result.verdict === 'illegal' && possiblyFailed[0] !== undefined) {
     // The verdict stands only if it also holds where those changes have failed.
-    const ids = new Set(doubtful.map(({ id }) => id))
+    const ids = new Set(possiblyFailed.map(({ id }) => id))
     const pending = { output: undefined, return: Number.POSITIVE_INFINITY }
     const relaxed = operations.map((each) => (ids.has(each.id) ? { ...each, ...pending } : each))
-    if (decide(relaxed).verdict !== 'illegal') throw mayHaveFailed(doubtful[0])
+    if (decide(relaxed).verdict !== 'illegal') throw mayHaveFailed(possiblyFailed[0])
   }
   return notes.length === 0 ? result : { ...result, notes: [...notes, ...(result.notes ?? [])] }
 }

@@ -29,7 +29,7 @@ export interface Inspection<Op> {
   /** The completed operations that should show the state and do not, if no other operation shows it. Else empty. */
   readonly allBlind: readonly Op[]
   /** The changes that returned `0` or `''`, unlike others of their function. They were taken as made, but may have failed. */
-  readonly doubtful: readonly AnyOperation[]
+  readonly possiblyFailed: readonly AnyOperation[]
 }
 
 /** Throws a `TypeError` that names the first operation of a wrong shape. `initial` is a register's first value. */
@@ -39,7 +39,7 @@ export function inspect<Op extends AnyOperation>(
   initial?: unknown,
 ): Inspection<Op> {
   const { operations, notes } = withIds(given)
-  if (signatures === undefined) return { operations, notes, allBlind: [], doubtful: [] }
+  if (signatures === undefined) return { operations, notes, allBlind: [], possiblyFailed: [] }
   const shaped = withShapes(operations, signatures, initial)
   return { ...shaped, notes: [...notes, ...shaped.notes] }
 }
@@ -136,7 +136,7 @@ function withShapes<Op extends AnyOperation>(
     operations: copy ?? given,
     notes,
     allBlind: isAnyShown ? [] : blind,
-    doubtful: unlikeOthers(walk.falsy, given),
+    possiblyFailed: unlikeOthers(walk.falsy, given),
   }
 }
 

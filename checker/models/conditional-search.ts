@@ -1,6 +1,6 @@
 /**
  * Decides the history of a key with conditional writes. It adds one rule that no single step can check: a tag stands for
- * one value. Without it, any write that timed out could have brought back any tag, and would excuse a lost update.
+ * one value. Without it, any write that timed out could have brought back any tag, and would hide a lost update.
  *
  * The general search considers every earlier timeout at every step, which is too slow for a long history. So it first
  * gets one segment at a time, with the few timeouts that are likely to matter. If a segment has no order, two weaker

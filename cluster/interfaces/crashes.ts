@@ -13,20 +13,20 @@ export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = t
   const states = new Map<NodeId, MemberState>()
   const crashes = new Set<Death>()
   /** The exits of nodes whose removal was requested, and is neither proven nor refused yet. */
-  const doubtful = new Set<Death>()
+  const uncertain = new Set<Death>()
   for (const event of events) {
     if (event.type === 'member' && mayExitIfRemoved) {
       states.set(event.node, event.state)
-      for (const death of doubtful) {
+      for (const death of uncertain) {
         if (death.node !== event.node || event.state === 'leaving') continue
-        doubtful.delete(death)
+        uncertain.delete(death)
         if (event.state === 'removed') crashes.delete(death)
       }
     }
     if (event.type !== 'node-dead' || event.wanted) continue
     const state = isProgramError(event) || event.cause === 'runaway' ? undefined : states.get(event.node)
     if (state !== 'removed') crashes.add(event)
-    if (state === 'leaving') doubtful.add(event)
+    if (state === 'leaving') uncertain.add(event)
   }
   return [...crashes]
 }

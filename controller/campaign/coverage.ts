@@ -22,7 +22,7 @@ import type { PlannedRuns } from '../run/parallel/planned-run.ts'
 export class CampaignCoverage {
   readonly #items = new Map<Mode, readonly CoverageItem[]>()
   /** Simulated runs are only summed up. Real ones are kept by their ids, as a run may be repeated. */
-  #simulated = { situations: noCoveragePoints, tally: emptyTally, us: 0 }
+  #simulated = { coveragePoints: noCoveragePoints, tally: emptyTally, us: 0 }
   readonly #real = new Map<string, CampaignRun>()
   /** The time in which at least one cluster ran. */
   #realSeconds = 0
@@ -41,8 +41,8 @@ export class CampaignCoverage {
     const seconds = tally === undefined ? 0 : run.seconds
     if (run.mode === 'sim') {
       const sum = this.#simulated
-      const situations = withRun(sum.situations, run.situations)
-      this.#simulated = { situations, tally: withTally(sum.tally, tally), us: sum.us + Math.round(seconds * 1e6) }
+      const coveragePoints = withRun(sum.coveragePoints, run.situations)
+      this.#simulated = { coveragePoints, tally: withTally(sum.tally, tally), us: sum.us + Math.round(seconds * 1e6) }
       return
     }
     this.#real.set(run.id, run)
@@ -76,7 +76,7 @@ export class CampaignCoverage {
     const rows = coverageRows([...this.#items.values()].flat(), tally, allScenarios)
     const totals = [...this.#real.values()].reduce(
       (sum, run) => withRun(sum, run.situations),
-      this.#simulated.situations,
+      this.#simulated.coveragePoints,
     )
     if (tally.runs === 0) return { situations: coveragePointRows(totals) }
     const spent = totalTime([...this.#real.values()].flatMap((run) => (tallyIn(run) && run.spent) || []))

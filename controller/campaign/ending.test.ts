@@ -85,11 +85,13 @@ test('a pass says what it tested, what it survived, what it does not cover, and 
 test.each([60, 80, Number.POSITIVE_INFINITY])(
   'a pass with much to say leaves one of twelve rows to its start, at %i columns',
   (columns) => {
-    const situations = [{ name: 'leader-change', hits: 0, runs: 40, advice: 'Add `leads` to the definition.' }] as const
+    const coveragePoints = [
+      { name: 'leader-change', hits: 0, runs: 40, advice: 'Add `leads` to the definition.' },
+    ] as const
     const findings = many(9, (at) => finding(at, { status: 'known', issue: '7' }))
     const coverage = { operations: 9, checkedRules: [], rows: [], sim: { faults: 0, seconds: 1, faultsPerMinute: 0 } }
     const lines = linesOf(
-      { system: 'kv.yaml', earlier, findings, situations, coverage, setupWarnings: ['Odd.'] },
+      { system: 'kv.yaml', earlier, findings, situations: coveragePoints, coverage, setupWarnings: ['Odd.'] },
       columns,
     )
     expect(lines.reduce((sum, line) => sum + (Math.ceil(line.length / columns) || 1), 0)).toBeLessThanOrEqual(11)

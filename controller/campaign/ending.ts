@@ -254,7 +254,7 @@ interface Shown {
   readonly isOver: boolean
 }
 
-/** The first hint, and the number of the others. Beside open findings, only a doubt about the setup is worth its room. */
+/** The first hint, and the number of the others. Beside open findings, only a warning about the setup is worth its room. */
 function hintLines({ hints = [] }: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
   const [first] = hasOpen ? hints.filter(isAboutSetup) : hints
   if (first === undefined) return []

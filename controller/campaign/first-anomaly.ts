@@ -46,7 +46,7 @@ export class ResponseTests {
     return true
   }
 
-  /** Whether the anomalies of a run prove nothing about the store. Prints a doubt that is too weak for that. */
+  /** Whether the anomalies of a run prove nothing about the store. Prints a suspicion that is too weak for that. */
   async discredits({ plan, outcome, run }: Judged, mode: Mode, print = console.log): Promise<boolean> {
     // The judge has already left out the anomalies that depend on these responses.
     if (outcome.misreadResponses) return false
@@ -56,7 +56,7 @@ export class ResponseTests {
     const test = earlier ?? this.#test(plan, mode).then(firstMisread)
     this.#misreads.set(plan.workload.name, test)
     const misread = await test
-    if (misread && run?.dir !== undefined) noteDoubt(run.dir, misread)
+    if (misread && run?.dir !== undefined) noteSuspicion(run.dir, misread)
     if (!misread?.isEvident) {
       if (misread && !earlier) print(pc.yellow(masked(`In a test of the definition, ${misread.text}`)))
       return false
@@ -92,10 +92,12 @@ function withheld({ seed }: Plan): string {
   return `The definition seems to misread a response, so the anomaly of seed ${seed} is no finding.`
 }
 
-/** Adds the doubt to the report and the summaries of a stored run. Its outcome stays, as a replay gives the same. */
-function noteDoubt(dir: string, { isEvident, text }: Finding): void {
-  const doubt = isEvident ? 'this anomaly is no finding, as the definition seems to' : 'the definition may'
-  const note = masked(`${doubt} misread a response. In a test, ${text.replace(/:\n +/g, ': ').replace(/\n +/g, '; ')}`)
+/** Adds the suspicion to the report and the summaries of a stored run. Its outcome stays, as a replay gives the same. */
+function noteSuspicion(dir: string, { isEvident, text }: Finding): void {
+  const suspicion = isEvident ? 'this anomaly is no finding, as the definition seems to' : 'the definition may'
+  const note = masked(
+    `${suspicion} misread a response. In a test, ${text.replace(/:\n +/g, ': ').replace(/\n +/g, '; ')}`,
+  )
   try {
     const { outcome, plan } = readSmallFiles(dir)
     if (outcome === undefined) return
@@ -103,7 +105,7 @@ function noteDoubt(dir: string, { isEvident, text }: Finding): void {
     writeOutcome(dir, { ...outcome, notes: [note, ...outcome.notes.filter((each) => !superseded.includes(each))] })
     writeReport(dir)
   } catch (error) {
-    // The doubt is also printed, so a removed run or a full disk need not end the campaign.
+    // The suspicion is also printed, so a removed run or a full disk need not end the campaign.
     if (!(error instanceof DamagedRunError || error instanceof StoreError)) throw error
   }
 }

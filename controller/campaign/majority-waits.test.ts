@@ -28,9 +28,9 @@ function finished({ id, plan }: PlannedRun, outcome: OutcomeName, seconds: numbe
     toUs: seconds * 1e6,
     ...(servedBy && { servedBy }),
   }
-  const examinations = [{ fromUs: 0, toUs: absence.toUs, absences: [absence] }]
+  const livenessResults = [{ fromUs: 0, toUs: absence.toUs, absences: [absence] }]
   const run = { id, outcome, seconds: seconds + 5 + plan.durationMs / 1000 } as CampaignRun
-  return { plan, run, outcome: { examinations } as Partial<Outcome> as Outcome }
+  return { plan, run, outcome: { examinations: livenessResults } as Partial<Outcome> as Outcome }
 }
 
 test('a store that promises progress gets the whole bound until one run has used it up', () => {

@@ -16,7 +16,7 @@ const unpromisedShare = 0.25
 export class MajorityWaits {
   readonly #forMs: number
   /** The run that may wait for long although the system promises no progress. */
-  #patientId: string | undefined
+  #longWaitRunId: string | undefined
   #slowestMs: number | undefined
   #hasWaitedInVain = false
 
@@ -37,7 +37,7 @@ export class MajorityWaits {
     if (measuredUs !== undefined) this.#slowestMs = Math.max(this.#slowestMs ?? 0, measuredUs / 1000)
     const boundMs = failoverBoundMs(plan.recoveryMs)
     const hasUsedBound = isFailure(run.outcome) && run.seconds * 1000 - (mainMs ?? plan.durationMs) >= boundMs
-    const missed = run.id === this.#patientId ? absences.find(({ servedBy }) => servedBy === undefined) : undefined
+    const missed = run.id === this.#longWaitRunId ? absences.find(({ servedBy }) => servedBy === undefined) : undefined
     this.#hasWaitedInVain ||= hasUsedBound || missed !== undefined
     return hasUsedBound ? boundMs : missed ? (missed.toUs - missed.fromUs) / 1000 : 0
   }
@@ -46,8 +46,8 @@ export class MajorityWaits {
     const measuredMs = this.#slowestMs === undefined ? undefined : Math.ceil(stallMs(this.#slowestMs))
     if (this.#hasWaitedInVain) return measuredMs ?? 0
     if (plan.examination === undefined || promisedProgress(systemNamed(plan.system.name))) return undefined
-    if ((this.#patientId ?? id) !== id) return measuredMs
-    this.#patientId = id
+    if ((this.#longWaitRunId ?? id) !== id) return measuredMs
+    this.#longWaitRunId = id
     return Math.min(failoverBoundMs(plan.recoveryMs), Math.max(stallMs(0), Math.round(unpromisedShare * this.#forMs)))
   }
 }

@@ -13,7 +13,7 @@ test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout 
     const args = ['--for', '1s', '--name', 'tiny', '--system', 'single-copy', '--time', '9', '--root', 'runs']
     const { exitCode, stdout, stderr } = await launch(['nightly', ...args], { cwd })
     expect(stderr).toBe('')
-    // The seeds are new, and a drawn fault may have no effect. Only more than a tenth of vacuous runs excuse the code 2.
+    // The seeds are new, and a drawn fault may have no effect. Only more than a tenth of vacuous runs justify the code 2.
     const { runs = [] } = readCampaign(join(cwd, 'campaigns', 'tiny')) ?? {}
     const byMode = Map.groupBy(runs, ({ mode }) => mode)
     const isVacuous = [...byMode.values()].some(

@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { freshRoot } from '../../results/catalog/runs.fixture.ts'
-import { linesExcusing, readIssues } from '../../results/findings/issues-file.ts'
+import { linesExempting, readIssues } from '../../results/findings/issues-file.ts'
 import { withFailures } from '../../results/findings/older-releases.ts'
 import { changesCommand, readPasses, revisionsText } from '../../results/findings/revisions.ts'
 import { backText, statusText } from '../../results/findings/rows.ts'
@@ -101,7 +101,7 @@ test.each([
   expect(backText(night({ fails: stale, code }).row)).toMatch(text)
 })
 
-test('a line excuses only its finding, without any earlier campaign, and until it is removed', () => {
+test('a line exempts only its finding, without any earlier campaign, and until it is removed', () => {
   const issues = `${stale}: 012 # old leaders\r\n`
   const { exitCode, row } = night({ fails: stale, issues })
   expect([exitCode, statusText(row)]).toEqual([0, 'new, known issue 012'])
@@ -115,7 +115,7 @@ test.each(['12', '#12: reopened'])(
   (issue) => {
     const follower = `${stale}-from-follower`
     const row = { ...night({ fails: stale }).row, joined: { [follower]: 2, 'store/stuck': 0 } }
-    expect(Object.fromEntries(issuesOf(linesExcusing(row, issue)))).toEqual({ [stale]: issue, [follower]: issue })
+    expect(Object.fromEntries(issuesOf(linesExempting(row, issue)))).toEqual({ [stale]: issue, [follower]: issue })
   },
 )
 

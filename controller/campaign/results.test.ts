@@ -103,12 +103,12 @@ describe('a campaign on real processes', () => {
   })
 
   test('keeps its coverage points when it continues, and counts a repeated run once', async () => {
-    const { situations } = (
+    const { situations: coveragePoints } = (
       await simulate(simulatedRuns({ isVaried: false, faults: [], durationMs: 1000, seed: '1' }, 1).at(0))
     ).run
     const reached = (id: string, outcome: OutcomeName, times: number): CampaignRun => ({
       ...finished(id, outcome),
-      situations: { ...situations!, 'leader-change': times },
+      situations: { ...coveragePoints!, 'leader-change': times },
     })
     const results = begun()
     results.add(reached(ids[0]!, 'valid', 3))
@@ -387,7 +387,7 @@ test('simulated runs reach all coverage points, also those runs that the summary
   const results = resultsOf({ modes: ['sim'], validListed: 1 })
   results.begin(planned)
   for (let run = results.next(); run !== undefined; run = results.next()) results.add((await simulate(run)).run)
-  const { situations = [], onlyCounted } = results.write({ isCutShort: false })
+  const { situations: coveragePoints = [], onlyCounted } = results.write({ isCutShort: false })
   expect(onlyCounted).toBeGreaterThan(0)
-  expect(situations.map(({ runs, advice }) => [runs, advice])).toEqual(Array(7).fill([3, undefined]))
+  expect(coveragePoints.map(({ runs, advice }) => [runs, advice])).toEqual(Array(7).fill([3, undefined]))
 })

@@ -69,23 +69,23 @@ test('a composite fault that is no scenario of the plan is not counted as one', 
 
 test('liveness checks are counted apart from the faults that they begin', () => {
   const run = played('single', [])
-  const examination = { fromUs: 0, toUs: 1, absences: [] }
+  const livenessCheck = { fromUs: 0, toUs: 1, absences: [] }
   const planned = { ...run.evidence[0]!.planned, id: 'x1.1', composite: 'examination', fault: 'kill' }
-  const examined = tallyOf(
+  const withChecks = tallyOf(
     {
       ...run,
-      outcome: { ...run.outcome, examinations: [examination, examination] },
+      outcome: { ...run.outcome, examinations: [livenessCheck, livenessCheck] },
       evidence: [...run.evidence, { planned, effect: 'seen' }],
     },
     allScenarios,
   )
-  expect(examined).toEqual({
+  expect(withChecks).toEqual({
     ...tallyOf(run, allScenarios),
     examinations: 2,
     examinationFaults: ['kill'],
     checkFaults: { kill: 1 },
   })
-  expect(withTally(examined, examined)).toMatchObject({ examinations: 4, checkFaults: { kill: 2 } })
+  expect(withTally(withChecks, withChecks)).toMatchObject({ examinations: 4, checkFaults: { kill: 2 } })
 })
 
 test('a campaign of one run states the operations and faults of its reproducer', () => {

@@ -97,10 +97,10 @@ function majorityWaitsMs(outcome: Outcome): number[] {
 
 /** A liveness check does not record its waits for the whole cluster. They lie within the time that it does not account for. */
 function recoveryWaitsMs(outcome: Outcome): number[] {
-  const { examinations = [], recovery } = outcome
+  const { examinations: livenessResults = [], recovery } = outcome
   if (recovery === undefined) return []
   if (outcome.problems.some(({ type }) => type === 'recovery')) return [recovery.boundMs]
-  const livenessCheckMs = examinations.map((each) =>
+  const livenessCheckMs = livenessResults.map((each) =>
     [...each.absences, each.idle ?? []].flat().reduce((left, part) => left - lengthMs(part), lengthMs(each)),
   )
   return [recovery.caughtUpMs ?? recovery.servedMs ?? 0, recovery.slowReadsMs ?? 0, ...livenessCheckMs]

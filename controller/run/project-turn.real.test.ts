@@ -43,7 +43,7 @@ operations:
 }
 
 const launcher = fileURLToPath(new URL('../launch.js', import.meta.url))
-const patient = { timeout: 100_000 }
+const timeLimit = { timeout: 100_000 }
 const servingIn = (cwd: string): string | undefined => globSync('**/served', { cwd })[0]
 const buildsIn = (cwd: string): number => readFileSync(join(cwd, 'builds')).length
 
@@ -73,10 +73,10 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
   ] as const)('a run of `%s` makes `%s` wait, and still reports a real crash', async ([start, line]) => {
     const cwd = project(start)
     const first = faultline(cwd, 'run --time 110', { MARKS: 'yes' })
-    await expect.poll(() => servingIn(cwd), patient).toBeDefined()
+    await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
     const builds = buildsIn(cwd)
     const second = faultline(cwd, line)
-    await expect.poll(second.output, patient).toContain('Waiting for a run')
+    await expect.poll(second.output, timeLimit).toContain('Waiting for a run')
     expect(buildsIn(cwd)).toBe(builds)
     writeFileSync(join(cwd, dirname(servingIn(cwd) ?? ''), 'crash'), '')
     const [events = ''] = globSync(join(cwd, 'results/runs/*/events.jsonl'))
@@ -89,12 +89,12 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
   test('a second command uses the build of a run in progress, but not after an edit', async () => {
     const cwd = project()
     const first = faultline(cwd, 'run --time 110', { MARKS: 'yes', VITEST_WORKER_ID: '1' })
-    await expect.poll(() => servingIn(cwd), patient).toBeDefined()
+    await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
     const second = () => faultline(cwd, 'run --time 2', { MARKS: 'yes', VITEST_WORKER_ID: '2' })
     const { all, exitCode } = await second().child
     expect([exitCode, buildsIn(cwd), first.child.exitCode], all).toEqual([0, 1, null])
     writeFileSync(join(cwd, 'kv.mjs'), `${store}\n// An edit.`)
-    await expect.poll(second().output, patient).toContain('Waiting for a run')
+    await expect.poll(second().output, timeLimit).toContain('Waiting for a run')
   })
 
   test('simulations stay valid while another command builds, and leave the environment alone', async () => {
@@ -129,7 +129,7 @@ describe.skipIf(!isInstalled('npm'))('in one project (needs npm)', () => {
     const [cwd, TMPDIR] = [project(), projectWith({})]
     const records = () => readdirSync(TMPDIR).filter((name) => name.includes('scratch'))
     const { child } = faultline(cwd, 'run --time 110', { MARKS: 'yes', TMPDIR })
-    await expect.poll(() => servingIn(cwd), patient).toBeDefined()
+    await expect.poll(() => servingIn(cwd), timeLimit).toBeDefined()
     expect(records()).toHaveLength(1)
     child.kill('SIGKILL')
     await expect.poll(records).toEqual([])

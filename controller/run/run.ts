@@ -72,7 +72,10 @@ async function runNow(plan: Plan, options: RunOptions): Promise<EndedRun> {
 /** Must be called when the report has been written. */
 function timeSpent({ phasesMs, result }: Recording, times: Record<'beganMs' | 'recordedMs', number>): TimeSpent {
   const { main = 0, liveness = 0, sweep = 0, recover = 0, final = 0 } = phasesMs
-  const livenessCheckMs = (result.examinations ?? []).reduce((sum, { fromUs, toUs }) => sum + (toUs - fromUs) / 1000, 0)
+  const livenessCheckMs = (result.livenessResults ?? []).reduce(
+    (sum, { fromUs, toUs }) => sum + (toUs - fromUs) / 1000,
+    0,
+  )
   const seconds = (ms: number): number => Math.max(0, Math.round(ms)) / 1000
   return {
     start: seconds(times.recordedMs - times.beganMs - (main + liveness + sweep + recover + final)),

@@ -99,10 +99,10 @@ export function effectsText(evidence: readonly FaultEvidence[], wording: (count:
   const cuts = proven.flatMap(({ loss }) => loss ?? [])
   const count = ({ length }: readonly unknown[]): string => `${length} power ${length === 1 ? 'cut' : 'cuts'}`
   const blind = cuts.filter(({ hasSparedFiles }) => hasSparedFiles)
-  const doubt = blind.length === 0 ? '' : ` (in ${count(blind)}, it is unknown for some files what was synced)`
-  if (cuts.length === 0 || cuts.some(({ bytes }) => bytes > 0)) return wording(proven.length) + doubt
+  const caveat = blind.length === 0 ? '' : ` (in ${count(blind)}, it is unknown for some files what was synced)`
+  if (cuts.length === 0 || cuts.some(({ bytes }) => bytes > 0)) return wording(proven.length) + caveat
   const others = proven.length === cuts.length ? '' : `${wording(proven.length - cuts.length)} and `
-  return `${others}${count(cuts)} that found no unsynced data${doubt}`
+  return `${others}${count(cuts)} that found no unsynced data${caveat}`
 }
 
 /** Notes for the outcome of a run: the files that power cuts have spared, once for each node. */

@@ -165,8 +165,8 @@ function* awaitMajority(
   attempt.stop()
   const isServed = attempt.servedBy !== undefined
   if (!isServed && hasChanged()) return undefined
-  const excuse = isServed ? undefined : (exemptionFor(soFar()) ?? timeLimits.exemption)
-  const absence = { ...soFar(), ...(excuse && { excuse }) }
+  const exemption = isServed ? undefined : (exemptionFor(soFar()) ?? timeLimits.exemption)
+  const absence = { ...soFar(), ...(exemption && { excuse: exemption }) }
   liveness.absences.push(absence)
   timeLimits.learn(absence)
   return absence

@@ -23,7 +23,7 @@ export interface Context {
   /** See `Plan`. Default: 0. */
   readonly rotation?: number | undefined
   /** See `Plan`. Default: 0. */
-  readonly examinationDelayMs?: number | undefined
+  readonly checkDelayMs?: number | undefined
   readonly clock: Clock
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number
@@ -163,13 +163,13 @@ export class ActiveLivenessCheck {
 
   /** Waits until the last faults have taken effect. */
   *settle(): Waiting {
-    const { system, examinationDelayMs = 0 } = this.context
+    const { system, checkDelayMs = 0 } = this.context
     let isInEffect = system.commands === undefined
     system.commands?.whenFinished(() => {
       isInEffect = true
     })
     yield* polling(() => isInEffect, Infinity)
-    yield { ms: settleMs + examinationDelayMs }
+    yield { ms: settleMs + checkDelayMs }
   }
 
   /**
@@ -177,11 +177,11 @@ export class ActiveLivenessCheck {
    * because its members are changing, or a node cannot be expected to work.
    */
   *heal(): Waiting<boolean> {
-    const { timeLimits, schedule, examinationDelayMs = 0 } = this.context
+    const { timeLimits, schedule, checkDelayMs = 0 } = this.context
     for (const fault of this.#faults) fault.end()
     this.#healedUs = this.nowUs
     this.servedBy = undefined
-    yield { ms: settleMs + examinationDelayMs }
+    yield { ms: settleMs + checkDelayMs }
     return (yield* polling(() => schedule.isCalm() || !this.canWork(), timeLimits.briefMs(0))) && this.canWork()
   }
 

@@ -51,8 +51,8 @@ export class LivenessChecker {
   }
 
   /** Must be called when no fault is active. Calls `done` unless the liveness check is abandoned. */
-  checkLiveness(examination: LivenessCheck, occasion: Occasion, done?: () => void): void {
-    this.#begin((liveness) => performAll(liveness, examination, occasion), done)
+  checkLiveness(livenessCheck: LivenessCheck, occasion: Occasion, done?: () => void): void {
+    this.#begin((liveness) => performAll(liveness, livenessCheck, occasion), done)
   }
 
   /** Keeps the active faults until this majority serves. */
@@ -83,11 +83,11 @@ export class LivenessChecker {
   }
 }
 
-function* performAll(liveness: ActiveLivenessCheck, examination: LivenessCheck, occasion: Occasion): Waiting {
-  const isAtOnce = examination[0]?.task === 'bare-restart' && !occasion.wipe && liveness.canWork()
+function* performAll(liveness: ActiveLivenessCheck, livenessCheck: LivenessCheck, occasion: Occasion): Waiting {
+  const isAtOnce = livenessCheck[0]?.task === 'bare-restart' && !occasion.wipe && liveness.canWork()
   if (!isAtOnce && !(yield* liveness.heal())) return
   if (occasion.wipe && !(yield* wipeMember(liveness, occasion.wipe))) return
-  for (const task of examination) if (!(yield* perform(liveness, task, occasion))) return
+  for (const task of livenessCheck) if (!(yield* perform(liveness, task, occasion))) return
   const failoverUs = occasion.isCalm ? measuredFailoverUs(liveness.absences) : undefined
   if (failoverUs !== undefined) liveness.pace = liveness.context.schedule.measured(failoverUs / 1000)
 }

@@ -75,7 +75,7 @@ const firstValue = 50_000
 const leaderFirstMs = 100
 const pauseMs = { shortest: 50, longest: 1000 }
 /** A leader may wait for the timeout of a lost follower before it responds. */
-const patientMs = 30_000
+const longTimeoutMs = 30_000
 
 /** Sends a write to a new key, and then a read of it. The history records neither. */
 class OwnRequests implements Service {
@@ -90,7 +90,7 @@ class OwnRequests implements Service {
 
   /**
    * Each node gets two clients. The hasty one soon notices a new leader, although a node may have forwarded its last
-   * request to the old one. The patient one sees the responses of a slow leader.
+   * request to the old one. The one with the long timeout sees the responses of a slow leader.
    */
   ask(nodes: readonly NodeId[]): Attempt {
     const { system, timeoutMs } = this.#options
@@ -100,7 +100,7 @@ class OwnRequests implements Service {
     for (const node of nodes) {
       const afterMs = leader === undefined || node === leader ? 0 : leaderFirstMs
       this.#repeat(attempt, { node, key, afterMs, timeoutMs })
-      this.#repeat(attempt, { node, key, afterMs: 2 * timeoutMs, timeoutMs: Math.max(patientMs, timeoutMs) })
+      this.#repeat(attempt, { node, key, afterMs: 2 * timeoutMs, timeoutMs: Math.max(longTimeoutMs, timeoutMs) })
     }
     return attempt
   }

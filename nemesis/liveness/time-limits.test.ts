@@ -5,7 +5,7 @@ import { TimeLimits } from './time-limits.ts'
 test.each([
   ['a broken rule', 'sawBrokenRule'],
   ['a crash', 'sawCrash'],
-] as const)('after %s the waits are short, and a majority that misses them is excused', (_what, saw) => {
+] as const)('after %s the waits are short, and a majority that misses them is exempt', (_what, saw) => {
   const timeLimits = new TimeLimits({
     plan: { recoveryMs: 15_000, hasOpenRecovery: true },
     startMs: 100,

@@ -117,7 +117,7 @@ export class Change {
     const { receiver, roster } = this.#options
     const [node] = this.#options.change === 'remove-leader' ? [receiver()] : this.#removable()
     if (node === undefined) return
-    const isNeeded = (): boolean => this.#voters().includes(node) && !roster.isDoubted(node)
+    const isNeeded = (): boolean => this.#voters().includes(node) && !roster.isStillListed(node)
     while (isNeeded()) {
       // An overlapping occurrence may have removed another node meanwhile.
       if (!this.#mayShrink()) return
@@ -143,12 +143,12 @@ export class Change {
 
   *#add(): Pausing {
     const { roster, subjects } = this.#options
-    while (roster.in('leaving').some((each) => roster.isDoubted(each))) yield stepMs
+    while (roster.in('leaving').some((each) => roster.isStillListed(each))) yield stepMs
     const named = subjects.find((each) => roster.in('removed', 'wiped').includes(each))
     const node = roster.in('joining')[0] ?? named ?? roster.in('wiped')[0] ?? this.#shuffled(roster.in('removed'))[0]
     if (node === undefined) return
     const is = (...states: MemberState[]): boolean => roster.in(...states).includes(node)
-    for (; is('removed') || roster.isDoubted(node); yield stepMs) roster.wipe(node)
+    for (; is('removed') || roster.isStillListed(node); yield stepMs) roster.wipe(node)
     const isOutside = (): boolean => is('wiped', 'joining')
     if (roster.joinsByItself && isOutside()) {
       this.#errors.set(this.#watch('added', node), 'it has not joined yet')

@@ -30,7 +30,7 @@ interface Seat {
   /** The member that the node's data belongs to. Unknown before the first list, and after a wipe. */
   id: string | undefined
   /** Requests about the node that are open, or whose outcome is unknown. */
-  doubts: number
+  unresolvedRequests: number
   /** Counts confirmed removals and wipes. A list that was already on its way may not show them. */
   version: number
   /** A list has shown that the removed member is gone. Its data may be deleted, and after that its successor may join by itself. */
@@ -41,7 +41,7 @@ interface Seat {
   /** A response or a list has confirmed the removal of `id`. A stale list may still name the member. */
   wasRemoved: boolean
   /** Since when it is `leaving` only because lists still name it. */
-  doubtedUs?: number | undefined
+  stillListedSinceUs?: number | undefined
   /** How often the lists have shown that it has left, and that it has joined. */
   shown: Readonly<Record<Movement, number>>
   /** The id before the last wipe, and since when a list has shown it as a learner again. */
@@ -52,7 +52,7 @@ const pollUs = 100_000
 /** The interval while no change is expected. A request that has timed out may commit at any time. */
 const slowPollUs = 500_000
 /** A learner with the id of its predecessor is removed after this time. */
-const doubtfulLearnerUs = 5_000_000
+const staleLearnerUs = 5_000_000
 /** Lists may show a removed member for this long, before it counts as a member again. */
 const laggingListUs = 3_000_000
 const listTimeoutMs = 1000
@@ -86,7 +86,7 @@ export class Roster {
     const founder = {
       state: 'member',
       id: undefined,
-      doubts: 0,
+      unresolvedRequests: 0,
       version: 0,
       isGone: false,
       isBeingWiped: false,
@@ -114,8 +114,8 @@ export class Roster {
   }
 
   /** Whether lists still name a node whose removal was confirmed, and may only lag. */
-  isDoubted(node: NodeId): boolean {
-    return this.#seat(node).doubtedUs !== undefined
+  isStillListed(node: NodeId): boolean {
+    return this.#seat(node).stillListedSinceUs !== undefined
   }
 
   /** Returns a function that says whether a list has shown this change since the call. A response is no proof of it. */
@@ -158,7 +158,8 @@ export class Roster {
           seat.version++
           seat.wasRemoved = true
           this.#mark(node, 'removed', `${receiver} confirmed its removal`)
-        } else if (reply.type === 'fail' && --seat.doubts === 0) this.#mark(node, 'member', `refused: ${reply.error}`)
+        } else if (reply.type === 'fail' && --seat.unresolvedRequests === 0)
+          this.#mark(node, 'member', `refused: ${reply.error}`)
       }
       if (reply.type !== 'fail') this.refresh()
       done(reply)
@@ -173,7 +174,7 @@ export class Roster {
     this.#options.control.add?.(via(receiver), node, (reply) => {
       if (this.#isStopped) return
       onReply(reply)
-      if (seat.state === 'joining' && reply.type === 'fail' && --seat.doubts === 0)
+      if (seat.state === 'joining' && reply.type === 'fail' && --seat.unresolvedRequests === 0)
         this.#mark(node, 'wiped', `refused: ${reply.error}`)
       if (reply.type !== 'fail') this.refresh()
       done(reply)
@@ -214,7 +215,7 @@ export class Roster {
   #request(node: NodeId, state: MemberState, why: string): void {
     const seat = this.#seat(node)
     if (seat.state !== state) this.#mark(node, state, why)
-    seat.doubts++
+    seat.unresolvedRequests++
   }
 
   #listAfter(us: number): void {
@@ -293,8 +294,8 @@ export class Roster {
     } else if (seat.state === 'removed') {
       // Either the list lags, or the removal has not happened. No refusal of a later request removes that doubt.
       this.#request(node, 'leaving', `${receiver} listed it after its removal`)
-      seat.doubtedUs = clock.monotonicUs()
-    } else if (clock.monotonicUs() - (seat.doubtedUs ?? Infinity) >= laggingListUs) {
+      seat.stillListedSinceUs = clock.monotonicUs()
+    } else if (clock.monotonicUs() - (seat.stillListedSinceUs ?? Infinity) >= laggingListUs) {
       this.#mark(node, 'member', `${receiver} still listed it`)
     } else if (own.isLearner) {
       if (this.#deferrals.size === 0) control.promote?.(via(receiver), own, onPromotion)
@@ -336,7 +337,7 @@ export class Roster {
     if (former === undefined || former.id !== seat.id) return
     const nowUs = this.#options.clock.monotonicUs()
     former.sinceUs ??= nowUs
-    if (nowUs - former.sinceUs < doubtfulLearnerUs) return
+    if (nowUs - former.sinceUs < staleLearnerUs) return
     former.sinceUs = nowUs
     this.remove(receiver, node, ({ type }) => {
       if (type === 'ok') seat.former = undefined
@@ -354,7 +355,7 @@ export class Roster {
   }
 
   #mark(node: NodeId, state: MemberState, why: string): void {
-    Object.assign(this.#seat(node), { state, doubts: 0, doubtedUs: undefined })
+    Object.assign(this.#seat(node), { state, unresolvedRequests: 0, stillListedSinceUs: undefined })
     this.#options.control.mark(node, state, why)
   }
 

@@ -108,8 +108,8 @@ export function isFailover({ absent, leader, servedBy }: Absence): boolean {
 }
 
 /** Whether the wait proves that the system has broken its promise of progress. */
-export function hasFailed({ excuse, servedBy }: Absence): boolean {
-  return servedBy === undefined && excuse === undefined
+export function hasFailed({ excuse: exemption, servedBy }: Absence): boolean {
+  return servedBy === undefined && exemption === undefined
 }
 
 /** The longest failover among these waits. Without a known leader, the calm cluster has lost each of its nodes in turn. */
@@ -122,15 +122,14 @@ export function measuredFailoverUs(absences: readonly Absence[]): number | undef
 type Pause = Pick<LivenessResult, 'fromUs' | 'toUs' | 'pace'>
 
 /** Converts a time of the history to one of the plan. */
-export function planTimeUs(timeUs: number, examinations: readonly Pause[] = []): number {
-  const { historyUs, pace, planUs, untilUs } =
-    stretchesOf(examinations).findLast((each) => each.historyUs <= timeUs) ?? start
+export function planTimeUs(timeUs: number, pauses: readonly Pause[] = []): number {
+  const { historyUs, pace, planUs, untilUs } = stretchesOf(pauses).findLast((each) => each.historyUs <= timeUs) ?? start
   return planUs + (Math.min(timeUs, untilUs) - historyUs) / pace
 }
 
 /** Converts a time of the plan to one of the history. */
-export function historyTimeUs(timeUs: number, examinations: readonly Pause[] = []): number {
-  const { historyUs, pace, planUs } = stretchesOf(examinations).findLast((each) => each.planUs < timeUs) ?? start
+export function historyTimeUs(timeUs: number, pauses: readonly Pause[] = []): number {
+  const { historyUs, pace, planUs } = stretchesOf(pauses).findLast((each) => each.planUs < timeUs) ?? start
   return historyUs + (timeUs - planUs) * pace
 }
 
@@ -144,10 +143,10 @@ interface Stretch {
 
 const start: Stretch = { historyUs: 0, planUs: 0, untilUs: Infinity, pace: 1 }
 
-function stretchesOf(examinations: readonly Pause[]): Stretch[] {
+function stretchesOf(pauses: readonly Pause[]): Stretch[] {
   const stretches: Stretch[] = []
   let open = start
-  for (const { fromUs, pace = open.pace, toUs } of examinations) {
+  for (const { fromUs, pace = open.pace, toUs } of pauses) {
     stretches.push({ ...open, untilUs: fromUs })
     open = { historyUs: toUs, planUs: open.planUs + (fromUs - open.historyUs) / open.pace, untilUs: Infinity, pace }
   }

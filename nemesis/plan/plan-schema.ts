@@ -76,7 +76,7 @@ const faultTask = object({
   most: v.optional(wholeAbove0),
   nodes: v.optional(names),
 })
-const examination = v.optional(
+const livenessCheck = v.optional(
   v.array(v.lazy((task) => (isObject(task) && calmTasks.includes(String(task.task)) ? calmTask : faultTask))),
 )
 
@@ -87,7 +87,7 @@ const fault = object({
   target,
   forMs: v.pipe(atLeast0, withinWeek),
   begin: v.lazy((begin) => (isObject(begin) && 'on' in begin && typeof begin.atMs !== 'number' ? afterEvent : atTime)),
-  examination,
+  examination: livenessCheck,
 })
 
 const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
@@ -144,7 +144,7 @@ const plan = object({
   recoveryMs: v.pipe(above0, withinWeek),
   hasOpenRecovery: v.optional(v.boolean()),
   hasOpenPace: v.optional(v.boolean()),
-  examination,
+  examination: livenessCheck,
   faults: v.array(fault),
   scenarios: v.optional(
     object({
@@ -157,7 +157,7 @@ const plan = object({
           name: v.string(),
           steps: v.array(step),
           isCutShort: v.optional(v.literal(true)),
-          examination,
+          examination: livenessCheck,
         }),
       ),
     }),

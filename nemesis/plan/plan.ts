@@ -142,7 +142,7 @@ export interface Plan {
 export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
   const { faults, scenarios: { list = [] } = {} } = plan
   const steps = list.flatMap((scenario) => scenario.steps)
-  const tasks = [plan, ...faults, ...list].flatMap(({ examination = [] }) => examination)
+  const tasks = [plan, ...faults, ...list].flatMap((each) => each.examination ?? [])
   return [
     ...faults,
     ...steps.filter((step) => step.step === 'begin'),
@@ -155,11 +155,11 @@ export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'tar
 /** The liveness check of the calm cluster, and its latest time. The clients first work for a second, if the plan has room. */
 export function openingOf({
   durationMs,
-  examination,
+  examination: livenessCheck,
   faults,
-}: Plan): { examination: LivenessCheck; atMs: number } | undefined {
+}: Plan): { livenessCheck: LivenessCheck; atMs: number } | undefined {
   const timesMs = faults.flatMap(({ begin }) => ('atMs' in begin ? begin.atMs : begin.notBeforeMs))
-  return examination && { examination, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
+  return livenessCheck && { livenessCheck, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
 }
 
 export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {

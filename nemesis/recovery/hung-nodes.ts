@@ -76,7 +76,7 @@ export function unclearNodes(
   if (early.size + last.size === 0) return {}
   const usual = new Set([...early].map(entryFor))
   const unclear = suspectsOf(options, hasSurelyResponded).flatMap((node): UnclearError[] => {
-    // An unknown error before the faults may be all that excuses the refusals of a restarted node.
+    // An unknown error before the faults may be all that exempts the refusals of a restarted node.
     const error = last.get(node) ?? [...early][0]
     return error === undefined || settled.includes(node) ? [] : [{ node, error, isNew: !usual.has(entryFor(error)) }]
   })

@@ -125,7 +125,7 @@ export interface Sighting {
   readonly lastPassed?: Pass
   /** The issue that the user's file listed for the finding during this campaign. Read it with `issueOf`. */
   readonly listedIssue?: KnownIssue
-  /** The issue in that file, if it is from before the finding was gone. It excuses nothing. */
+  /** The issue in that file, if it is from before the finding was gone. It exempts nothing. */
   readonly outdatedIssue?: string
 }
 

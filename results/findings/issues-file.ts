@@ -24,8 +24,8 @@ export function readIssues(file = issuesFile): ListedIssues {
   }
 }
 
-/** The lines that excuse a finding as its last campaign saw it, including the joined causes that need their own. */
-export function linesExcusing({ signature, joined = {} }: FindingRow, issue: string): string {
+/** The lines that exempt a finding as its last campaign saw it, including the joined causes that need their own. */
+export function linesExempting({ signature, joined = {} }: FindingRow, issue: string): string {
   const names = [signature, ...Object.keys(joined).filter((cause) => joined[cause] !== 0)]
   return names.map((name) => `${name}: ${/^\d+$/.test(issue) ? issue : JSON.stringify(issue)}`).join('\n')
 }
@@ -43,7 +43,7 @@ function issuesIn(text: string): ListedIssues {
     if (!isScalar(value)) throw new Error(`the issue of ${name} is not a number, a URL or a string`)
     const issue = value.value === null ? '' : (value.source ?? '').trim()
     if (issue === '') throw new Error(`${name} has no issue; write #123 without the #, which begins a comment`)
-    // Such a value must not excuse the finding.
+    // Such a value must not exempt the finding.
     if (/^(none|no|false)$/i.test(issue)) throw new Error(`${name} has the issue '${issue}'; remove its line instead`)
     issues.set(causeOf(name), issue)
   }

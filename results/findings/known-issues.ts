@@ -1,4 +1,4 @@
-/** Decides which failures a known issue excuses. It comes from `issue --known`, or from the user's file. */
+/** Decides which failures a known issue exempts. It comes from `issue --known`, or from the user's file. */
 import { isListed, issueKeysOf } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { type Figures, figuresOf } from './figures.ts'
@@ -8,7 +8,7 @@ import { findingOf, hasNameOf, joinedCauses } from './grouping.ts'
 /** The issues in the user's file, by the `causeOf` their findings. */
 export type ListedIssues = ReadonlyMap<string, string>
 
-/** A line of the file excuses its cause with all workloads and traits. Each joined cause needs its own line. */
+/** A line of the file exempts its cause with all workloads and traits. Each joined cause needs its own line. */
 export function listingOf(
   finding: Finding,
   seen: Sighting,

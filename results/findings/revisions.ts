@@ -47,7 +47,7 @@ export function recordPass(root: string, passed: PassedCampaign): void {
   wrapStoreError(file, () => appendFileSync(file, `${endsWithinLine(file) ? '\n' : ''}${JSON.stringify(passed)}\n`))
 }
 
-/** The last campaign that passed with a workload of this sighting, and not because a known issue excused the finding. */
+/** The last campaign that passed with a workload of this sighting, and not because a known issue exempted the finding. */
 export function lastPassOf(finding: Finding, seen: Sighting, passes: readonly PassedCampaign[]): Pass | undefined {
   const failed = [...finding.sightings, seen].flatMap(({ campaign, hits }) => (hits > 0 ? campaign : []))
   const last = passes.findLast(

@@ -123,7 +123,7 @@ export function detailsOf({ cause, details }: Pick<FindingRow, 'cause' | 'detail
   return details ?? cause
 }
 
-/** The stored status `known` would read as if a known issue excused the finding. */
+/** The stored status `known` would read as if a known issue exempted the finding. */
 export function statusWord(status: FindingStatus): string {
   return status === 'known' ? 'seen again' : status
 }

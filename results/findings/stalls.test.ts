@@ -98,7 +98,7 @@ test.each([
   ['x/stuck', [true, true, false]],
   ['x/illegal/no-leader', [false, true, false]],
   ['x/illegal/no-progress', [false, false, true]],
-])('a line of known issues with the key %s excuses its kinds only', (key, expected) => {
+])('a line of known issues with the key %s exempts its kinds only', (key, expected) => {
   const problems = [behind, leaderless, noProgress('of-reads')]
   const findings = campaign('a', problems, [], new Map([[key, '1']]))
   expect(problems.map((problem) => isExplained(runOf(problem), findings))).toEqual(expected)

@@ -2,14 +2,14 @@
 import type { Anomaly, Outcome, Problem } from './outcome.ts'
 
 export function withFieldsOfSentences(outcome: Outcome): Outcome {
-  const { anomaly, examinations, problems, recovery } = outcome
+  const { anomaly, examinations: livenessResults, problems, recovery } = outcome
   return {
     ...outcome,
     ...(anomaly && { anomaly: withDescription(anomaly) }),
     problems: problems.map(withParts),
     ...(recovery && { recovery: withLagging(recovery) }),
-    ...(examinations && {
-      examinations: examinations.map((each) => (each.idle ? { ...each, idle: withLagging(each.idle) } : each)),
+    ...(livenessResults && {
+      examinations: livenessResults.map((each) => (each.idle ? { ...each, idle: withLagging(each.idle) } : each)),
     }),
   }
 }

@@ -69,14 +69,14 @@ export function longestOutage(
   operations: readonly Matched[],
   plan: Pick<Plan, 'durationMs'>,
   {
-    examinations = [],
+    examinations: livenessResults = [],
     recovery,
   }: { readonly examinations?: readonly LivenessResult[]; readonly recovery?: Recovery } = {},
 ): Gap | undefined {
-  const durationMs = historyTimeUs(plan.durationMs * 1000, examinations) / 1000
-  const passedUs = examinations.flatMap(({ isLast, toUs }) => (isLast ? [] : toUs))
+  const durationMs = historyTimeUs(plan.durationMs * 1000, livenessResults) / 1000
+  const passedUs = livenessResults.flatMap(({ isLast, toUs }) => (isLast ? [] : toUs))
   const gap = longestUnavailability(operations, probeSuccessOf(operations, { durationMs }, recovery), ...passedUs)
-  const waits = examinations.flatMap(({ absences }) => absences.map(({ fromUs, toUs }) => ({ fromUs, toUs })))
+  const waits = livenessResults.flatMap(({ absences }) => absences.map(({ fromUs, toUs }) => ({ fromUs, toUs })))
   return gap && waits.reduce(longer, gap)
 }
 
@@ -149,14 +149,14 @@ function longer(a: Gap, b: Gap): Gap {
 export function recoveries(
   operations: readonly Matched[],
   evidence: readonly FaultEvidence[],
-  examinations: readonly Gap[] = [],
+  livenessResults: readonly Gap[] = [],
 ): FaultRecovery[] {
   const times = okTimes(operations)
   return evidence
     .flatMap(({ planned, endedUs }) => {
       if (endedUs === undefined || isOfLivenessCheck({ planned })) return []
       const nextOkUs = firstFrom(times, endedUs)
-      if (examinations.some(({ fromUs, toUs }) => endedUs <= toUs && fromUs < (nextOkUs ?? Infinity))) return []
+      if (livenessResults.some(({ fromUs, toUs }) => endedUs <= toUs && fromUs < (nextOkUs ?? Infinity))) return []
       const recovery = { id: planned.id, fault: planned.fault, endedUs }
       return [nextOkUs === undefined ? recovery : { ...recovery, nextOkUs }]
     })

@@ -27,7 +27,7 @@ interface Round {
 const launcher = 'controller/launch.js'
 const keys = 100
 /** A cluster that serves no request for this long is broken. */
-const patienceMs = 60_000
+const timeLimitMs = 60_000
 
 const command = new Command('npm run bench:store --')
   .requiredOption('--release <dir>', 'a checkout of faultline with its dependencies')
@@ -107,7 +107,7 @@ async function measure(cluster: Cluster): Promise<Round> {
 }
 
 async function leaderOf({ name, nodes }: Cluster): Promise<string> {
-  for (const endMs = performance.now() + patienceMs; performance.now() < endMs; await sleep(100)) {
+  for (const endMs = performance.now() + timeLimitMs; performance.now() < endMs; await sleep(100)) {
     for (const { address, child } of nodes) {
       if (child.exitCode !== null) throw new Error(`a node of '${name}' exited with code ${child.exitCode}`)
       const client = http(address)

@@ -214,7 +214,7 @@ test('a poll of NATS is served by the replica of the node that it was sent to', 
   const ask = (node: NodeId, request: Request) => call(connections.get(node)!, request, 30_000)
   const poll = (node: NodeId) => ask(node, { f: 'poll', key: 'topic', value: 0 })
   const polled = { type: 'ok', output: { value: [[expect.any(Number), 1]] } }
-  // The baseline would excuse a node that refuses polls at the start.
+  // The baseline would exempt a node that refuses polls at the start.
   for (const node of system.nodes) expect(await poll(node)).toMatchObject({ type: 'ok' })
   await ask(leader, { f: 'send', key: 'topic', value: 1 })
   for (const node of system.nodes) await expect.poll(() => poll(node)).toMatchObject(polled)

@@ -41,7 +41,7 @@ export interface WorkloadDefinition<
   /** Replaces `finalRead`. It must get a response for each key of the history. `nodes` is the number of nodes. */
   final?(options: OptionsOf<Options>, random: Random, history: readonly HistoryEvent[], nodes: number): Generator
   /**
-   * The final ops must reach each node. Nodes that refuse `probe` before any fault are excused; a request in place of
+   * The final ops must reach each node. Nodes that refuse `probe` before any fault are exempt; a request in place of
    * `true` replaces `probe` for this. Default: false.
    */
   readonly readsEveryNode?: boolean | Request

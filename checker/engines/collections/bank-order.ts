@@ -37,7 +37,7 @@ interface Move {
   readonly read: BankRead
 }
 
-/** The situation after a move. */
+/** The state after a move. */
 interface Position {
   /** `undefined` before the first read. */
   readonly move: Move | undefined

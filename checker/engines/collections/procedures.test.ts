@@ -19,14 +19,14 @@ import {
   stacks,
 } from './histories.fixture.ts'
 
-type Examination = (options: ExamineOptions) => Examined
+type Comparison = (options: ExamineOptions) => Examined
 
 /** Examines the procedure of a model. */
-function procedureOf<S, T, I, O>(model: Model<S, I, O>, subject: TestObject<T, I, O>): Examination {
+function procedureOf<S, T, I, O>(model: Model<S, I, O>, subject: TestObject<T, I, O>): Comparison {
   return (options) => examine(model, subject, (o) => model.procedures?.[0]?.decide(model, o, limits), options)
 }
 
-const examinations: Readonly<Record<string, Examination>> = {
+const comparisons: Readonly<Record<string, Comparison>> = {
   queue: procedureOf(queue, queues(60)),
   stack: procedureOf(stack, stacks(60)),
   'priority queue': procedureOf(priorityQueue, priorityQueues(60)),
@@ -37,12 +37,12 @@ const examinations: Readonly<Record<string, Examination>> = {
 const small = { seed: 1, rounds: caseCount(1500), shape: { most: 7, span: 14 }, reference: 'permutations' } as const
 const large = { seed: 2, rounds: caseCount(600), shape: { most: 12, span: 36 }, reference: 'search' } as const
 
-describe.each(Object.entries(examinations))('%s', (_, examination) => {
+describe.each(Object.entries(comparisons))('%s', (_, comparison) => {
   test.each([
     ['up to 7 operations like a search over all permutations', small],
     ['up to 12 operations like the general search', large],
   ] as const)('decides histories of %s', (_title, options) => {
-    const { failures, counts } = examination(options)
+    const { failures, counts } = comparison(options)
     expect(failures).toEqual([])
     expect(counts.valid).toBeGreaterThan(options.rounds / 2)
     expect(counts.illegal).toBeGreaterThan(options.rounds / 50)

@@ -44,7 +44,7 @@ export interface Entry extends Omit<KeyValue, 'value'> {
   readonly lease: string
   readonly before: Entry | undefined
   /** The first revision at which the revoke of an old lease may have deleted the key. */
-  readonly doubtedSince?: number | undefined
+  readonly uncertainSince?: number | undefined
   /** The key is absent, but it may have been deleted before `modRevision`, or may never have existed. */
   readonly isAssumed?: boolean
 }
@@ -89,17 +89,17 @@ function learning(store: Store, range: KeyRange, { kvs, count }: Found, revision
     const entry = entryAt(top, revision)
     const kv = shown.get(top.key)
     shown.delete(top.key)
-    const isDoubted = (entry?.doubtedSince ?? Number.POSITIVE_INFINITY) <= revision
-    const mustExist = entry !== undefined && !entry.isDeleted && !isDoubted
+    const isUncertain = (entry?.uncertainSince ?? Number.POSITIVE_INFINITY) <= revision
+    const mustExist = entry !== undefined && !entry.isDeleted && !isUncertain
     if (kv !== undefined || mustExist) present++
     if (kv === undefined) {
       const isBeyondLimit = isCut && top.key > last.key
       if (mustExist && !isBeyondLimit) return undefined
-      if (isDoubted && !isBeyondLimit) learned.push({ ...deleted(top.key, lastRevoke), before: top, isAssumed: true })
+      if (isUncertain && !isBeyondLimit) learned.push({ ...deleted(top.key, lastRevoke), before: top, isAssumed: true })
     } else if (entry === undefined ? kv.modRevision > knownSince : entry.isDeleted || !isSame(entry, kv, range)) {
       return undefined
-    } else if (entry === top && (isDoubted || (entry.value === undefined && !range.keysOnly))) {
-      learned.push({ ...entry, value: range.keysOnly ? entry.value : kv.value, doubtedSince: undefined })
+    } else if (entry === top && (isUncertain || (entry.value === undefined && !range.keysOnly))) {
+      learned.push({ ...entry, value: range.keysOnly ? entry.value : kv.value, uncertainSince: undefined })
     }
   }
   for (const kv of shown.values()) {
@@ -152,6 +152,6 @@ function isVacant({ knownSince, vacant }: Store, key: string, revision: number):
 /** Returns the current state of a key, or whether the key is absent or unknown. */
 export function held(store: Store, key: string): Entry | 'absent' | 'unknown' {
   const entry = store.entries[placeOf(store.entries, (each) => each.key < key)]
-  if (entry?.key === key) return entry.isDeleted ? 'absent' : entry.doubtedSince === undefined ? entry : 'unknown'
+  if (entry?.key === key) return entry.isDeleted ? 'absent' : entry.uncertainSince === undefined ? entry : 'unknown'
   return isVacant(store, key, store.revision) ? 'absent' : 'unknown'
 }

@@ -211,7 +211,7 @@ function isSameEntry(a: Entry | undefined, b: Entry | undefined): boolean {
     a.version === b.version &&
     a.isDeleted === b.isDeleted &&
     a.lease === b.lease &&
-    a.doubtedSince === b.doubtedSince &&
+    a.uncertainSince === b.uncertainSince &&
     !a.isAssumed === !b.isAssumed &&
     isSameEntry(a.before, b.before)
   )

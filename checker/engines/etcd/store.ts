@@ -193,15 +193,15 @@ function afterRevoke(store: Store, id: string, answer: EtcdAnswer | undefined): 
     revision: next,
   })
   const unchanged = keys.length === 0 ? withRevisionOf(answer, revoked) : []
-  if (isOld && store.knownSince > 1) return [...unchanged, ...withRevisionOf(answer, doubted(left))]
+  if (isOld && store.knownSince > 1) return [...unchanged, ...withRevisionOf(answer, withUncertainKeys(left))]
   return keys.length === 0 ? unchanged : withRevisionOf(answer, left)
 }
 
 /** The leases of keys that were put before the history are unknown, so the latest revision may have deleted each. */
-function doubted(store: Store): Store {
+function withUncertainKeys(store: Store): Store {
   const { revision, knownSince } = store
   const entries = store.entries.map((each) =>
-    each.modRevision > knownSince || each.doubtedSince !== undefined ? each : { ...each, doubtedSince: revision },
+    each.modRevision > knownSince || each.uncertainSince !== undefined ? each : { ...each, uncertainSince: revision },
   )
   return { ...store, entries, oldRevokes: [...store.oldRevokes, revision] }
 }

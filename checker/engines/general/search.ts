@@ -55,7 +55,7 @@ const bytesPerOperation = 200
 /** The number of moves between two checks of the limits of time and memory. */
 const movesPerTurn = 1024
 /** The depth-first walk gets one turn after this many turns without progress. */
-const patience = 16
+const maxTurnsWithoutProgress = 16
 
 export function search<S, I, O>(
   model: Model<S, I, O>,
@@ -117,7 +117,7 @@ export class Search<S, I, O> {
   }
 
   #nextWalk(): Walk {
-    if (this.#turnsWithoutProgress < patience) return this.#likely
+    if (this.#turnsWithoutProgress < maxTurnsWithoutProgress) return this.#likely
     this.#depthFirst ??= new Walk(this.#history, 'depth first', 0.25 * this.#maxBytes)
     return this.#depthFirst
   }

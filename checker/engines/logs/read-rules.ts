@@ -84,7 +84,7 @@ function coverageOf(log: Log): { readonly leftOut: readonly Entry[]; readonly pa
   return { leftOut: leftOut.select(entries), passedInTheEnd: passedInTheEnd.select(entries) }
 }
 
-/** An announced removal excuses no entry whose write began afterwards. Returns such entries with the announcement. */
+/** An announced removal exempts no entry whose write began afterwards. Returns such entries with the announcement. */
 function removedTooEarly({ entries, reads }: Log): ReadonlyMap<Entry, Read> {
   const found = new Map<Entry, Read>()
   /** Each of these announcements comes later and removes more than the one before it. */

@@ -63,16 +63,16 @@ export interface Origins {
 /** Each entry comes from its own write, which had begun when the entry was polled, and which did not fail. */
 export function origins(log: Log, rules: LogRules): Origins {
   // An acknowledgement that began in time explains its entry, so only the values of other entries need a closer look.
-  const doubtful = new Set<LogValue>()
+  const suspects = new Set<LogValue>()
   for (const { write, poll, value } of log.entries) {
-    if (write === undefined || (poll !== undefined && poll.return < write.call)) doubtful.add(value)
+    if (write === undefined || (poll !== undefined && poll.return < write.call)) suspects.add(value)
   }
   const writes = groupBy(
-    log.writes.filter((write) => doubtful.has(writtenBy(write))),
+    log.writes.filter((write) => suspects.has(writtenBy(write))),
     writtenBy,
   )
   const entries = groupBy(
-    log.entries.filter(({ value }) => doubtful.has(value)),
+    log.entries.filter(({ value }) => suspects.has(value)),
     ({ value }) => value,
   )
   const found = [...entries].flatMap(([value, ofValue]) => unexplained(ofValue, writes.get(value) ?? [], rules))

@@ -14,7 +14,7 @@ const secondToLast = infinity - 2
 const last = infinity - 1
 
 /** The moves that the rules leave at a configuration, and the values for which its open operations wait. */
-interface Situation {
+interface Choices {
   readonly configuration: Configuration
   /** The operation whose return comes next. */
   readonly due: SearchedOperation
@@ -45,19 +45,19 @@ export class Moves {
 
   /** The moves from a configuration, the most urgent first. */
   from(configuration: Configuration, due: SearchedOperation): Move[] {
-    const situation = this.#look(configuration, due)
-    this.#wantForPending(situation)
+    const choices = this.#look(configuration, due)
+    this.#wantForPending(choices)
     const moves: Move[] = []
-    this.#addSwaps(situation, moves)
-    this.#addWrites(situation, moves)
-    if (due.puts !== none && due.meets === none) this.#addDueWrite(situation, moves)
+    this.#addSwaps(choices, moves)
+    this.#addWrites(choices, moves)
+    if (due.puts !== none && due.meets === none) this.#addDueWrite(choices, moves)
     for (const value of this.#wanted) this.#wantedBy[value] = infinity
     this.#wanted.length = 0
     if (moves.length === 0) this.impassable = Math.max(this.impassable, due.return)
     return moves.sort((a, b) => a.wantedBy - b.wantedBy)
   }
 
-  #look(configuration: Configuration, due: SearchedOperation): Situation {
+  #look(configuration: Configuration, due: SearchedOperation): Choices {
     const { state, hideable } = configuration
     const writes = new Map<number, SearchedOperation>()
     const swaps = new Map<number, SearchedOperation>()
@@ -85,7 +85,7 @@ export class Moves {
   }
 
   /** Rule 4: if the result of a pending compare-and-set is wanted, so is its expected value. Adds the exception. */
-  #wantForPending({ configuration, due, swaps, pendingSwaps, hasUnhideable }: Situation): void {
+  #wantForPending({ configuration, due, swaps, pendingSwaps, hasUnhideable }: Choices): void {
     const { state } = configuration
     if (hasUnhideable && swaps.size + pendingSwaps.length > 0) this.#want(state, last)
     // This loop also visits the values that it adds.
@@ -98,48 +98,48 @@ export class Moves {
   }
 
   /** The earliest return of an operation that waits for a value; `infinity` if there is none. */
-  #urgencyOf(value: number, { configuration, refusedBy }: Situation): number {
+  #urgencyOf(value: number, { configuration, refusedBy }: Choices): number {
     return Math.min(this.#wantedBy[value] ?? infinity, value === configuration.state ? infinity : refusedBy)
   }
 
-  #addSwaps(situation: Situation, moves: Move[]): void {
-    const { configuration, swaps, pendingSwaps } = situation
+  #addSwaps(choices: Choices, moves: Move[]): void {
+    const { configuration, swaps, pendingSwaps } = choices
     for (const operation of swaps.values()) {
       if (!this.#canBeMet(configuration.state, configuration, operation, operation.puts)) continue
-      const wantedBy = Math.min(operation.return, this.#urgencyOf(operation.puts, situation))
+      const wantedBy = Math.min(operation.return, this.#urgencyOf(operation.puts, choices))
       moves.push({ operation, isHidden: false, wantedBy })
     }
-    for (const operation of pendingSwaps) if (!swaps.has(operation.puts)) this.#addIfWanted(operation, situation, moves)
+    for (const operation of pendingSwaps) if (!swaps.has(operation.puts)) this.#addIfWanted(operation, choices, moves)
   }
 
-  #addWrites(situation: Situation, moves: Move[]): void {
-    const { configuration, due, writes, refusedBy } = situation
+  #addWrites(choices: Choices, moves: Move[]): void {
+    const { configuration, due, writes, refusedBy } = choices
     const { values, pending } = this.#history
-    for (const operation of writes.values()) this.#addIfWanted(operation, situation, moves)
+    for (const operation of writes.values()) this.#addIfWanted(operation, choices, moves)
     const classes =
       refusedBy < infinity ? pending : this.#wanted.flatMap((value) => values[value]?.pendingSources ?? [])
     for (const each of classes) {
       const operation = each.meets === none && !writes.has(each.puts) ? nextOf(each, configuration, due) : undefined
-      if (operation !== undefined) this.#addIfWanted(operation, situation, moves)
+      if (operation !== undefined) this.#addIfWanted(operation, choices, moves)
     }
   }
 
-  #addIfWanted(operation: SearchedOperation, situation: Situation, moves: Move[]): void {
-    const { configuration, canLeave } = situation
-    const wantedBy = this.#urgencyOf(operation.puts, situation)
+  #addIfWanted(operation: SearchedOperation, choices: Choices, moves: Move[]): void {
+    const { configuration, canLeave } = choices
+    const wantedBy = this.#urgencyOf(operation.puts, choices)
     if (wantedBy === infinity || !(canLeave || operation.puts === configuration.state)) return
     moves.push({ operation, isHidden: false, wantedBy })
   }
 
   /** Rule 3: the due write must now be hidden or become visible. */
-  #addDueWrite(situation: Situation, moves: Move[]): void {
-    const { configuration, due, hasUnhideable, canLeave } = situation
+  #addDueWrite(choices: Choices, moves: Move[]): void {
+    const { configuration, due, hasUnhideable, canLeave } = choices
     const isThere = due.puts === configuration.state
     const isHideable = due.number < configuration.hideable && !isThere
     if (isHideable && this.#canBeMet(due.puts, configuration, due, configuration.state)) {
       moves.push({ operation: due, isHidden: true, wantedBy: secondToLast })
     }
-    if (this.#urgencyOf(due.puts, situation) < infinity || !(canLeave || isThere)) return
+    if (this.#urgencyOf(due.puts, choices) < infinity || !(canLeave || isThere)) return
     if (isHideable && !hasUnhideable && !this.#mayBeWanted(due, configuration)) return
     moves.push({ operation: due, isHidden: false, wantedBy: due.return })
   }

@@ -88,13 +88,13 @@ import { Moves } from './search-moves.ts'
 import { type Draw, Plan } from './search-plan.ts'
 
 /** The search goes back after this many choices without progress: before it has a plan, and with a plan. */
-const firstPatience = 200
-const patience = 50
+const firstChoiceLimit = 200
+const choiceLimit = 50
 /** It goes back by up to about this many returns. */
 const returnsBack = 16
-/** After going back this often without progress, it doubles `returnsBack` and multiplies `patience` by this factor. */
+/** After going back this often without progress, it doubles `returnsBack` and multiplies `choiceLimit` by this factor. */
 const timesAlike = 3
-const patienceGrowth = 1.3
+const choiceLimitGrowth = 1.3
 /** Maximum number of configurations for finding the first return that no order passes. */
 const refineBudget = 20_000
 /** Default limit for the size of the memory, and the approximate size of a configuration in it. */
@@ -247,9 +247,9 @@ class DepthFirstSearch {
     this.#plan?.favour(moves, configuration, due)
     this.#choices.push({ configuration, moves, next: 0 })
     const rounds = Math.floor(this.#timesBack / timesAlike)
-    const maxChoices = this.#plan === undefined ? firstPatience : patience * patienceGrowth ** rounds
-    const isPatient = this.explored - this.#progressAt <= maxChoices
-    return isPatient ? this.#tryNext() : this.#goBack()
+    const maxChoices = this.#plan === undefined ? firstChoiceLimit : choiceLimit * choiceLimitGrowth ** rounds
+    const isWithinLimit = this.explored - this.#progressAt <= maxChoices
+    return isWithinLimit ? this.#tryNext() : this.#goBack()
   }
 
   /** Returns the configuration after the next untried move. Choices whose moves have all failed are dead. */

@@ -185,7 +185,7 @@ function shapeOf(transactions: readonly Transaction[], cycle: readonly Step[]): 
   const missed = cycle.filter(isMissed)
   const previous = (step: Step) => cycle.at(cycle.indexOf(step) - 1) ?? step
   const followsRead = (step: Step) => previous(step).kind === 'wr'
-  // Snapshots do not excuse a transaction that changes the key that it read, since it conflicts with the other writer.
+  // Snapshots do not exempt a transaction that changes the key that it read, since it conflicts with the other writer.
   const plain = missed.filter((step) => !isUpdate(transactions, step))
   if (missed.length === 1) {
     if (new Set(cycle.map(({ change }) => change?.key)).size > 1) return 'read skew'

@@ -21,7 +21,7 @@ export interface ClientProgram {
 }
 
 /** Time after which a program is killed that has no client, or does not answer. */
-const patienceMs = 10_000
+const killAfterMs = 10_000
 
 /**
  * Programs whose client has given them up, mostly because an answer was late. The next client of the same node takes them
@@ -59,7 +59,7 @@ export function program(command: CommandLine, directory = process.cwd()): Client
       if (given === undefined) return
       if (given.isStuck) return given.kill()
       spares.add(given)
-      setTimeout(() => spares.delete(given) && given.kill(), patienceMs).unref()
+      setTimeout(() => spares.delete(given) && given.kill(), killAfterMs).unref()
     },
   }
   exchanges.set(self, exchange)
@@ -132,7 +132,7 @@ class RunningProgram {
   }
 
   get isStuck(): boolean {
-    return this.#open.length > 0 && performance.now() > this.#sinceMs + patienceMs
+    return this.#open.length > 0 && performance.now() > this.#sinceMs + killAfterMs
   }
 
   async call(request: Request): Promise<Answer> {

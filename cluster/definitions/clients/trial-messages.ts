@@ -94,10 +94,10 @@ export function failuresAdvice(failures: readonly Call[], limitMs: number): stri
     return `${refusedRequest(failures)}${isWaiting ? `${matched.some(hasClient) ? '\n ' : matches} ${slow}` : ''}`
   }
   const condition = refusalCondition(responsesOf(refusals), responsesOf(served))
-  const doubt = `${exchangeOf(first)}${matches} That of ${namesOf(served)} does not look like a refusal`
+  const suspicion = `${exchangeOf(first)}${matches} That of ${namesOf(served)} does not look like a refusal`
   return condition === undefined
-    ? `${doubt}. surelyFailed must match only refusals`
-    : `${doubt}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. ${advice.narrowerRefusal(first, condition)}\n  ${onlyIfCertain}`
+    ? `${suspicion}. surelyFailed must match only refusals`
+    : `${suspicion}, and \`${/[^{ :]+/.exec(condition)}\` tells them apart. ${advice.narrowerRefusal(first, condition)}\n  ${onlyIfCertain}`
 }
 
 /** Quotes the failure that says most about the request. Begins with a newline. */

@@ -38,7 +38,7 @@ interface Subject {
   /** Aborted when the system is stopped. */
   readonly signal?: AbortSignal
   /** The time for the first election, if more than the usual one is affordable. */
-  readonly patienceMs?: number
+  readonly electionLimitMs?: number
   /** Whether the caller knows why no node serves. The error then leaves out its own guesses. */
   hasKnownCause?(): boolean
   /** The timeout of operations in the run. */
@@ -79,7 +79,7 @@ const quietMs = 3_000
 /** Prepares the system for a run. All nodes must be ready. */
 export async function prepareSystem(subject: Subject, nodes: readonly DefinedNode[]): Promise<void> {
   const { definition, workload, signal = new AbortController().signal } = subject
-  const options = { definition, signal, limitMs: Math.max(usualLimitMs(subject), subject.patienceMs ?? 0) }
+  const options = { definition, signal, limitMs: Math.max(usualLimitMs(subject), subject.electionLimitMs ?? 0) }
   if (definition.steps) await performSteps(options, nodes)
   if (definition.members && !definition.members.add) await awaitVoters(options, nodes)
   await definition.prepare?.(nodes, workload)
@@ -138,7 +138,7 @@ export class TrialTimeout extends TrialError {}
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<Attempt> {
   const usualMs = usualLimitMs(subject)
-  const withinMs = Math.max(usualMs, subject.patienceMs ?? 0)
+  const withinMs = Math.max(usualMs, subject.electionLimitMs ?? 0)
   const startMs = performance.now()
   const endMs = startMs + withinMs
   const failures = new Map<DefinedNode, Failure>()
@@ -148,7 +148,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
   /** Nodes whose last attempt has timed out sooner than a run would. Their next one waits longer, even after `endMs`. */
   const slow = new Set<DefinedNode>()
   // A simulation uses up its short attempts first, because the history of a seed depends on the length of the trial.
-  const isSimulated = subject.patienceMs !== undefined
+  const isSimulated = subject.electionLimitMs !== undefined
   const longFromMs = isSimulated ? endMs : startMs
   let isShown = isSimulated
   for (let number = 0; (performance.now() < endMs || slow.size > 0) && missing.size < nodes.length; number++) {

@@ -360,7 +360,7 @@ describe('a rule switches itself off', () => {
 })
 
 test.each(['leader-without-majority', 'commit-without-majority', 'invented-entry'] as const)(
-  'a message with a term that is not understood excuses %s, and a request of a client does not',
+  'a message with a term that is not understood exempts %s, and a request of a client does not',
   (rule) => {
     const withExtra = (body: object): string[] => {
       const s = new Script().begin()

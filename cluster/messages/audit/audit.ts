@@ -112,7 +112,7 @@ export class MessageAudit implements WireListener {
     const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
     if (!wire.library) this.#samples.sent(message)
-    // A message from before a wipe does not bind the new node. Its delivery still excuses its receiver.
+    // A message from before a wipe does not bind the new node. Its delivery still exempts its receiver.
     if (cluster.node(wire.from).isFromBeforeWipe(message)) return
     cluster.hints.sent(message, cluster.members.isSettled(wire.from))
     if (kind === 'other') return
@@ -263,7 +263,7 @@ export class MessageAudit implements WireListener {
     return this.#cluster.assumptions.failedAt(timeUs, [...assumptionsOf(rule), ...assumes]) === undefined
   }
 
-  /** A message that was not understood may be a vote, an acknowledgement or a snapshot, so it excuses all of these. */
+  /** A message that was not understood may be a vote, an acknowledgement or a snapshot, so it counts as any of these. */
   #opaqueDelivered(message: RaftMessage): void {
     const cluster = this.#cluster
     const { from, to } = message.wire

@@ -190,7 +190,7 @@ export class Followers {
   /**
    * `acknowledged-too-much`. A follower knows that its log equals the leader's only as far as a request has confirmed, or
    * as it holds committed entries. Below the end of a refused request, it may know that in other ways, so any entry of the
-   * leader that it may hold is excused there. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
+   * leader that it may hold is exempt there. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
    */
   #checkIndex(reply: RaftMessage, term: Term, index: number): void {
     const cluster = this.#cluster

@@ -149,7 +149,7 @@ describe.each(Object.keys(envelopes).flatMap((envelope) => ['HTTP', 'TCP'].map((
 describe('two majorities', () => {
   const ask = (s: Script, from: string, term: number, more: Partial<WireMessage> = {}): WireMessage =>
     s.deliver(s.send(from, 'n2', { term, lastLogIndex: 0, lastLogTerm: 0 }, more))
-  const isInDoubt = (s: Script, term: number): boolean => {
+  const hasFailedAssumption = (s: Script, term: number): boolean => {
     s.append('n1', 'n2', { term, prev: '0/0', entries: [term] })
     return s.audit.result().switchedOff.some(({ why }) => why.includes('pre-votes'))
   }
@@ -174,7 +174,7 @@ describe('two majorities', () => {
   ])('are no sign of pre-votes if %s', (_, term, play) => {
     const s = new Script()
     play(s)
-    expect(isInDoubt(s, term)).toBe(false)
+    expect(hasFailedAssumption(s, term)).toBe(false)
     s.answer(ask(s, 'n3', term))
     expect(rulesOf(s)).toEqual(['two-votes'])
   })
@@ -187,6 +187,6 @@ describe('two majorities', () => {
     const s = new Script()
     for (const node of ['n3', 'n1']) s.answer(ask(s, node, preTerm))
     s.answer(ask(s, 'n1', term))
-    expect([isInDoubt(s, term), rulesOf(s)]).toEqual([true, []])
+    expect([hasFailedAssumption(s, term), rulesOf(s)]).toEqual([true, []])
   })
 })

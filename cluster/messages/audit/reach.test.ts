@@ -26,7 +26,7 @@ function backOff(s: Script): WireMessage {
 const sentence =
   'n2 acknowledged entry 20 in term 2, but the requests of that leader that fit its log had reached only entry 13'
 
-test('on a one-way stream, refused requests and a high commit index do not excuse an acknowledgement', () => {
+test('on a one-way stream, refused requests and a high commit index do not exempt an acknowledgement', () => {
   const s = withOldTail(false)
   const request = backOff(s)
   const reply = s.answer(request, true, { match: 20 })

@@ -67,7 +67,7 @@ test('a note says that some entries had no term', () => {
   expect(s.audit.result().switchedOff).toMatchObject([{ why: 'some entries had no term' }])
 })
 
-test('a snapshot with an unknown index excuses no later commit', () => {
+test('a snapshot with an unknown index exempts no later commit', () => {
   const s = new Script().begin()
   s.answer(tell(s, { term: 1, snap_idx: 12 }, { path: '/snapshot' }), true, { granted: undefined, success: true })
   s.append('n1', 'n2', { ...entry13, commit: 60 })
@@ -181,10 +181,13 @@ test('a tally does not claim a number of voters that was not seen', () => {
 test.each([
   ['pre-vote-reply', false],
   ['reply', true],
-])('a vote without a known request follows a paired %s, which may be in doubt: %s', (type, isInDoubt) => {
-  const s = new Script().begin()
-  s.answer(s.ask('n2', 'n3', 2, '12/1', { type: 'pre-vote' }), true, { type })
-  s.ask('n2', 'n3', 2, '12/1', { type: 'vote' })
-  s.deliver(s.send('n3', 'n2', { type: 'vote-reply', term: 2, granted: true }))
-  expect(JSON.stringify(s.audit.result().switchedOff).includes('look alike')).toBe(isInDoubt)
-})
+])(
+  'a vote without a known request follows a paired %s, which may fail an assumption: %s',
+  (type, hasFailedAssumption) => {
+    const s = new Script().begin()
+    s.answer(s.ask('n2', 'n3', 2, '12/1', { type: 'pre-vote' }), true, { type })
+    s.ask('n2', 'n3', 2, '12/1', { type: 'vote' })
+    s.deliver(s.send('n3', 'n2', { type: 'vote-reply', term: 2, granted: true }))
+    expect(JSON.stringify(s.audit.result().switchedOff).includes('look alike')).toBe(hasFailedAssumption)
+  },
+)

@@ -127,7 +127,7 @@ export class Understanding {
     return leads
   }
 
-  /** An opaque message of one term excuses its receiver in that term. One that may hold any messages is a gap. */
+  /** An opaque message of one term exempts its receiver in that term. One that may hold any messages is a gap. */
   #opaque({ fields, label: own, request, wire }: RaftMessage): void {
     const { assumptions } = this.#cluster
     const { name, topic } = request?.label ?? own

@@ -126,8 +126,8 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   if (term) term.isShown = true
   habits.hasGrantTerms ||= reply.isYes === true && termOf(reply) !== undefined
   // A bare `success` is trusted only after it has been `false`, so the votes before that were not counted.
-  habits.hasDoubtedGrants ||= reply.isYes === undefined && reply.fields.success === true
-  if (habits.hasDoubtedGrants && reply.isYes && reply.request && reply.fields.granted === undefined) {
+  habits.hasAmbiguousGrants ||= reply.isYes === undefined && reply.fields.success === true
+  if (habits.hasAmbiguousGrants && reply.isYes && reply.request && reply.fields.granted === undefined) {
     const failedAssumption = {
       why: 'the first replies to votes had no clear answer',
       fix: { roles: ['success'] },

@@ -50,7 +50,7 @@ export class BlindSpots {
   }
 
   /** Returns a test of whether a delivery may have happened later or never. `sends` are all messages that were seen. */
-  doubter(sends: readonly { from: string; timeUs: number }[]): (delivery: Delivery) => boolean {
+  uncertaintyTest(sends: readonly { from: string; timeUs: number }[]): (delivery: Delivery) => boolean {
     // A death is reported late, so only the node's last message shows until when it has lived.
     const deaths = this.#deaths.map((death) => ({
       ...death,

@@ -67,18 +67,18 @@ export class Reel<Entry extends Heading> {
 
   tape({ startUs, gaps, blindSpots, keep }: Playing<Entry>): MessageTape {
     const frames = [...this.#frames.values()]
-    const doubtful = new Set(blindSpots && doubtfulIn(frames, blindSpots))
+    const uncertain = new Set(blindSpots && uncertainIn(frames, blindSpots))
     const isComplete = (fromUs: number, toUs: number, { from, to }: Ends = {}): boolean => {
       if (fromUs < this.#incompleteUntilUs || gaps.some(({ timeUs }) => timeUs <= toUs)) return false
       const isAsked = ({ entry, sent }: Frame<Entry>): boolean =>
         (to ?? entry.to) === entry.to && fromUs <= sent.timeUs && sent.timeUs <= toUs
       const lacksSends = to === undefined && blindSpots?.hidesSends({ fromUs, toUs }, from)
-      const lacksReceipts = from === undefined && [...doubtful].some(isAsked)
+      const lacksReceipts = from === undefined && [...uncertain].some(isAsked)
       return !lacksSends && !lacksReceipts
     }
     return {
       messages: frames.map((frame) =>
-        messageOf(doubtful.has(frame) ? { ...frame, received: undefined } : frame, startUs),
+        messageOf(uncertain.has(frame) ? { ...frame, received: undefined } : frame, startUs),
       ),
       isComplete: (fromUs, toUs, only) => isComplete(startUs + fromUs, startUs + toUs, only),
       entriesOf: ({ id }) => this.#frames.get(id)?.logEntries?.map((each) => wholeJson(each) ?? '') ?? [],
@@ -94,13 +94,15 @@ export class Reel<Entry extends Heading> {
   }
 }
 
-function doubtfulIn<Entry extends Heading>(frames: readonly Frame<Entry>[], blindSpots: BlindSpots): Frame<Entry>[] {
-  const isDoubtful = blindSpots.doubter(frames.map(({ entry, sent }) => ({ from: entry.from, timeUs: sent.timeUs })))
+function uncertainIn<Entry extends Heading>(frames: readonly Frame<Entry>[], blindSpots: BlindSpots): Frame<Entry>[] {
+  const isUncertain = blindSpots.uncertaintyTest(
+    frames.map(({ entry, sent }) => ({ from: entry.from, timeUs: sent.timeUs })),
+  )
   const answers = new Map(frames.map(({ entry, sent }) => [entry.requestId, sent.timeUs]))
   return frames.filter(
     ({ entry: { id, from, to }, openedUs, received, isHalfClosed }) =>
       received &&
-      isDoubtful({ from, to, timeUs: received.timeUs, openedUs, isHalfClosed, answeredUs: answers.get(id) }),
+      isUncertain({ from, to, timeUs: received.timeUs, openedUs, isHalfClosed, answeredUs: answers.get(id) }),
   )
 }
 

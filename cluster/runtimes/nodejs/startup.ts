@@ -66,7 +66,7 @@ async function begin({ nodes, programs: { definition }, setup, signal, views }: 
     while (!group.every((node) => node.isReady)) await sleep(10, undefined, { signal })
   }
   const { opTimeoutMs, workload } = setup
-  await prepareSystem({ definition, workload, opTimeoutMs, signal, patienceMs: firstElectionMs }, views)
+  await prepareSystem({ definition, workload, opTimeoutMs, signal, electionLimitMs: firstElectionMs }, views)
 }
 
 /** The start begins at time 0. */

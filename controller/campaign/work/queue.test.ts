@@ -85,7 +85,7 @@ test('a reproducer is measured although its search was interrupted', { tags: ['s
   expect(stored().example).toMatchObject({ isShrunk: false, rate: { tries: 20 } })
 })
 
-test('an issue excuses its finding only while the reproducer still fails', { tags: ['slow'] }, async () => {
+test('an issue exempts its finding only while the reproducer still fails', { tags: ['slow'] }, async () => {
   await storeWith({ rate: { hits: 20, tries: 20 } })
   issue(stored().signature, '--known', '1')
   expect(await simulate()).toMatchObject({ exitCode: 0, tries: 1 })

@@ -116,7 +116,7 @@ test('a reproducer that cannot run does not end the campaign', async () => {
   expect(await night(45, rarely)).toMatchObject({ exitCode: 0, last: { status: 'not seen' } })
 })
 
-test('a cause that was joined to a fixed finding is new, and its issue does not excuse it', {
+test('a cause that was joined to a fixed finding is new, and its issue does not exempt it', {
   tags: ['slow'],
 }, async () => {
   storeFinding()

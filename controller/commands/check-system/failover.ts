@@ -157,8 +157,8 @@ function reportNoFailover(testbed: Testbed, found: NoFailover): void {
   const { checklist, kind, limits } = testbed
   const what = `no failover: ${outageText(testbed, found)}`
   if (found.restarted.length > 0) {
-    const doubt = `check-system had restarted ${found.restarted.join(', ')}, which may not have rejoined the cluster`
-    const text = `${what}${found.errors}\n  ${doubt}${testbed.prepareHint()}`
+    const caveat = `check-system had restarted ${found.restarted.join(', ')}, which may not have rejoined the cluster`
+    const text = `${what}${found.errors}\n  ${caveat}${testbed.prepareHint()}`
     if (!isPromised(testbed)) return checklist.advise(text)
     testbed.giveUp()
     return checklist.fail(text)

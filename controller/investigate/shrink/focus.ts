@@ -68,11 +68,11 @@ export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
 /** When the failure first showed, which may be in the sweep. A failed recovery gets the end of the main phase. */
 export function shownMs(run: FailedRun, sought: Sought): number {
   const firstMs = firstMsOf(soughtProblems(run, sought))
-  const { examinations } = run.outcome ?? {}
-  const lastUs = examinations?.find(({ isLast }) => isLast)?.fromUs
+  const { examinations: livenessResults } = run.outcome ?? {}
+  const lastUs = livenessResults?.find(({ isLast }) => isLast)?.fromUs
   // A liveness check waits for long after the damage.
   if (lastUs !== undefined) return Math.min(firstMs, lastUs / 1000)
-  return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, examinations) / 1000
+  return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, livenessResults) / 1000
 }
 
 /** The time of the plan at which the failure first showed. It lies after the main phase for most lost writes and stalls. */
@@ -144,7 +144,7 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
     ...windows,
     ...singles,
     ...pairs,
-    ...[...windows, ...singles].flatMap(withPatientClients),
+    ...[...windows, ...singles].flatMap(withLongTimeouts),
     ...(firstMs + 5_000 < plan.durationMs
       ? [{ key: 'start', loop: until(firstMs + 5_000), weight: 0.45, isBroad: true }]
       : []),
@@ -171,7 +171,7 @@ const finalReadsMs = 2_000
 /** The weight of a pair, relative to those of its two parts. */
 const pairShare = 0.5
 /** The weight of a loop with longer timeouts, relative to the same one without. */
-const patientShare = 0.45
+const longTimeoutShare = 0.45
 /** The windows of timed faults that end at a moment of damage. */
 const windowShares = [
   { ms: 1_000, share: 1 },
@@ -290,11 +290,13 @@ const tryMs = { least: 8_000, most: 15_000 }
  * A request that times out hides what the system then does with it, so some failures need a lucky moment. Clients that
  * wait for longer than the faults last see each response.
  */
-function withPatientClients({ key, loop, weight }: Candidate): Candidate[] {
+function withLongTimeouts({ key, loop, weight }: Candidate): Candidate[] {
   const { faults, opTimeoutMs } = loop.plan
-  const patientMs = roundedMs(leadMs + Math.max(0, ...faults.map(({ forMs }) => forMs)))
-  if (patientMs < 2 * opTimeoutMs) return []
-  return [{ key: `${key}, patient`, loop: changed(loop, { opTimeoutMs: patientMs }), weight: weight * patientShare }]
+  const longTimeoutMs = roundedMs(leadMs + Math.max(0, ...faults.map(({ forMs }) => forMs)))
+  if (longTimeoutMs < 2 * opTimeoutMs) return []
+  return [
+    { key: `${key}, patient`, loop: changed(loop, { opTimeoutMs: longTimeoutMs }), weight: weight * longTimeoutShare },
+  ]
 }
 
 /** The plays are all scenarios, or all timed faults. */

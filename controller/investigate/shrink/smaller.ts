@@ -90,18 +90,18 @@ function fewerFaults(scenario: PlannedScenario): PlannedScenario[] {
 /** Leaves out all liveness checks, then each one, and then each of their tasks. */
 function fewerTasks(loop: Loop): Loop[] {
   const { plan } = loop
-  const all = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination }) =>
-    examination ? [examination] : [],
+  const all = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination: livenessCheck }) =>
+    livenessCheck ? [livenessCheck] : [],
   )
   if (all.length === 0) return []
-  const replacing = (examination: LivenessCheck, others: LivenessCheck): Loop => ({
+  const replacing = (livenessCheck: LivenessCheck, others: LivenessCheck): Loop => ({
     ...loop,
-    plan: withTasks(plan, (each) => (each === examination ? others : each)),
+    plan: withTasks(plan, (each) => (each === livenessCheck ? others : each)),
   })
   return [
     withoutLivenessChecks(loop),
-    ...all.map((examination) => replacing(examination, [])),
-    ...all.flatMap((examination) => fewer(examination).map((tasks) => replacing(examination, tasks))),
+    ...all.map((livenessCheck) => replacing(livenessCheck, [])),
+    ...all.flatMap((livenessCheck) => fewer(livenessCheck).map((tasks) => replacing(livenessCheck, tasks))),
   ]
 }
 

@@ -58,7 +58,7 @@ function runWith(errors: Readonly<Record<string, number>>, snapshots = 0) {
     responses: responseCountsOf(
       ends.map((error) => (error ? { ...event, type: 'fail', error } : { ...event, type: 'ok' })),
     ),
-    situations: { 'snapshot-taken': snapshots || ({ obstacle: 'chance', advice: '' } as const) },
+    coveragePoints: { 'snapshot-taken': snapshots || ({ obstacle: 'chance', advice: '' } as const) },
   }
 }
 

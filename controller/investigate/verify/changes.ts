@@ -16,7 +16,7 @@ import type { Reproducer } from './reproducer.ts'
 
 /** What a run has done, apart from its failures. */
 export interface RunBehaviour {
-  readonly situations?: RunCoveragePoints | undefined
+  readonly coveragePoints?: RunCoveragePoints | undefined
   readonly responses?: ResponseCounts | undefined
 }
 
@@ -24,7 +24,7 @@ const ofResponses = /^(operations|client|connect|surelyFailed|servesClients|foll
 const ofService = /^(operations|client|clientErrors|connect|servesClients|promises|leads|applied|group|ready)\b/
 
 /**
- * The fields that decide whether a failure is noticed. The tries themselves show a crash that `expectedCrashes` excuses, and
+ * The fields that decide whether a failure is noticed. The tries themselves show a crash that `expectedCrashes` exempts, and
  * a rule that `audit.skip` turns off.
  */
 const deciding: Readonly<Record<Layer, RegExp>> = {
@@ -54,8 +54,8 @@ export function hidingFields(reproducer: Reproducer): string[] {
   return changedFields(reproducer).filter((field) => pattern.test(field) && !(revealing.test(field) && isAdded(field)))
 }
 
-export function observedIn({ plan, responses, run: { dir, situations } }: FinishedRun): RunBehaviour {
-  return responses || dir === undefined ? { situations, responses } : (observedAt(dir, plan)[0] ?? {})
+export function observedIn({ plan, responses, run: { dir, situations: coveragePoints } }: FinishedRun): RunBehaviour {
+  return responses || dir === undefined ? { coveragePoints, responses } : (observedAt(dir, plan)[0] ?? {})
 }
 
 /** The stored run of a reproducer, if it has one. */
@@ -67,13 +67,13 @@ export function observedBefore({ plan, planFile }: Reproducer): RunBehaviour[] {
 function observedAt(dir: string, plan: Plan): RunBehaviour[] {
   try {
     const run = readRun(dir)
-    const situations = coveragePointsOf({
+    const coveragePoints = coveragePointsOf({
       ...run,
       mode: run.environment.mode,
       plan,
       kind: systemNamed(plan.system.name),
     })
-    return [{ situations, responses: responseCountsOf(run.history) }]
+    return [{ coveragePoints, responses: responseCountsOf(run.history) }]
   } catch (error) {
     if (error instanceof DamagedRunError) return []
     throw error
@@ -98,7 +98,8 @@ interface Compared {
 /** Sentences about the coverage points of the failed runs that no try reaches now, and about operations that now fail. */
 export function differences({ failed, old, alike, now }: Compared): string[] {
   if (failed.length === 0 || now.length < fewestTries) return []
-  const reaches = (name: keyof RunCoveragePoints) => (each: RunBehaviour) => typeof each.situations?.[name] === 'number'
+  const reaches = (name: keyof RunCoveragePoints) => (each: RunBehaviour) =>
+    typeof each.coveragePoints?.[name] === 'number'
   const lost = coveragePointNames.filter((name) => failed.every(reaches(name)) && !now.some(reaches(name)))
   const runs = failed.length === 1 ? 'the failed run' : 'the failed runs'
   const titles = lost.map((name) => coveragePointTitles[name]).join(', and no ')

@@ -207,7 +207,7 @@ export function assumedRate(runsPerFailure: number, tries: number): Rate {
 
 /** The failures of these tries that are neither old nor a symptom. Old tries count only if their call saw the bug. */
 function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }: Question): string[] {
-  // The old code had the other forms of its bug too, so it cannot excuse them.
+  // The old code had the other forms of its bug too, so it cannot exempt them.
   const forms = kindsIn(tries, ({ isOtherForm }) => isOtherForm === true).map(({ signature }) => signature)
   const others = kindsIn(tries, ({ isAside, isSymptom, signature }) => !isAside && !isSymptom && signature !== named)
   if (others.length === 0 || forms.length > 0) return forms

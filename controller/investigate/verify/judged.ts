@@ -24,9 +24,9 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const isNamed = (signature: string): boolean => own.includes(signature) || isAmong(signature, [finding.signature])
   // An edit may have turned the failure into a crash that the definition now tolerates.
   const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(labelOf(plan), name))
-  const excused = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
+  const exempt = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
   const isIgnored = outcome.ignoredError !== undefined && failureNamed(finding).layer === 'crash' && !isFromFile
-  const failures = [...kindsOf(found), ...[...excused, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(
+  const failures = [...kindsOf(found), ...[...exempt, ...(isIgnored ? [ignoredError] : [])].map(kindNamed)].map(
     (kind) => (isNamed(kind.signature) ? { ...kind, signature: finding.signature } : kind),
   )
   const seen = { failures, ...waitIn(finding, finished), ...(isCutShort(finished) && { isCutShort: true as const }) }
@@ -122,10 +122,10 @@ function displaces(other: RunFailure, { finding }: Reproducer, { outcome }: Fini
  */
 function cutsOff(reproducer: Reproducer, finished: FinishedRun, isPricedIn: boolean): boolean {
   const { finding, operations = fewOks, plan, shownMs = Number.POSITIVE_INFINITY } = reproducer
-  const { counts, examinations, isInterrupted, problems = [] } = finished.outcome
+  const { counts, examinations: livenessResults, isInterrupted, problems = [] } = finished.outcome
   if (isPricedIn && counts.ok * 2 >= operations) return false
   const [runawayUs = 0] = problems.find(({ outcome }) => outcome === 'runaway')?.timesUs ?? []
-  const lastedMs = isInterrupted ? planTimeUs(runawayUs, examinations) / 1000 : (finished.mainMs ?? plan.durationMs)
+  const lastedMs = isInterrupted ? planTimeUs(runawayUs, livenessResults) / 1000 : (finished.mainMs ?? plan.durationMs)
   // An interrupted run has no recovery and no final reads.
   const isOver = isInterrupted
     ? failureNamed(finding).layer === 'recovery' || lastedMs < shownMs

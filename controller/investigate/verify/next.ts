@@ -246,8 +246,8 @@ export function hasMoved({ now, plan, rate }: State): boolean {
 function hopeless({ isHidden, mode, now }: State): 'answer' | undefined {
   const own = now.filter((each) => !isNearby(each))
   const useless = own.length - 1 - own.findLastIndex(({ result }) => result !== 'neither')
-  const isInDoubt = now.some(mayRefute) && !now.some(isFailed)
-  return isHidden || isInDoubt || useless >= mostUseless[mode] ? 'answer' : undefined
+  const isInconclusive = now.some(mayRefute) && !now.some(isFailed)
+  return isHidden || isInconclusive || useless >= mostUseless[mode] ? 'answer' : undefined
 }
 
 /** An edit after which the nodes do not start or serve is not worth a search of the old code. */

@@ -55,6 +55,6 @@ export function candidateOf(reproducer: Reproducer): Candidate {
   if (mode === 'real') return { id: idOf(reproducer), passMs: ms }
   const { passMs = ms / usualSpeed[isIsolated(plan.system.name) ? 'programs' : 'builtIn'] } = reproducer
   if (keptFingerprint !== undefined) return { id: idOf(reproducer), passMs, isBranch: true }
-  const mayDelay = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].some(({ examination }) => examination)
+  const mayDelay = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].some((each) => each.examination)
   return { id: idOf(reproducer), passMs, storedSeed: lastSeedOf(plan), mayDelay }
 }

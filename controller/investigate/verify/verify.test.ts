@@ -114,11 +114,11 @@ test.each([
 test('a rare simulated failure is also tried with delayed liveness checks, which count only if they fail', {
   tags: ['slow'],
 }, async () => {
-  const examined: Plan = { ...plan, examination: [{ task: 'catch-up' }] }
-  const reproducer: Reproducer = { ...unmeasured, mode: 'sim', plan: examined, rate: { hits: 6, tries: 40 } }
+  const withChecks: Plan = { ...plan, examination: [{ task: 'catch-up' }] }
+  const reproducer: Reproducer = { ...unmeasured, mode: 'sim', plan: withChecks, rate: { hits: 6, tries: 40 } }
   const fixed = await verified(() => ({}), { reproducer, tries: 200 })
   expect([fixed.answer, fixed.passes, fixed.now.length]).toEqual(['fixed', 91, 137])
-  const hidden = await verified(({ examinationDelayMs }) => (examinationDelayMs ? stuck : {}), {
+  const hidden = await verified(({ examinationDelayMs: checkDelayMs }) => (checkDelayMs ? stuck : {}), {
     reproducer,
     tries: 200,
   })

@@ -18,7 +18,7 @@ export function withoutKind(whole: Plan, kind: string): Plan {
 }
 
 /** Changes the tasks of each liveness check. One without tasks is removed. */
-export function withTasks(plan: Plan, change: (examination: LivenessCheck) => LivenessCheck): Plan {
+export function withTasks(plan: Plan, change: (livenessCheck: LivenessCheck) => LivenessCheck): Plan {
   const { faults, scenarios } = plan
   const changed = <Owner extends Pick<Plan, 'examination'>>(owner: Owner): Owner => {
     const copy = { ...owner, examination: change(owner.examination ?? []) }

@@ -207,7 +207,7 @@ function checkTargets({ known }: Subject, plan: Plan): void {
   const steps = (plan.scenarios?.list ?? []).flatMap(({ id, steps }) =>
     steps.flatMap((step) => (step.step === 'begin' ? { ...step, id } : [])),
   )
-  const tasks = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination = [] }) => examination)
+  const tasks = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap((each) => each.examination ?? [])
   const named = tasks.flatMap((task) =>
     'fault' in task && task.nodes
       ? { id: task.task, fault: task.fault, target: { pick: 'these', draw: 0, nodes: task.nodes } }

@@ -98,22 +98,19 @@ test.each<[string, Faults]>([
     'cut off from the clients',
     { evidence: [fault('partition', { resolved: { nodes: [], links: [{ from: 'clients', to: 'n1' }], text: '' } })] },
   ],
-])(
-  'a node that is %s is excused meanwhile and for one request afterwards, and other nodes are not',
-  (_name, faults) => {
-    const failures = [2, 4.8, 7, 13, 14].map((seconds) => request('n1', seconds, 'refused'))
-    const { anomaly } = judged([...failures, request('n2', 7.5, 'refused')], faults)
-    expect(anomaly?.core.map(({ node, callUs }) => `${node} ${callUs / 1e6}`)).toEqual(['n1 2', 'n1 14', 'n2 7.5'])
-  },
-)
+])('a node that is %s is exempt meanwhile and for one request afterwards, and other nodes are not', (_name, faults) => {
+  const failures = [2, 4.8, 7, 13, 14].map((seconds) => request('n1', seconds, 'refused'))
+  const { anomaly } = judged([...failures, request('n2', 7.5, 'refused')], faults)
+  expect(anomaly?.core.map(({ node, callUs }) => `${node} ${callUs / 1e6}`)).toEqual(['n1 2', 'n1 14', 'n2 7.5'])
+})
 
-test('a node is not excused for the partition during which it is killed', () => {
+test('a node is not exempt for the partition during which it is killed', () => {
   const evidence = [fault('partition', { resolved: { nodes: ['n1'], links: [link], text: '' } })]
   const events = [{ ...dead, timeUs: 9e6 }, ready]
   expect(judged([request('n1', 7, 'time-out')], { events, evidence }).anomaly).toBeDefined()
 })
 
-test('a node that died by itself is not excused', () => {
+test('a node that died by itself is not exempt', () => {
   expect(judged([request('n1', 7, 'refused')], { events: [{ ...dead, wanted: false }] }).anomaly).toBeDefined()
 })
 
@@ -131,7 +128,7 @@ test.each([
   expect(judged(requests, {}, required).anomaly !== undefined).toBe(isFinding)
 })
 
-test('a run proves nothing if an isolated node got no request, or if all requests are excused', () => {
+test('a run proves nothing if an isolated node got no request, or if all requests are exempt', () => {
   expect(judged([request('n1', 1), request('n2', 7)], partition).untested).toContain('not tested on n1,')
   expect(judged([request('n1', 7), request('n2', 7)], partition).untested).toBeUndefined()
   expect(judged([request('n1', 7)], { events: [dead] }).untested).toContain('no request went to a running node')

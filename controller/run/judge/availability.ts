@@ -23,7 +23,7 @@ export interface Availability {
   readonly notes?: readonly string[]
 }
 
-type Recorded = Pick<SessionResult, 'events' | 'evidence' | 'examinations' | 'isInterrupted' | 'shortened'>
+type Recorded = Pick<SessionResult, 'events' | 'evidence' | 'livenessResults' | 'isInterrupted' | 'shortened'>
 
 interface Outage extends Period {
   readonly node: NodeId
@@ -52,12 +52,12 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
   const succeeded = counted.length - failed.length
   const wanted = required === 1 ? 'all' : `at least ${Number((required * 100).toPrecision(12))} %`
   const figures = `${count(failed.length)} of ${plural(counted.length, 'request')} failed (${share(failed.length, counted.length)})`
-  const excused = sent.length - counted.length
+  const exempt = sent.length - counted.length
   const notes =
-    excused === 0
+    exempt === 0
       ? []
       : [
-          `availability leaves out ${plural(excused, 'request')} to nodes that were down or unreachable because of a fault`,
+          `availability leaves out ${plural(exempt, 'request')} to nodes that were down or unreachable because of a fault`,
         ]
   if (succeeded / counted.length >= required) {
     const untested = whyUntested(sent, timeline, endUs)

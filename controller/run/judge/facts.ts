@@ -111,7 +111,7 @@ function observedOf(
     faults: result.evidence,
     statuses: result.nodes,
     recovery: result.recovery,
-    examinations: result.examinations,
+    livenessResults: result.livenessResults,
     reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
     isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
     hasCutSegments: Boolean(plan.world?.splitsSegments || plan.world?.mergesSegments),

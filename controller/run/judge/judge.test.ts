@@ -168,7 +168,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
 test.each<[OutcomeName, Partial<SessionResult>]>([
   ['stuck', { recovery: notServed }],
   ['invariant', { isInterrupted: true }],
-])('a broken invariant comes after what clients saw, and before doubts: %s', (outcome, result) => {
+])('a broken invariant comes after what clients saw, and before inconclusive outcomes: %s', (outcome, result) => {
   const judged = judge(plan, workloads.register, left(result), { ...calm, audited: brokenInvariant })
   expect(judged).toMatchObject({ outcome, ...brokenInvariant })
   expect(judged.problems?.map(({ cause }) => cause).join()).toContain('n1 and n2 both became leader of term 1')
@@ -204,7 +204,7 @@ test('a refused change of members is not called a fault without effect', () => {
   ])
 })
 
-test('a node without a successful operation is named, and its address is doubted only if it never responded', () => {
+test('a node without a successful operation is named, and its address is questioned only if it never responded', () => {
   const history = [...events, ...refused(1)].map((event) => ({ ...event, node: event.error ? 'n3' : 'n1' }))
   const refusal = { ...history.at(-1)!, error: 'status 404' }
   const notes = (last: HistoryEvent) =>

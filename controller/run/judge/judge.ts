@@ -15,7 +15,7 @@ import { type Conditions, type Facts, factsOf } from './facts.ts'
 import type { Verdict } from './key-value.ts'
 import { failoverOf } from './liveness/failover.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
-import { doubtedIn } from './misread/misread.ts'
+import { suspectsIn } from './misread/misread.ts'
 import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortenedNotes } from './notes.ts'
 import { needlessFaults } from './reasons.ts'
 import { coverageOf } from './rules/message-notes.ts'
@@ -42,7 +42,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     problems: anomalies = [],
     ...verdict
   } = decided
-  const { events, evidence, examinations, isInterrupted, repetitions } = result
+  const { events, evidence, livenessResults, isInterrupted, repetitions } = result
   const { durations } = facts.measured
   const { rules } = conditions
   const [worst] = reasons
@@ -50,7 +50,7 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
   const outcome = worst?.outcome ?? 'valid'
   const [headline] = worst !== undefined && isProblem(worst) ? problems : []
   // Only a black box has a baseline. The faults of the built-in store fit its timeouts.
-  const absences = examinations?.flatMap((each) => each.absences) ?? []
+  const absences = livenessResults?.flatMap((each) => each.absences) ?? []
   const failover = result.baseline && failoverOf({ changes, evidence, events, absences, nodes: plan.system.nodes })
   const warnings =
     outcome === 'valid' && failover
@@ -72,11 +72,11 @@ function outcomeOf(facts: Facts, reasons: readonly Reason[]): Outcome {
     traits: [],
     ...(headline && explain(headline)),
     ...(worst?.setupError && { setupError: worst.setupError }),
-    ...(facts.misread && { misreadResponses: doubtedIn(facts.misread.splits).length }),
+    ...(facts.misread && { misreadResponses: suspectsIn(facts.misread.splits).length }),
     ...(isInterrupted && { isInterrupted }),
     ...(result.openWaitMs !== undefined && { openWaitMs: result.openWaitMs }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
-    ...(examinations && { examinations }),
+    ...(livenessResults && { examinations: livenessResults }),
     ...(isFailoverTested && { hasFailedOver: failover.isSeen }),
     ...(result.traffic && { messages: result.traffic }),
     ...(rules?.messages && { audited: coverageOf(rules.messages) }),

@@ -6,7 +6,7 @@ import { shownOperation } from '../../../results/store/operations.ts'
 import type { Reason } from '../../../results/store/problems.ts'
 import type { Responses } from '../../../workloads/clients/responses.ts'
 import { hasMarks, kindOf, type Mark } from './misread/kinds.ts'
-import { doubtedIn, type Misread, type Split } from './misread/misread.ts'
+import { type Misread, type Split, suspectsIn } from './misread/misread.ts'
 import type { Sample } from './misread/samples.ts'
 import { setupReason } from './reasons.ts'
 import { shownResponse } from './responses.ts'
@@ -18,8 +18,8 @@ export function misreadReason(
   responses: Responses | undefined,
   written: Written | undefined,
 ): Reason {
-  const doubted = doubtedIn(splits)
-  const changesIn = (split: Split): Sample[] => split.doubted.filter(({ claimsChange }) => claimsChange)
+  const suspects = suspectsIn(splits)
+  const changesIn = (split: Split): Sample[] => split.suspects.filter(({ claimsChange }) => claimsChange)
   const [main] = splits.toSorted((a, b) => changesIn(b).length - changesIn(a).length)
   const textOf = ({ operation }: Sample) => responses?.textsOf(shownOperation(operation)).at(-1)
   const quote = (label: string, samples: readonly Sample[]): string[] => {
@@ -30,7 +30,7 @@ export function misreadReason(
   const rest =
     verdict.verdict === 'illegal' ? 'The reported anomalies do not depend on them' : 'No anomaly was found without them'
   const lines = [
-    `the definition counted ${plural(doubted.length, 'operation')} as successful with another kind of response than that of the changes that took effect. ${rest}`,
+    `the definition counted ${plural(suspects.length, 'operation')} as successful with another kind of response than that of the changes that took effect. ${rest}`,
     ...kinds.flatMap((kind) => quote('the doubtful response to', kind)),
     ...quote(
       'the usual response to',
@@ -43,13 +43,13 @@ export function misreadReason(
 }
 
 /** A change that was not refused in this run may be in the next. It gets the `shared` marks if its successes have them. */
-function adviceFor({ all, doubted, marks }: Split, shared: readonly Mark[], written: Written | undefined): string[] {
+function adviceFor({ all, suspects, marks }: Split, shared: readonly Mark[], written: Written | undefined): string[] {
   const at = { written, request: { f: all[0]?.f ?? '' } }
   const { ok } = operationOf(at)
   const isAlike = ok === undefined && all.every((each) => each.claimsChange && hasMarks(each, shared))
   const needed = isAlike && marks.length === 0 ? shared : marks
   if (needed.length === 0)
-    return doubted.length === 0 ? [] : [`operations.${at.request.f} must not take such a response for a result either`]
+    return suspects.length === 0 ? [] : [`operations.${at.request.f} must not take such a response for a result either`]
   const conditions = [ok ?? {}].flat().map((present) => {
     const kept = Object.entries(present).filter(([path]) => !needed.some((mark) => mark.path === path))
     const entries = [

@@ -30,7 +30,7 @@ export function segmentNotes({ world }: Plan): string[] {
 export function notesOf(plan: Plan, result: SessionResult): string[] {
   const { baseline, events, evidence, onlyLeader } = result
   // A liveness check that waited in vain has tested the failover.
-  const isUnserved = result.examinations?.some(({ absences }) => absences.some(({ servedBy }) => !servedBy))
+  const isUnserved = result.livenessResults?.some(({ absences }) => absences.some(({ servedBy }) => !servedBy))
   const hadFaults = !isUnserved && plan.system.nodes > 1 && evidence.some(({ effect }) => effect !== undefined)
   return [
     ...(onlyLeader !== undefined && hadFaults ? [`only ${onlyLeader} was ever leader, so no failover was tested`] : []),
@@ -73,7 +73,7 @@ export function misreadNotes({ system, workload }: Plan, problems: readonly Prob
 }
 
 /** The tester cannot know the timeouts and the quorums of a system, so it says how to correct its assumptions. */
-export function progressNotes({ examinations = [], isHurried, isRecoveryUndecided }: SessionResult): string[] {
+export function progressNotes({ livenessResults = [], isHurried, isRecoveryUndecided }: SessionResult): string[] {
   if (isRecoveryUndecided)
     return [
       'the system had not recovered after a short wait. The run had already failed, so it did not test for a stall',
@@ -82,7 +82,7 @@ export function progressNotes({ examinations = [], isHurried, isRecoveryUndecide
     return [
       'this is a try of a stall that an earlier run has shown, so its waits were short. `run --plan` waits for the whole bound',
     ]
-  if (!examinations.some(({ absences }) => absences.some(hasFailed))) return []
+  if (!livenessResults.some(({ absences }) => absences.some(hasFailed))) return []
   return [
     'if a failover may take longer, raise `defaults.recoveryMs` or --recovery to a quarter of that time. ' +
       'If the system does not claim to serve with any majority, write `promises: { progress: false }`',
@@ -147,9 +147,9 @@ function removedExitNotes({ crashes, events }: SessionResult): string[] {
   ]
 }
 
-export function shortenedNotes({ examinations, shortened }: SessionResult, { durationMs }: Plan): string[] {
+export function shortenedNotes({ livenessResults, shortened }: SessionResult, { durationMs }: Plan): string[] {
   if (shortened === undefined) return []
-  const when = `after ${Math.round(planTimeUs(shortened.timeUs, examinations) / 1e6)} of ${durationMs / 1000} s`
+  const when = `after ${Math.round(planTimeUs(shortened.timeUs, livenessResults) / 1e6)} of ${durationMs / 1000} s`
   const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
   return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
 }

@@ -134,8 +134,8 @@ export function hungNotes(result: SessionResult): string[] {
   const { hung } = result.recovery ?? {}
   if (hung === undefined) return []
   if (serviceProblems(result).length > 0) return [hungText(hung)]
-  const excuse = exemptionFor(hung, result)
-  return excuse === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${excuse}`]
+  const exemption = exemptionFor(hung, result)
+  return exemption === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${exemption}`]
 }
 
 function hungText({ forMs, nodes, refusals }: HungNodes): string {
@@ -240,7 +240,7 @@ export function vacuousReasons(
       ),
     ]
   // The final reads have a longer timeout, and alone they prove nothing.
-  const endUs = mainEndUs(plan, { examinations: result.examinations })
+  const endUs = mainEndUs(plan, { livenessResults: result.livenessResults })
   const isServed = result.history.some(({ timeUs, type }) => type === 'ok' && timeUs < endUs)
   if (!isServed && counts.info > 0 && plan.opTimeoutMs < shortTimeoutMs) {
     const advice = `The timeout of ${plan.opTimeoutMs} ms may be too short. Use --op-timeout 1000`
@@ -250,7 +250,7 @@ export function vacuousReasons(
   if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
   if (counts.ok < fewOks || counts.ok < (total - refusedByDeadNodes(result)) * fewOksShare) {
     // Few answers can still prove that a history is illegal.
-    const meaning = verdict === 'illegal' || result.examinations?.at(-1)?.isLast ? '' : ', too few to prove anything'
+    const meaning = verdict === 'illegal' || result.livenessResults?.at(-1)?.isLast ? '' : ', too few to prove anything'
     return [
       reasonFor(
         'vacuous',
@@ -331,9 +331,9 @@ function refusedByDeadNodes({ events, history }: SessionResult): number {
 /** Counts the seconds from the first fault to the end of the last one, and those of them in which an op was answered. */
 function servedUnderFaults(
   evidence: readonly FaultEvidence[],
-  { examinations, history }: SessionResult,
+  { livenessResults, history }: SessionResult,
 ): { readonly served: number; readonly seconds: number } {
-  const secondOf = (timeUs: number): number => Math.floor(planTimeUs(timeUs, examinations) / 1_000_000)
+  const secondOf = (timeUs: number): number => Math.floor(planTimeUs(timeUs, livenessResults) / 1_000_000)
   const times = evidence
     .filter(({ effect }) => effect !== undefined)
     .flatMap(({ beganUs, endedUs }) => [beganUs ?? [], endedUs ?? []].flat())

@@ -22,7 +22,7 @@ export interface SessionResult {
   readonly baseline?: Baseline
   readonly recovery: Recovery | undefined
   /** Absent if the run had none. */
-  readonly examinations?: readonly LivenessResult[] | undefined
+  readonly livenessResults?: readonly LivenessResult[] | undefined
   readonly nodes: readonly NodeStatus[]
   /** Keys for which no final read was answered, although the system had recovered. */
   readonly unread: readonly string[]
@@ -73,7 +73,7 @@ export type Alarm = HistoryAlarm | LogAlarm | RuleAlarm
 /** When the main phase ended, on the history's clock. Its length does not include the liveness checks. */
 export function mainEndUs(
   { durationMs }: Pick<Plan, 'durationMs'>,
-  { examinations, shortened }: Pick<SessionResult, 'examinations' | 'shortened'>,
+  { livenessResults, shortened }: Pick<SessionResult, 'livenessResults' | 'shortened'>,
 ): number {
-  return shortened?.timeUs ?? historyTimeUs(durationMs * 1000, examinations)
+  return shortened?.timeUs ?? historyTimeUs(durationMs * 1000, livenessResults)
 }

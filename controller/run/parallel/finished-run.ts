@@ -60,11 +60,11 @@ export async function simulate(
     coversFunctions: !isTry,
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)
-  const situations = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
+  const coveragePoints = coveragePointsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {
     seconds: run.seconds,
     ...(run.codeFingerprint && { codeFingerprint: run.codeFingerprint }),
-    situations,
+    situations: coveragePoints,
     tally: tallyOf({ ...run, plan }, allScenarios),
   })
   const { branchFingerprint, functions, unrepeatedFailure } = run
@@ -97,8 +97,8 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
   try {
     const run = readRun(dir)
     const { outcome, plan } = run
-    const situations = coveragePointsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
-    return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }, allScenarios) }) }
+    const coveragePoints = coveragePointsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
+    return { situations: coveragePoints, ...(outcome && { tally: tallyOf({ ...run, outcome }, allScenarios) }) }
   } catch (error) {
     if (error instanceof DamagedRunError) return {}
     throw error

@@ -301,8 +301,8 @@ function refusalRemedy(call: Call, condition: string): string {
 type Quote = readonly [label: string, call: Call | undefined]
 
 function misread(what: string, quotes: readonly Quote[], remedy: string | undefined, isEvident = false): Finding {
-  const doubt = 'The store may also be at fault. If the definition is right, this is a bug in the store'
-  return { type: 'misread', text: `${paragraph(what, quotes, remedy)}\n  ${doubt}`, isEvident }
+  const caveat = 'The store may also be at fault. If the definition is right, this is a bug in the store'
+  return { type: 'misread', text: `${paragraph(what, quotes, remedy)}\n  ${caveat}`, isEvident }
 }
 
 function paragraph(what: string, quotes: readonly Quote[], remedy: string | undefined): string {

@@ -89,13 +89,13 @@ test('the phase waits for a burst, whose timeouts reuse no process', () => {
   expect(new Set(events.map(({ process }) => process)).size).toBe(events.length / 2)
 })
 
-test('only the writes of every third client are patient', () => {
+test('only the writes of every third client have the long timeout', () => {
   const { clock, events } = begin({ plan: { patienceMs: 3000 }, answer: () => 'silent' })
   clock.runUntil(20e6)
-  const patient = [...Map.groupBy(events, ({ process }) => process).values()].flatMap(([call, end]) =>
+  const longWaits = [...Map.groupBy(events, ({ process }) => process).values()].flatMap(([call, end]) =>
     end && end.timeUs - call!.timeUs > 1e5 ? `${end.client} ${end.f} ${end.timeUs - call!.timeUs}` : [],
   )
-  expect(new Set(patient)).toEqual(new Set(['2 append 3000000']))
+  expect(new Set(longWaits)).toEqual(new Set(['2 append 3000000']))
 })
 
 test('the first write of a new leader is read at the old one', () => {

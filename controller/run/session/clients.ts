@@ -121,7 +121,7 @@ export class Clients {
     this.#interpreter?.abandon()
   }
 
-  /** Ends cues, silences, patience and repetitions. The ordinary clients continue. */
+  /** Ends cues, silences, long timeouts and repetitions. The ordinary clients continue. */
   endMain(): void {
     this.#isMain = false
     this.cues.stop()

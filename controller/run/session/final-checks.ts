@@ -125,10 +125,10 @@ export class FinalChecks {
   /** Checks the liveness of the calm cluster, if the main phase has left a doubt whether a majority serves. */
   checkLiveness(next: () => void): void {
     const { enter, livenessChecks, state } = this.#options
-    const examination = state.isInterrupted ? undefined : livenessChecks.closing()
-    if (examination === undefined) return next()
+    const livenessCheck = state.isInterrupted ? undefined : livenessChecks.closing()
+    if (livenessCheck === undefined) return next()
     enter('liveness')
-    livenessChecks.close(examination, next)
+    livenessChecks.close(livenessCheck, next)
   }
 
   /** After the sweep all nodes run again, so the system must recover in the same way as after the heal. */

@@ -46,7 +46,7 @@ test('final polls that make progress may take longer than the recovery time', ()
 })
 
 test.each([
-  ['before any fault is excused', 0, 'valid'],
+  ['before any fault is exempt', 0, 'valid'],
   ['only later is stuck', 3_000_000, 'stuck'],
 ])('a node that refuses polls %s', (_title, fromUs, expected) => {
   expect(run(({ node, timeUs }) => node === 'n3' && timeUs >= fromUs).outcome).toBe(expected)

@@ -15,9 +15,16 @@ const catchUp = { task: 'catch-up' } as const
 const opening: LivenessCheck = [away('leader-away'), away('followers-away'), catchUp]
 const checked: Partial<Plan> = { examination: opening, hasOpenRecovery: true }
 
-function fault(name: string, nodes: string, atMs: number, forMs: number, examination?: LivenessCheck): PlannedFault {
+function fault(name: string, nodes: string, atMs: number, forMs: number, livenessCheck?: LivenessCheck): PlannedFault {
   const target = { pick: 'these', draw: 0, nodes: nodes.split(' ') }
-  return { id: `f${atMs}`, fault: name, target, begin: { atMs }, forMs, ...(examination && { examination }) }
+  return {
+    id: `f${atMs}`,
+    fault: name,
+    target,
+    begin: { atMs },
+    forMs,
+    ...(livenessCheck && { examination: livenessCheck }),
+  }
 }
 
 /** The outcome, and the names of its problems or warnings. */
@@ -135,8 +142,8 @@ describe('the time of the plan', () => {
   const plan = { ...checked, faults: [fault('pause', 'n3', 3000, 1000)] }
 
   test('stands still, and the clients are silent', () => {
-    const { evidence, examinations, history } = runModel({ plan, model: withPriorities })
-    const { fromUs, toUs } = examinations![0]!
+    const { evidence, livenessResults, history } = runModel({ plan, model: withPriorities })
+    const { fromUs, toUs } = livenessResults![0]!
     expect(evidence[0]?.beganUs).toBe(toUs + 2e6)
     const during = history.filter(({ timeUs, type }) => type === 'invoke' && fromUs < timeUs && timeUs < toUs)
     expect(new Set(during.map(({ f }) => f))).toEqual(new Set(['read']))
@@ -144,21 +151,21 @@ describe('the time of the plan', () => {
   })
 
   test('stretches for a slow system, if the plan allows that', () => {
-    const { evidence, examinations } = runModel({
+    const { evidence, livenessResults } = runModel({
       plan: { ...plan, hasOpenPace: true },
       model: { electionMs: () => 5000 },
     })
     const { beganUs, endedUs } = evidence[0]!
-    expect([examinations![0]?.pace, endedUs! - beganUs!]).toEqual([4, 4e6])
-    expect([planTimeUs(beganUs!, examinations), historyTimeUs(4e6, examinations)]).toEqual([3e6, endedUs])
+    expect([livenessResults![0]?.pace, endedUs! - beganUs!]).toEqual([4, 4e6])
+    expect([planTimeUs(beganUs!, livenessResults), historyTimeUs(4e6, livenessResults)]).toEqual([3e6, endedUs])
   })
 })
 
 describe('after a burst of faults', () => {
-  const burst = (examination: LivenessCheck): Partial<Plan> => ({
+  const burst = (livenessCheck: LivenessCheck): Partial<Plan> => ({
     hasOpenRecovery: true,
     faults: [
-      fault('kill', 'n3', 1000, 1000, examination),
+      fault('kill', 'n3', 1000, 1000, livenessCheck),
       fault('pause', 'n2', 1500, 200),
       fault('kill', 'n1', 4000, 2000),
     ],
@@ -213,20 +220,20 @@ describe('after a burst of faults', () => {
     [2000, 5, 6],
   ])('a real cluster that elects in %i ms is idle for %d to %d s', (ms, least, most) => {
     const plan = { examination: [away('leader-away'), { task: 'idle' }] as const }
-    const { fromUs, toUs } = runModel({ model: { electionMs: () => ms }, plan }).examinations![0]!.idle!
+    const { fromUs, toUs } = runModel({ model: { electionMs: () => ms }, plan }).livenessResults![0]!.idle!
     expect((toUs - fromUs) / 1e6).toSatisfy((seconds: number) => least <= seconds && seconds <= most)
   })
 
   test('after a single election, a real cluster is watched for only one more period', () => {
     const onStart: ModelRun['onStart'] = (system, clock) => clock.after(2.5e6, () => system.elect('n1', 2))
-    const { examinations } = runModel({ plan: { examination: [{ task: 'idle' }] }, onStart })
-    const { fromUs, toUs } = examinations![0]!.idle!
+    const { livenessResults } = runModel({ plan: { examination: [{ task: 'idle' }] }, onStart })
+    const { fromUs, toUs } = livenessResults![0]!.idle!
     expect((toUs - fromUs) / 1e6).toBeCloseTo(5, 1)
   })
 })
 
 describe('a node that needs long to catch up', () => {
-  const restart = (examination?: LivenessCheck) => [fault('kill', 'n3', 1000, 1000, examination)]
+  const restart = (livenessCheck?: LivenessCheck) => [fault('kill', 'n3', 1000, 1000, livenessCheck)]
   const slow = (seconds: number): Model => ({
     follows: (_node, { hasRestarted, sinceRestartMs }) => !hasRestarted || sinceRestartMs > seconds * 1000,
   })
@@ -286,8 +293,8 @@ describe('a plan without liveness checks', () => {
   })
 
   test('gets no liveness check if it shows a failover, or the system promises none', () => {
-    expect(runModel({ plan: short }).examinations).toBeUndefined()
-    expect(runModel({ plan: long, model: withoutFailover, kind: {} }).examinations).toBeUndefined()
+    expect(runModel({ plan: short }).livenessResults).toBeUndefined()
+    expect(runModel({ plan: long, model: withoutFailover, kind: {} }).livenessResults).toBeUndefined()
   })
 
   test('keeps the fault of a stall, if its leader has a majority', () => {

@@ -78,7 +78,7 @@ export class LivenessChecks {
     this.#livenessChecker = new LivenessChecker({
       ...options,
       rotation: options.plan.rotation,
-      examinationDelayMs: options.plan.examinationDelayMs,
+      checkDelayMs: options.plan.examinationDelayMs,
       cues: clients.cues,
       service: this.#service,
       hasMajorities: hasMajorities && kind.promises?.progress !== false,
@@ -103,12 +103,12 @@ export class LivenessChecks {
   }
 
   /** Performs a liveness check of the plan. */
-  checkLiveness(examination: LivenessCheck, aftermath: Aftermath): void {
+  checkLiveness(livenessCheck: LivenessCheck, aftermath: Aftermath): void {
     const { baseline, plan } = this.#options
     // A probe that failed before any fault says nothing about the system.
     if (this.#livenessChecker.isBusy || baseline?.unserved !== undefined) return
-    const isCalm = examination === plan.examination
-    this.#livenessChecker.checkLiveness(examination, { ...aftermath, isCalm }, () => {
+    const isCalm = livenessCheck === plan.examination
+    this.#livenessChecker.checkLiveness(livenessCheck, { ...aftermath, isCalm }, () => {
       this.#servedUs = this.#nowUs
     })
   }
@@ -137,7 +137,8 @@ export class LivenessChecks {
   closing(): LivenessCheck | undefined {
     const absences = this.#absences
     if (!this.#checksStalls || this.#service.needsClients || absences.some(hasFailed)) return undefined
-    const open = absences.find(({ excuse }) => excuse?.needsCalm) ?? this.#undecided ?? this.#withoutFailover()
+    const open =
+      absences.find(({ excuse: exemption }) => exemption?.needsCalm) ?? this.#undecided ?? this.#withoutFailover()
     if (open === undefined) return undefined
     const { absent, faults, leader } = open
     // A crash point may never be reached on a calm cluster.
@@ -151,8 +152,8 @@ export class LivenessChecks {
   }
 
   /** Performs the result of `closing`. */
-  close(examination: LivenessCheck, done: () => void): void {
-    this.#livenessChecker.checkLiveness(examination, { faulted: [], isCalm: true }, done)
+  close(livenessCheck: LivenessCheck, done: () => void): void {
+    this.#livenessChecker.checkLiveness(livenessCheck, { faulted: [], isCalm: true }, done)
   }
 
   /** The faults of the built-in store fit its timeouts, so only a black box may need longer ones. */
@@ -188,9 +189,9 @@ export class LivenessChecks {
     if (stall === undefined || isSharded(periods.reigns) || whyUnpromised(stall, this.#options.kind)) return undefined
     if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return undefined
     const { fromUs, toUs: _toUs, ...majority } = stall
-    const excuse = this.#exemptionFor({ ...stall, refusals: [] })
-    if (excuse?.needsCalm) this.#undecided ??= majority
-    return excuse === undefined ? { majority, fromUs } : undefined
+    const exemption = this.#exemptionFor({ ...stall, refusals: [] })
+    if (exemption?.needsCalm) this.#undecided ??= majority
+    return exemption === undefined ? { majority, fromUs } : undefined
   }
 
   #exemptionFor(absence: Absence): Exemption | undefined {
@@ -217,7 +218,7 @@ export class LivenessChecks {
 
   #periods(): RunPeriods {
     const { events, plan, schedule } = this.#options
-    const run = { plan, events, evidence: schedule.evidence(), examinations: this.results }
+    const run = { plan, events, evidence: schedule.evidence(), livenessResults: this.results }
     return periodsOfRun({ ...run, changes: this.#changes(), endUs: this.#nowUs })
   }
 

@@ -84,7 +84,7 @@ export function runModel({ interruptAtUs, kind = { protocol: 'raft' }, model = {
   if (given.windDownAtUs) clock.after(given.windDownAtUs, () => session.windDown())
   while (result === undefined && clock.monotonicUs() < 3600e6 && clock.step());
   if (result === undefined) throw new Error('the session did not end')
-  const absences = result.examinations?.flatMap((each) => each.absences) ?? []
+  const absences = result.livenessResults?.flatMap((each) => each.absences) ?? []
   return {
     ...result,
     absences,

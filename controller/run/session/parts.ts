@@ -70,7 +70,7 @@ export function createParts(options: PartsOptions): SessionParts {
     hasOpenPace: plan.hasOpenPace,
     isSimulated,
     rotation: plan.rotation,
-    checkLiveness: (examination, aftermath) => livenessChecks.checkLiveness(examination, aftermath),
+    checkLiveness: (livenessCheck, aftermath) => livenessChecks.checkLiveness(livenessCheck, aftermath),
     system,
     clock,
     startUs,

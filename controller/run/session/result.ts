@@ -40,7 +40,7 @@ export function resultOf(
     evidence: parts?.schedule.evidence() ?? [],
     ...(parts?.baseline && { baseline: parts.baseline }),
     recovery: noted.recovery,
-    ...(checked.length > 0 && { examinations: checked }),
+    ...(checked.length > 0 && { livenessResults: checked }),
     nodes: noted.nodes,
     unread: parts?.finalReads.unread ?? [],
     ...(noted.isRecoveryUndecided && { recovery: undefined, unread: [], isRecoveryUndecided: true }),

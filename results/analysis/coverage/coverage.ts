@@ -151,9 +151,9 @@ function rowOf(item: CoverageItem, count: Count): CoverageRow {
   }
 }
 
-function withLivenessChecks(row: CoverageRow, { examinationFaults = [] }: Tally): CoverageRow {
+function withLivenessChecks(row: CoverageRow, { examinationFaults: checkFaultKinds = [] }: Tally): CoverageRow {
   const { advice, isLeftOut, kind, name, times } = row
-  if (kind !== 'fault' || times > 0 || isLeftOut || !examinationFaults.includes(nameIn(name))) return row
+  if (kind !== 'fault' || times > 0 || isLeftOut || !checkFaultKinds.includes(nameIn(name))) return row
   return { ...row, isInExaminations: true, advice: `${advice} The faults of liveness checks do not count.` }
 }
 

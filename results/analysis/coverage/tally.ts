@@ -84,7 +84,7 @@ export function tallyOf(run: CountedRun, known: KnownScenarios): Tally {
     faults: sumByName(tried.map((each) => faultCount(each, run))),
     scenarios: sumByName(plays),
     ...livenessCheckCount(run.outcome.examinations?.length),
-    ...examinationFaults(effectiveKinds(ofChecks)),
+    ...checkFaultKinds(effectiveKinds(ofChecks)),
     ...checkFaults(ofChecks.map(({ planned }) => [planned.fault, 1])),
     ...(audited && { understood: audited.understood, checkedRules: checkedRulesOf(audited) }),
     ...allDiskSteps(run.evidence),
@@ -110,7 +110,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     faults: both('faults'),
     scenarios: both('scenarios'),
     ...livenessCheckCount((sum.examinations ?? 0) + (run.examinations ?? 0)),
-    ...examinationFaults([sum, run].flatMap((each) => each.examinationFaults ?? [])),
+    ...checkFaultKinds([sum, run].flatMap((each) => each.examinationFaults ?? [])),
     ...checkFaults([sum, run].flatMap((each) => Object.entries(each.checkFaults ?? {}))),
     ...((sum.understood ?? run.understood) !== undefined && {
       understood: (sum.understood ?? 0) + (run.understood ?? 0),
@@ -136,11 +136,11 @@ export function sumOf(counts: readonly Count[]): Count {
   }
 }
 
-export function livenessCheckCount(examinations = 0): Pick<Tally, 'examinations'> {
-  return examinations === 0 ? {} : { examinations }
+export function livenessCheckCount(livenessChecks = 0): Pick<Tally, 'examinations'> {
+  return livenessChecks === 0 ? {} : { examinations: livenessChecks }
 }
 
-function examinationFaults(kinds: readonly string[]): Pick<Tally, 'examinationFaults'> {
+function checkFaultKinds(kinds: readonly string[]): Pick<Tally, 'examinationFaults'> {
   return kinds.length === 0 ? {} : { examinationFaults: [...new Set(kinds)].sort() }
 }
 

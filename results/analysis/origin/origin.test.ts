@@ -114,7 +114,7 @@ test('a stall that began before its liveness check says so, and quotes the logs'
       operations,
       events: [...started, leader(0.1, 'n1', 1), death('n1', 1.2), death('n2', 19), death('n3', 19)],
       faults: [fault('kill', 1.2, 2)],
-      examinations: [{ fromUs: 18e6, toUs: 30e6, absences: [wait] }],
+      livenessResults: [{ fromUs: 18e6, toUs: 30e6, absences: [wait] }],
       logLines: () =>
         [21, 22, 23].map((atS) => ({ node: 'n2', timeUs: atS * 1e6, text: `vote denied in term ${atS}` })),
     },

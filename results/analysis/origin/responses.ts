@@ -207,9 +207,9 @@ export function ownFault(response: Response, { faults, lastUs }: Records): Fact 
       const awayUs = Math.max(0, beganUs - response.timeUs, response.timeUs - endedUs)
       // Faults after a write can lose it, and faults before a read can make it wrong.
       const isOnOtherSide = awayUs > 0 && beganUs > response.timeUs === response.isRead
-      return { evidence, awayUs, doubt: 2 * Number(effect === undefined) + Number(isOnOtherSide) }
+      return { evidence, awayUs, penalty: 2 * Number(effect === undefined) + Number(isOnOtherSide) }
     })
-    .toSorted((a, b) => a.doubt - b.doubt || a.awayUs - b.awayUs)
+    .toSorted((a, b) => a.penalty - b.penalty || a.awayUs - b.awayUs)
   return nearest && { type: 'fault', response, fault: namedFault(nearest.evidence), isOwn: true }
 }
 

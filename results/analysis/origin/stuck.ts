@@ -29,8 +29,8 @@ export function recoveryFacts(records: Records): (Fact | undefined)[] {
 }
 
 /** The faults of a liveness check are not to blame for a stall that began before them. Clients must have tried in between. */
-export function stalledSince({ examinations = [], operations, reads = ['read'] }: Records): Fact | undefined {
-  const check = examinations.find(({ absences }) => absences.some(hasFailed))
+export function stalledSince({ livenessResults = [], operations, reads = ['read'] }: Records): Fact | undefined {
+  const check = livenessResults.find(({ absences }) => absences.some(hasFailed))
   const { lacksOnlyReads, toUs = 0 } = check?.absences.find(hasFailed) ?? {}
   const writes = operations.filter(({ invocation }) => !reads.includes(invocation.f) && invocation.timeUs < toUs)
   const lastOkUs = endOf(writes.filter(({ completion }) => completion?.type === 'ok'))

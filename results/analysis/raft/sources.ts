@@ -30,10 +30,12 @@ export function raftData(run: Pick<LoadedRun, 'events' | 'messages' | 'outcome' 
     return undefined
   const mismatch = brokenRules(outcome).find(({ name }) => name === 'log-matching')
   const badElection = brokenRules(outcome).find(({ name }) => name === 'election-safety')
-  const doubtsUs = [mismatch, hasTraces ? undefined : events.find(endsAudit)].flatMap((each) => each?.timeUs ?? [])
+  const unreliableFromUs = [mismatch, hasTraces ? undefined : events.find(endsAudit)].flatMap(
+    (each) => each?.timeUs ?? [],
+  )
   return {
     unclear: dependentRules.flatMap(([part, rule]) => (unchecked.includes(rule) ? part : [])),
-    ...(doubtsUs.length > 0 && { falseAcksFromUs: Math.min(...doubtsUs) }),
+    ...(unreliableFromUs.length > 0 && { falseAcksFromUs: Math.min(...unreliableFromUs) }),
     ...(badElection && { sharedFromTerm: badElection.term }),
     wipes: events.filter(isWipe),
     deaths: events.flatMap((event) => (event.type === 'node-dead' ? { node: event.node, timeUs: event.timeUs } : [])),

@@ -41,7 +41,7 @@ export interface RunRecords extends Inside {
   /** The status of the nodes at the end of the run. */
   readonly statuses?: readonly NodeStatus[]
   readonly recovery?: Recovery | undefined
-  readonly examinations?: readonly LivenessResult[] | undefined
+  readonly livenessResults?: readonly LivenessResult[] | undefined
   /** The names of the operations that change nothing. Default: `read`. */
   readonly reads?: readonly string[]
   /** The isolation level that was set, for transactions. */

@@ -13,13 +13,13 @@ export interface Stall extends Period {
 
 /** Returns `undefined` for a failure that is no stall. */
 export function stallOf(records: Records): Stall | undefined {
-  const { type, kind, examinations = [], recovery, faults, lastUs } = records
+  const { type, kind, livenessResults = [], recovery, faults, lastUs } = records
   if (kind === 'no progress') {
-    const absence = examinations.flatMap(({ absences }) => absences).find(hasFailed)
+    const absence = livenessResults.flatMap(({ absences }) => absences).find(hasFailed)
     return absence && { fromUs: absence.fromUs, toUs: absence.toUs, nodes: absence.nodes, lagging: [] }
   }
   if (kind === 'idle lag') {
-    const idle = examinations.find(({ idle }) => idle?.toUs === records.timesUs[0])?.idle
+    const idle = livenessResults.find(({ idle }) => idle?.toUs === records.timesUs[0])?.idle
     const nodes = idle && runningAt(idle.toUs, records)
     return (
       nodes && {

@@ -1,7 +1,7 @@
 /** The page of a finding: what broke and why, what to run, since when and how often it occurs, and its runs. */
 import { findingTitle, type NextStep, nextSteps } from '../../findings/advice.ts'
 import type { CampaignRun } from '../../findings/finding.ts'
-import { issuesFile, linesExcusing } from '../../findings/issues-file.ts'
+import { issuesFile, linesExempting } from '../../findings/issues-file.ts'
 import { bisectCommands, changesCommand, revisionsText } from '../../findings/revisions.ts'
 import {
   backText,
@@ -104,7 +104,7 @@ function otherSteps(row: FindingRow, root: string): NextStep[] {
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
     { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },
     {
-      command: isOpen(row) && linesExcusing(row, issue),
+      command: isOpen(row) && linesExempting(row, issue),
       purpose: `If an issue tracks it, let campaigns pass with its number in ${issuesFile}`,
     },
   ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))

@@ -27,13 +27,13 @@ function faultsPanel(coverage: Coverage, { faults, hasSurvived }: Overview): Htm
 
 function faultsLegend(coverage: Coverage): Part {
   const { begun, outsideChecks, tookEffect } = faultTotalsOf(coverage)
-  const { checkFaults, examinations = 0 } = coverage
+  const { checkFaults, examinations: livenessChecks = 0 } = coverage
   const sentences = [
     checkFaults && `Liveness checks injected ${count(tookEffect - outsideChecks)} of them.`,
     begun === undefined &&
       !checkFaults &&
-      examinations > 0 &&
-      `Not counted: the faults of ${plural(examinations, 'liveness check')}.`,
+      livenessChecks > 0 &&
+      `Not counted: the faults of ${plural(livenessChecks, 'liveness check')}.`,
     begun !== undefined && begun > tookEffect && `Not counted: ${count(begun - tookEffect)} without a proven effect.`,
   ].filter(Boolean)
   return sentences.length === 0 ? undefined : html`<p class="legend">${sentences.join(' ')}</p>`

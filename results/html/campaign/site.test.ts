@@ -80,14 +80,14 @@ test('a site is whole when it is moved away from its runs, and after its reports
 
 test('new findings come first, and those that need no attention come last', () => {
   const findings = [
-    row('x/illegal/excused', { issue: '7' }),
+    row('x/illegal/exempt', { issue: '7' }),
     row('x/illegal/old', { status: 'known' }),
     row('x/illegal/fresh'),
     row('x/illegal/fixed', { status: 'gone', hits: 0 }),
   ]
   new SiteWriter({ dir, root }).write(summaryOf({ findings }), [], 'ended')
   expect(read('index.html')).toMatch(
-    /<h1>2 findings need attention: 1 new, 1 seen again<.*>Fresh<.*>Old<.*do not fail.*>Excused<.*known issue 7.*>Fixed</s,
+    /<h1>2 findings need attention: 1 new, 1 seen again<.*>Fresh<.*>Old<.*do not fail.*>Exempt<.*known issue 7.*>Fixed</s,
   )
 })
 

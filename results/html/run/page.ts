@@ -209,8 +209,8 @@ function faultRow(
   recovery?: FaultRecovery,
 ): Html {
   const unobserved = endedUs === undefined ? '? still active at the end' : '✕ no effect observed'
-  const doubt = unconfirmed === undefined ? unobserved : `? unconfirmed: ${unconfirmed}`
-  const noEffect = refuted === undefined ? doubt : `✕ refuted: ${refuted}`
+  const caveat = unconfirmed === undefined ? unobserved : `? unconfirmed: ${unconfirmed}`
+  const noEffect = refuted === undefined ? caveat : `✕ refuted: ${refuted}`
   const took =
     skipped !== undefined
       ? `– skipped: ${skipped}`

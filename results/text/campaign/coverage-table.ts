@@ -26,9 +26,9 @@ const beyondDefaults =
   'Campaigns are not limited to the defaults of a definition. If your system does not claim to survive one of these, add it to `vary.exclude`.'
 
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
-export function tableRows({ coverage, findingSeconds, situations = [] }: Tested): TableRow[] {
+export function tableRows({ coverage, findingSeconds, situations: coveragePoints = [] }: Tested): TableRow[] {
   const rows = (coverage?.rows ?? []).filter(({ kind }) => kind !== 'scenario')
-  const titled = titledRows(situations)
+  const titled = titledRows(coveragePoints)
   const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
   return [
@@ -94,11 +94,11 @@ export function missingText({ coverage, exitCode, tooFewResults }: Tested): stri
   const clauses = [
     ...(tooFewResults === undefined ? [] : [tooFewResults]),
     ...clause(
-      missing.filter(({ isInExaminations }) => !isInExaminations),
+      missing.filter((each) => !each.isInExaminations),
       'never took effect',
     ),
     ...clause(
-      missing.filter(({ isInExaminations }) => isInExaminations),
+      missing.filter((each) => each.isInExaminations),
       'had no effect outside of liveness checks, whose faults do not count',
     ),
   ]
@@ -111,9 +111,9 @@ interface Item {
   readonly advice?: string
 }
 
-function titledRows(situations: readonly CoveragePointRow[]): (Item & { readonly isOnChecklist: boolean })[] {
-  const isRaft = situations.some(({ name }) => isOfRaft(name))
-  return situations.map((row) => ({
+function titledRows(coveragePoints: readonly CoveragePointRow[]): (Item & { readonly isOnChecklist: boolean })[] {
+  const isRaft = coveragePoints.some(({ name }) => isOfRaft(name))
+  return coveragePoints.map((row) => ({
     ...row,
     name: coveragePointTitles[row.name],
     isOnChecklist: isRaft && (isOfRaft(row.name) || row.name === 'snapshot-installed'),

@@ -83,8 +83,8 @@ function auditGap({ blindSpots = [] }: CampaignSummary, checked: string): Gap {
 }
 
 function noAudit(summary: CampaignSummary): Gap | undefined {
-  const { coverage, situations = [] } = summary
-  const isAudited = coverage?.checkedRules !== undefined || situations.some(({ name }) => isOfRaft(name))
+  const { coverage, situations: coveragePoints = [] } = summary
+  const isAudited = coverage?.checkedRules !== undefined || coveragePoints.some(({ name }) => isOfRaft(name))
   if (isAudited || !isDefinitionFile(systemOf(summary) ?? '')) return undefined
   return {
     text: 'Only the clients were checked, not the messages between the nodes.',
@@ -96,7 +96,7 @@ function missedFaults(summary: CampaignSummary, isMeant: (row: CoverageRow) => b
   const rows = neverEffective(summary).filter(isMeant)
   if (rows.length === 0 || noFaults(summary)) return undefined
   const command = runLine(summary, `--faults ${rows.map(({ name }) => name).join(',')} --for 10m`)
-  const where = rows.some(({ isInExaminations }) => isInExaminations) ? ' outside of liveness checks' : ''
+  const where = rows.some((each) => each.isInExaminations) ? ' outside of liveness checks' : ''
   const effect = rows.some(({ isCutOff }) => isCutOff) ? 'full effect' : 'effect'
   return { text: `No ${titlesOf(rows)} took ${effect}${where}.`, fix: fixOr(summary, command) }
 }
@@ -124,11 +124,11 @@ function lackingFields(summary: CampaignSummary): Gap | undefined {
 }
 
 function missedCoveragePoint(
-  { situations = [] }: CampaignSummary,
+  { situations: coveragePoints = [] }: CampaignSummary,
   name: CoveragePointName,
   noun: string,
 ): Gap | undefined {
-  const { advice, hasNoRemedy, times } = situations.find((row) => row.name === name) ?? {}
+  const { advice, hasNoRemedy, times } = coveragePoints.find((row) => row.name === name) ?? {}
   // Nothing can close the gap of a system that lacks the ability.
   if (advice === undefined || hasNoRemedy) return undefined
   return {

@@ -58,7 +58,7 @@ export class HintTally {
     return this.#unusual().some((row) => row.id === id)
   }
 
-  /** Doubts about the setup first, then the rarest, and logged errors last. */
+  /** Warnings about the setup first, then the rarest, and logged errors last. */
   rows(): HintRow[] {
     const rows = this.#unusual().sort(
       (a, b) => Number(isAboutSetup(b)) - Number(isAboutSetup(a)) || a.runs - b.runs || (a.text < b.text ? -1 : 1),

@@ -14,7 +14,7 @@ interface Worded {
 }
 
 export function withFieldsOfSentences<Summary extends Worded>(summary: Summary): Summary {
-  const { blindSpots, coverage, finished, situations } = summary
+  const { blindSpots, coverage, finished, situations: coveragePoints } = summary
   const isBlind = blindSpots?.some(({ note, runs }) => runs >= finished && note.includes('did not check any rule'))
   return {
     ...summary,
@@ -23,15 +23,15 @@ export function withFieldsOfSentences<Summary extends Worded>(summary: Summary):
     ...(coverage && {
       coverage: { ...(isBlind && { checkedRules: [] }), ...coverage, rows: coverage.rows.map(translatedRow) },
     }),
-    ...(situations && { situations: situations.map(translatedMiss) }),
+    ...(coveragePoints && { situations: coveragePoints.map(translatedMiss) }),
   }
 }
 
 /** A campaign that is resumed counts its runs again. */
 function translatedRun(run: CampaignRun): CampaignRun {
-  const { blindSpots = [], cause, outcome, situations } = run
+  const { blindSpots = [], cause, outcome, situations: coveragePoints } = run
   const auditLimits = blindSpots.flatMap((note) => limitIn(note) ?? [])
-  const points = Object.entries(situations ?? {}).map(([name, each]) => [
+  const points = Object.entries(coveragePoints ?? {}).map(([name, each]) => [
     name,
     typeof each === 'number' ? each : translatedMiss(each),
   ])
@@ -39,7 +39,7 @@ function translatedRun(run: CampaignRun): CampaignRun {
     ...(auditLimits.length > 0 && { auditLimits }),
     ...(outcome === 'harness' && /could not write .*: (ENOSPC|EDQUOT)\b/.test(cause) && { isDiskFull: true }),
     ...run,
-    ...(situations && { situations: Object.fromEntries(points) }),
+    ...(coveragePoints && { situations: Object.fromEntries(points) }),
   }
 }
 

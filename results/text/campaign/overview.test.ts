@@ -20,7 +20,7 @@ const basic = [fault('partition', 9), fault('kill', 30), fault('pause', 2), faul
 const command = "npx faultline nightly --system 'my kv.yaml' --set size=3 --for 8h"
 
 function summaryOf(facts: Partial<CampaignFacts> = {}, coverage: Partial<CampaignFacts['coverage']> = {}) {
-  const situations = [{ name: 'log-truncated', times: 1, hits: 1, runs: 40 }] as const
+  const coveragePoints = [{ name: 'log-truncated', times: 1, hits: 1, runs: 40 }] as const
   const whole = { operations: 1200, real: pace, sim: pace, rows: basic, ...coverage }
   return campaignSummary({
     name: 'b',
@@ -29,7 +29,7 @@ function summaryOf(facts: Partial<CampaignFacts> = {}, coverage: Partial<Campaig
     onlyCounted: 40,
     runs: [],
     command,
-    situations,
+    situations: coveragePoints,
     coverage: whole,
     ...facts,
   })
@@ -126,8 +126,10 @@ test('a summary of an older release has the gaps that its sentences name', () =>
   const rows = basic
     .with(0, fault('partition', 0, { isLeftOut: true, advice: 'Excluded: it has one node.' }))
     .with(3, fault('power', 0, { isLeftOut: true, advice: 'Not supported: install strace.' }))
-  const situations = [{ name: 'leader-change', hits: 0, runs: 40, advice: 'The system has only one node.' }] as const
-  const stored = summaryOf({ blindSpots: [{ note: blind, runs: 40 }], situations }, { rows })
+  const coveragePoints = [
+    { name: 'leader-change', hits: 0, runs: 40, advice: 'The system has only one node.' },
+  ] as const
+  const stored = summaryOf({ blindSpots: [{ note: blind, runs: 40 }], situations: coveragePoints }, { rows })
   expect(overviewOf(withFieldsOfSentences(stored)).gaps).toEqual([
     { text: 'The audit of messages checked no rule of Raft, because they are encrypted.', fix: 'Switch TLS off' },
     { text: 'No power cuts were tried.', fix: 'Not supported: install strace.' },
@@ -139,8 +141,10 @@ test.each([
   [{ advice: 'Use more runs.' }, 1],
   [{ advice: 'It has no `snapshots`.', hasNoRemedy: true }, 0],
 ] as const)('a missed coverage point is a gap if it has a remedy, in any words: %o', (miss, length) => {
-  const situations = [{ name: 'snapshot-installed', times: 0, hits: 0, runs: 40, ...miss }] as const
-  expect(overviewOf(summaryOf({ situations })).gaps.filter(({ fix }) => fix === miss.advice)).toHaveLength(length)
+  const coveragePoints = [{ name: 'snapshot-installed', times: 0, hits: 0, runs: 40, ...miss }] as const
+  expect(
+    overviewOf(summaryOf({ situations: coveragePoints })).gaps.filter(({ fix }) => fix === miss.advice),
+  ).toHaveLength(length)
 })
 
 test('a pass without any kill says so before smaller gaps, also if the definition excludes kills', () => {

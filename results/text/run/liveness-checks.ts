@@ -9,8 +9,8 @@ import {
 import { duration, plural } from '../../format/figures.ts'
 
 /** `9 times. A majority served without its leader 3 times, within 1.2 s, and without some followers 4 times.` */
-export function livenessText(examinations: readonly LivenessResult[]): string {
-  const absences = examinations.flatMap((each) => each.absences)
+export function livenessText(livenessResults: readonly LivenessResult[]): string {
+  const absences = livenessResults.flatMap((each) => each.absences)
   const served = absences.filter(({ servedBy }) => servedBy !== undefined)
   const failovers = served.filter(isFailover)
   const times = ({ length }: readonly unknown[]): string => (length === 1 ? 'once' : plural(length, 'time'))
@@ -19,12 +19,12 @@ export function livenessText(examinations: readonly LivenessResult[]): string {
   const others = served.filter((each) => !isFailover(each))
   const unserved = absences.filter((each) => !served.includes(each))
   return [
-    `${times(examinations)}.`,
+    `${times(livenessResults)}.`,
     ...(failovers.length > 0 ? [`A majority served without its leader ${within(failovers)}.`] : []),
     ...(others.length > 0
       ? [`A majority served without ${failovers.length > 0 ? 'other' : 'some'} nodes ${within(others)}.`]
       : []),
-    ...examinations.flatMap(({ pace }) =>
+    ...livenessResults.flatMap(({ pace }) =>
       pace ? `The faults and the run therefore lasted ${pace} times as long as planned.` : [],
     ),
     ...(unserved.length > 0 ? [`${plural(unserved.length, 'wait')} for a majority ended in vain.`] : []),
@@ -32,8 +32,8 @@ export function livenessText(examinations: readonly LivenessResult[]): string {
 }
 
 /** The sentences of one step that a person can follow. */
-export function livenessCheckStep(examination: LivenessCheck): string {
-  return ['Stop the clients.', ...examination.map(taskText), 'Let the clients continue.'].join(' ')
+export function livenessCheckStep(livenessCheck: LivenessCheck): string {
+  return ['Stop the clients.', ...livenessCheck.map(taskText), 'Let the clients continue.'].join(' ')
 }
 
 const verbs: Readonly<Record<string, string>> = {

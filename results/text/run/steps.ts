@@ -24,8 +24,8 @@ export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const faults = lastOf(plan.faults, ids, most.faults)
   const played = ids?.map((id) => scenarioOf(scenarios?.list ?? [], id)?.id ?? id)
   const list = lastOf(scenarios?.list ?? [], played, most.scenarios)
-  const checkSteps = ({ examination }: Pick<Plan, 'examination'>): string[] =>
-    examination ? [livenessCheckStep(examination)] : []
+  const checkSteps = ({ examination: livenessCheck }: Pick<Plan, 'examination'>): string[] =>
+    livenessCheck ? [livenessCheckStep(livenessCheck)] : []
   const steps = [
     ...checkSteps(plan).map((step) => (list.length > 0 ? `Only the first time: ${step}` : step)),
     ...faults.flatMap((fault) => [timedStep(fault), ...checkSteps(fault)]),

@@ -68,7 +68,7 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
   addAmbiguousOptions(all, tags, context)
   const exchanges = all.map((each): Exchange => {
     const { invocation, request, response, completion, variant } = each
-    const { condition, doubt } = tags.conditionOf(each, remarks)
+    const { condition, ambiguity } = tags.conditionOf(each, remarks)
     for (const name of unusedConditions(each, condition))
       context.unchecked.add(context.taken.written.get(name) ?? name, invocation.f)
     const isByTag = invocation.f === 'cas' && tags.areExpected && !Array.isArray(invocation.value)
@@ -80,7 +80,7 @@ function ofStore(ops: readonly Op[], context: ConditionContext, remarks: Remarks
       completion,
       variant,
       condition,
-      doubt,
+      ambiguity,
       f: isByTag ? 'write' : invocation.f,
       tagField: tags.fieldOf(invocation.f),
       tag: tags.shownBy(each),

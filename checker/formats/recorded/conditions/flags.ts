@@ -29,8 +29,8 @@ export function groupOf(exchange: Exchange): string {
 }
 
 /** A condition that cannot be checked still explains a refusal. */
-export function hasCondition({ condition, doubt }: Exchange): boolean {
-  return condition !== undefined || doubt !== undefined
+export function hasCondition({ condition, ambiguity }: Exchange): boolean {
+  return condition !== undefined || ambiguity !== undefined
 }
 
 export function flagsOf({ f, variant, response, completion, invocation, condition }: Exchange): readonly Flag[] {

@@ -265,13 +265,13 @@ export class Responses {
   }
 
   #refused(exchange: Exchange, op: Op, said: Status, used?: string): Op {
-    const { f, condition, doubt } = exchange
+    const { f, condition, ambiguity } = exchange
     const isCreate = condition?.ifExists === false
     const fits = said === 'mismatch' || (said === 'exists' && isCreate) || (said === 'missing' && !isCreate)
     if (f === 'cas' && condition === undefined && fits) return { ...this.#ok(exchange, op, [used]), value: false }
-    if (condition === undefined || doubt !== undefined || !fits) {
-      const isNoted = doubt === 'list' || (condition === undefined && doubt !== undefined)
-      if (!isNoted) this.#context.remarks.add(doubt ?? 'unexplained')
+    if (condition === undefined || ambiguity !== undefined || !fits) {
+      const isNoted = ambiguity === 'list' || (condition === undefined && ambiguity !== undefined)
+      if (!isNoted) this.#context.remarks.add(ambiguity ?? 'unexplained')
       return endedAs('fail', exchange, op)
     }
     const isAbsent = said === 'missing' || (!isCreate && exchange.response.existed === false)

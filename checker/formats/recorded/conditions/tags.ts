@@ -12,7 +12,7 @@ export interface Condition {
   /** `ifMatch` or `ifExists`. */
   readonly condition?: Fields | undefined
   /** Why a refusal proves nothing about the key. */
-  readonly doubt?: 'tombstone' | 'weak' | 'list' | 'unclearZero' | undefined
+  readonly ambiguity?: 'tombstone' | 'weak' | 'list' | 'unclearZero' | undefined
 }
 
 export class Tags {
@@ -118,28 +118,28 @@ export class Tags {
     const [given, ...others] = this.#shown.has(tagText(all)) ? [all] : itemsOf(all)
     if (others.length > 0) {
       remarks.add('list')
-      return { condition: { ifExists: true }, doubt: 'list' }
+      return { condition: { ifExists: true }, ambiguity: 'list' }
     }
     const text = given === undefined ? undefined : tagText(given)
     const isSpare = this.#hasMatchFunction && variant === 'plain' && f !== 'cas'
     if (text === '0' && this.#zero === 'unclear' && f !== 'read' && !isSpare && !saysCreate(operation)) {
       remarks.add('unclearZero')
-      return { doubt: 'unclearZero' }
+      return { ambiguity: 'unclearZero' }
     }
     const isZero = text === '0' && (this.#zero !== 'version' || isSpare || saysCreate(operation))
     if (text === '*') return { condition: { ifExists: true } }
     if (text !== undefined && this.#tombstones.has(idOf(operation, text))) {
       remarks.add('tombstone')
-      return { doubt: 'tombstone' }
+      return { ambiguity: 'tombstone' }
     }
     if (text !== undefined && text !== '-1' && !isZero) {
-      return { condition: { ifMatch: this.tagIn(text) }, ...(String(given).startsWith('W/') && { doubt: 'weak' }) }
+      return { condition: { ifMatch: this.tagIn(text) }, ...(String(given).startsWith('W/') && { ambiguity: 'weak' }) }
     }
     if (f === 'read') return {}
     const isCreate = saysCreate(operation) || (isZero && f !== 'delete' && !isSpare)
     // A store that keeps the version of a deleted key refuses the version 0.
     if (isCreate)
-      return { condition: { ifExists: false }, ...(isZero && this.#expectsTombstones && { doubt: 'tombstone' }) }
+      return { condition: { ifExists: false }, ...(isZero && this.#expectsTombstones && { ambiguity: 'tombstone' }) }
     if (
       variant === 'exists' ||
       Object.entries(request).some(([name, value]) => kindOf(name) === 'ifExists' && flagIn(value))

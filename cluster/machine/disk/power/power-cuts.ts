@@ -96,7 +96,10 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   endGap(pids: readonly number[]): void {
     const worker = this.#startWorker()
     const unseen = pids.flatMap(unseenSyncs)
-    worker?.record({ type: 'gap', ...(pids.length === 0 && { doubt: 'another fault had interrupted the trace' }) })
+    worker?.record({
+      type: 'gap',
+      ...(pids.length === 0 && { whyUntraced: 'another fault had interrupted the trace' }),
+    })
     for (const event of unseen) worker?.record(event)
   }
 

@@ -13,8 +13,8 @@ export type FileEvent =
   | { readonly type: 'renamed'; readonly from: string; readonly to: string }
   /** `msync` has synced some file. It names only an address in memory. */
   | { readonly type: 'mapping-synced' }
-  /** The node has run without a complete trace until now. `doubt` exists if that lasted until its death. */
-  | { readonly type: 'gap'; readonly doubt?: string }
+  /** The node has run without a complete trace until now. `whyUntraced` exists if that lasted until its death. */
+  | { readonly type: 'gap'; readonly whyUntraced?: string }
   /** From now on, the trace may miss syncs of this file; without a path, of any file. */
   | { readonly type: 'untraceable'; readonly path?: string; readonly why: string }
 

@@ -19,7 +19,7 @@ export interface LastSync {
   /** `Infinity` if the file may be synced at any time without a line in the trace. */
   readonly timeMs: number
   /** Why the trace may miss syncs of the file. */
-  readonly doubt?: string
+  readonly whyUntraced?: string
 }
 
 export class SyncLedger {
@@ -52,7 +52,7 @@ export class SyncLedger {
   /** `timeMs` must not be earlier than the return of the call. */
   record(event: FileEvent, timeMs: number): void {
     if (this.#byPath.size + this.#byName.size + this.#renames > maxNames)
-      return this.#add(undefined, { timeMs: Infinity, doubt: 'the program used too many file names' })
+      return this.#add(undefined, { timeMs: Infinity, whyUntraced: 'the program used too many file names' })
     switch (event.type) {
       case 'synced':
         return this.#add(event.path, { timeMs })
@@ -61,11 +61,14 @@ export class SyncLedger {
         return this.#add(undefined, { timeMs })
       case 'gap':
         this.#hasGaps = true
-        return this.#add(undefined, { timeMs, ...(event.doubt !== undefined && { doubt: event.doubt }) })
+        return this.#add(undefined, {
+          timeMs,
+          ...(event.whyUntraced !== undefined && { whyUntraced: event.whyUntraced }),
+        })
       case 'always-synced':
         return this.#add(event.path, { timeMs: Infinity })
       case 'untraceable':
-        return this.#add(event.path, { timeMs: Infinity, doubt: event.why })
+        return this.#add(event.path, { timeMs: Infinity, whyUntraced: event.why })
       case 'renamed':
         return this.#rename(event)
       default:
@@ -104,7 +107,7 @@ export class SyncLedger {
 
 function later(one: LastSync, other: LastSync | undefined): LastSync {
   if (other === undefined) return one
-  return other.timeMs > one.timeMs || (other.timeMs === one.timeMs && other.doubt !== undefined) ? other : one
+  return other.timeMs > one.timeMs || (other.timeMs === one.timeMs && other.whyUntraced !== undefined) ? other : one
 }
 
 function nameOf(path: string): string {

@@ -114,8 +114,8 @@ export class UnsyncedData {
     const spared: { readonly name: string; readonly why: string }[] = []
     for (const file of this.#renewBaselines()) {
       const { name, stats } = file
-      const { doubt } = this.#ledger.lastSync(name)
-      if (doubt !== undefined) spared.push({ name, why: doubt })
+      const { whyUntraced } = this.#ledger.lastSync(name)
+      if (whyUntraced !== undefined) spared.push({ name, why: whyUntraced })
       const baseline = this.#baselines.get(identityOf(file))
       if (baseline === undefined) continue
       const lost = withFile(this.#directory, file, 'write', (fd) => rollBack(fd, baseline, this.#random))

@@ -96,11 +96,11 @@ export class Adviser {
   /** A `success` may be a receipt if another field or another message may hold the answer. */
   #confirmation(): Proposal | undefined {
     const messages = this.#samples.map(({ message }) => message)
-    const doubted = messages.filter(({ fields, isYes, kind }) => kind.endsWith('-reply') && fields.success && !isYes)
-    const success = this.#reader.summary().find(({ kind }) => kind === doubted[0]?.kind)?.fields.success
+    const ambiguous = messages.filter(({ fields, isYes, kind }) => kind.endsWith('-reply') && fields.success && !isYes)
+    const success = this.#reader.summary().find(({ kind }) => kind === ambiguous[0]?.kind)?.fields.success
     const mayAnswer = ({ fields, request }: RaftMessage) => fields.mayRefuse || fields.unread.length > 0 || !request
     const hasOthers = messages.some(({ isOpaque, kind, request }) => isOpaque || (kind.endsWith('-reply') && !request))
-    if (success === undefined || doubted.some(mayAnswer) || hasOthers) return undefined
+    if (success === undefined || ambiguous.some(mayAnswer) || hasOthers) return undefined
     return this.#tried('confirmation', `If ${success} says that the request was accepted`, { fields: { success } })
   }
 
@@ -172,7 +172,7 @@ export class Adviser {
   }
 }
 
-/** A message that is declared as `other` excuses nothing, so it must not look like a vote, an answer or a part of a log. */
+/** A message that is declared as `other` exempts nothing, so it must not look like a vote, an answer or a part of a log. */
 function showsNoRaft({ fields, label, request }: RaftMessage): boolean {
   const { commit, entries, lastIndex, lastTerm, match, mayRefuse, prevIndex, snapshotIndex, unread } = fields
   const hasPosition = (commit ?? entries ?? lastIndex ?? lastTerm ?? match ?? prevIndex ?? snapshotIndex) !== undefined

@@ -113,7 +113,7 @@ export class Habits {
   /** A granted vote had a term or a request. */
   hasGrantTerms = false
   /** A reply to a vote request had a `success` that may have been a receipt. */
-  hasDoubtedGrants = false
+  hasAmbiguousGrants = false
   /** A candidate asked a node again although it had a majority. */
   asksAgain = false
   hasPreVotes = false

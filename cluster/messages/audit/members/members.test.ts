@@ -135,7 +135,7 @@ describe.each<[string, (s: Script, node: string) => void]>([
     expect(rulesOf(s)).toEqual([])
   })
 
-  test('excuses no second leader in a term that it had counted up alone', () => {
+  test('exempts no second leader in a term that it had counted up alone', () => {
     const s = new Script().begin()
     s.send('n3', 'n1', { term: 2, lastLogIndex: 12, lastLogTerm: 1 })
     wipe(s, 'n3')

@@ -32,7 +32,7 @@ const refillPerOperationAndPeer = 4
 const bytesPerMessage = 131_072
 /**
  * The charge for a message of an origin that has many. New content suggests a catch-up, and in simple stores each heartbeat
- * of a backlog repeats that catch-up. The same request that is passed on and on has hardly any excuse.
+ * of a backlog repeats that catch-up. The same request that is passed on and on is almost never legitimate.
  */
 const charges = {
   forwarded: { repeated: 3, progress: 1, backlog: 1 / 8 },

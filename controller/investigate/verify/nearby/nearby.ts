@@ -93,5 +93,5 @@ function asShortAs(reproducer: Plan, { sweep, ...other }: Plan): Plan {
 }
 
 function isCheckedAfterFaults({ faults, scenarios }: Plan): boolean {
-  return [...faults, ...(scenarios?.list ?? [])].some(({ examination }) => examination)
+  return [...faults, ...(scenarios?.list ?? [])].some((each) => each.examination)
 }

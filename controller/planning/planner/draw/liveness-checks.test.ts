@@ -15,7 +15,7 @@ const plansOf = (options: Partial<PlanOptions>, prefix = 'v4-'): Plan[] =>
   )
 
 function tasksOf(plan: Plan) {
-  return [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination = [] }) => examination)
+  return [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap((each) => each.examination ?? [])
 }
 
 beforeAll(() => assumeMachine({}))
@@ -26,7 +26,8 @@ test('each run takes a minority from the calm cluster, and checks its liveness a
   for (const plan of plansOf({})) {
     expect(planProblem(plan)).toBeUndefined()
     expect(plan.examination?.map(({ task }) => task).slice(-3)).toEqual(['leader-away', 'followers-away', 'catch-up'])
-    for (const { examination } of plan.scenarios?.list ?? []) expect(examination?.at(-1)).toEqual({ task: 'catch-up' })
+    for (const { examination: livenessCheck } of plan.scenarios?.list ?? [])
+      expect(livenessCheck?.at(-1)).toEqual({ task: 'catch-up' })
   }
   const kinds = new Set(
     plansOf({})
@@ -38,7 +39,7 @@ test('each run takes a minority from the calm cluster, and checks its liveness a
 
 test('faults at fixed times get a liveness check at the end of each burst', () => {
   const faults = plansOf({ hasScenarios: false }).flatMap((plan) => plan.faults)
-  expect(new Set(faults.map(({ examination }) => examination !== undefined))).toEqual(new Set([true, false]))
+  expect(new Set(faults.map((each) => each.examination !== undefined))).toEqual(new Set([true, false]))
 })
 
 test.each([

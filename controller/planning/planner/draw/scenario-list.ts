@@ -37,7 +37,7 @@ const mostDraws = 20
 
 /** The share of scenarios that an own fault or a change of the cluster overlaps, if there are such faults. */
 const ownShare = 0.6
-/** The same for scenarios that draw their own disturbances. An overlapping fault would excuse each of their stalls. */
+/** The same for scenarios that draw their own disturbances. An overlapping fault would exempt each of their stalls. */
 const ownShareOfDrawn = 0.25
 
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */

@@ -18,7 +18,7 @@ export interface Draw {
 }
 
 /** Long enough for a write at an isolated leader to see the partition heal. */
-const patienceMs = 6000
+const longWriteTimeoutMs = 6000
 
 /** Returns a plan without faults. Throws a `UsageError` if the drawn values are invalid. */
 export function drawSettings(ranges: Ranges, { hasChanges, pick, random, seed }: Draw): Plan {
@@ -70,7 +70,7 @@ export function drawClients(
 ): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
   if (availability !== undefined) return {}
   return {
-    ...(given.opTimeoutMs === undefined && opTimeoutMs < patienceMs && { patienceMs }),
+    ...(given.opTimeoutMs === undefined && opTimeoutMs < longWriteTimeoutMs && { patienceMs: longWriteTimeoutMs }),
     ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
     ...(kind.promises?.exactlyOnce && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
   }

@@ -24,7 +24,7 @@ test('some runs have slow syncs in all their scenarios, and some scenarios end i
   expect(slow.length).toSatisfy((count) => count >= 5 && count <= 25)
   for (const { steps } of scenariosOf(slow)) expect(steps[0]).toMatchObject({ target: { at: 'all', isOfSyncs: true } })
   const cut = scenariosOf(plans).filter(({ isCutShort }) => isCutShort)
-  expect(new Set(cut.map(({ examination }) => examination?.[0]?.task))).toEqual(new Set(['bare-restart']))
+  expect(new Set(cut.map((each) => each.examination?.[0]?.task))).toEqual(new Set(['bare-restart']))
   expect(cut.flatMap(({ steps }) => steps).filter((step) => 'fault' in step && step.fault === 'membership')).toEqual([])
   expect(scenariosOf(plans).map(({ name }) => name)).toContain('dwindle')
 })

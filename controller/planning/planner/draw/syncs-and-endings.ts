@@ -59,12 +59,14 @@ export function withEndings(plan: Plan, ranges: Ranges): Plan {
     const own = random.fork(scenario.id)
     const mayEnd = deaths.length > 0 && scenario.examination !== undefined && !scenario.steps.some(changesCluster)
     if (!mayEnd) return scenario
-    const examination = [
+    const livenessCheck = [
       { task: 'bare-restart', fault: own.pick(deaths), draw: own.uint32() },
       { task: 'catch-up' },
     ] as const
-    if (own.chance(cutShare)) return { ...cutShort(scenario, own), examination }
-    return scenario.steps.some(slowsSyncs) && own.chance(slowShare) ? { ...scenario, examination } : scenario
+    if (own.chance(cutShare)) return { ...cutShort(scenario, own), examination: livenessCheck }
+    return scenario.steps.some(slowsSyncs) && own.chance(slowShare)
+      ? { ...scenario, examination: livenessCheck }
+      : scenario
   })
   return { ...plan, scenarios: { ...scenarios, list } }
 }

@@ -7,7 +7,7 @@ import { makeLeader } from './change-scenarios.ts'
 import type { Scenario, Script } from './script.ts'
 
 /** A wait for writes that must succeed. It is long enough for a stall to get a liveness check. */
-const patientFailovers = 40
+const longWaitFailovers = 40
 
 export const lifeScenarios: Readonly<Record<string, Scenario>> = {
   /** A change reaches at most a minority. It is then snapshotted, reloaded, overwritten, or followed by a second one. */
@@ -79,7 +79,7 @@ export const lifeScenarios: Readonly<Record<string, Scenario>> = {
       s.random.pick([handOver, handOver, handOverToAbsent, handOverLate, handOverInMinority])(s, { old, next })
       s.writes(5, [], 3)
       makeLeader(s, old, { waits: true })
-      s.writes(5, [], patientFailovers)
+      s.writes(5, [], longWaitFailovers)
     },
   },
 
@@ -197,7 +197,7 @@ function stayLearner(s: Script, node: Label, voters: number): void {
   const absent = s.choose('leader', (voters - 1) >> 1, [node])
   const away = s.hit(s.anyWay(), absent)
   s.end(cut)
-  s.writes(5, [absent], patientFailovers)
+  s.writes(5, [absent], longWaitFailovers)
   s.end(away)
 }
 
@@ -246,7 +246,7 @@ function handOver(s: Script, { next, old }: Transfer): void {
 function handOverToAbsent(s: Script, { next }: Transfer): void {
   const away = s.hit(s.anyWay(), next)
   s.endSoon(s.hit('move-leader', next))
-  s.writes(5, [next], patientFailovers)
+  s.writes(5, [next], longWaitFailovers)
   s.end(away)
 }
 

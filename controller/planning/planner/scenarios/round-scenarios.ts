@@ -49,7 +49,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
 const stops = ['vote', 'voted', 'entries', 'entries', 'commit', 'none', 'none', 'none'] as const
 
 /** A client that waits so long gets the response of a deposed leader that has caught up. */
-const patientMs = 10_000
+const longTimeoutMs = 10_000
 
 /** What a reign leaves behind. */
 interface Legacy {
@@ -119,7 +119,7 @@ function endReign(chain: Chain, leader: Label): Legacy {
   if (s.version >= 5 && s.mixes('snapshots', 0.5) && s.random.chance(0.4)) s.manyWrites([], 1)
   if (s.version >= 5 && s.has('partition:one-way') && s.random.chance(0.15)) {
     chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: s.mixes('lossy heals', 0.5) }))
-    s.write(leader, s.random.pick([1, 3]), patientMs)
+    s.write(leader, s.random.pick([1, 3]), longTimeoutMs)
     s.wait(0.03, 0.1)
     return { hasWaitingClients: true }
   }

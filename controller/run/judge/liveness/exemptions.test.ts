@@ -53,7 +53,7 @@ test.each<[string, Partial<Absence>, Partial<Known>, string]>([
   ['while a node gets no request', {}, writes('fail', { at: ['n2'] }), 'no client sent a write to n3'],
   ['to transactions', {}, writes('fail', { f: 'txn' }), 'locks'],
   ['to hasty clients', { leader: 'n2' }, writes('info'), 'n2 may only have been slower'],
-  ['to patient clients', { leader: 'n2' }, writes('info', { takes: 5 }), 'no exemption'],
+  ['to clients with long timeouts', { leader: 'n2' }, writes('info', { takes: 5 }), 'no exemption'],
 ])('a majority acknowledges no write %s', (_name, circumstances, facts, expected) => {
   expect(exemptionFor({ ...absence, ...circumstances }, { ...known, ...facts })?.text ?? 'no exemption').toContain(
     expected,

@@ -47,7 +47,7 @@ function lacksVoters({ nodes }: Majority, { mayHideLearners, voters }: Known): s
 /** Other operations, such as transactions, may wait for a lock of a client at a lost node. */
 const plainWrites = ['write', 'cas', 'delete', 'append', 'add', 'put', 'send']
 /** A leader may wait this long for a lost follower before it responds. */
-const patientUs = 4_000_000
+const longTimeoutUs = 4_000_000
 
 /** The ordinary clients may hang at an absent node, wait for locks, or give up on a slow leader. */
 function blamesClients({ fromUs, leader, nodes, toUs }: Absence, { clientWrites, kind }: Known): string | undefined {
@@ -65,7 +65,7 @@ function blamesClients({ fromUs, leader, nodes, toUs }: Absence, { clientWrites,
     const waitsUs = at(node).flatMap(({ invocation, completion }) =>
       completion?.type === 'info' ? completion.timeUs - invocation.timeUs : [],
     )
-    return waitsUs.length > 0 && waitsUs.every((us) => us < patientUs)
+    return waitsUs.length > 0 && waitsUs.every((us) => us < longTimeoutUs)
   }
   const slow = (leader !== undefined && nodes.includes(leader) ? [leader] : nodes).find(isSlow)
   return slow && `${slow} may only have been slower than the timeout of its clients`

@@ -35,7 +35,7 @@ export function judgeIdleElections(
   if (restless === undefined) return []
   const timesUs = timesIn(restless)
   const sentence = `${idleText(restless)}, and elected a leader ${timesUs.length} times. The usual cause is a leader that sends no heartbeats.`
-  const warning = (excuse: string): Warning[] => [{ kind: 'needless-election', sentence, excuse }]
+  const warning = (exemption: string): Warning[] => [{ kind: 'needless-election', sentence, excuse: exemption }]
   if (!promises.stableLeader) return warning('the definition has no `promises: { stableLeader: true }`')
   if (lagMs >= noticeableLagMs) return warning('a busy machine may have delayed the leader')
   const guarantee = 'a leader stays while it reaches a majority'

@@ -56,8 +56,8 @@ function judged({ kind = { protocol: 'raft' }, events = [], ...run }: Case): str
     { plan, endUs: 60e6, changes: [], evidence: [], events: sorted, ...run },
     kind,
   )
-  const excuses = warnings.flatMap((each) => ('excuse' in each ? each.excuse : []))
-  return [...problems.map(({ name }) => `fails: ${name}`), ...excuses].join() || 'nothing'
+  const exemptions = warnings.flatMap((each) => ('excuse' in each ? each.excuse : []))
+  return [...problems.map(({ name }) => `fails: ${name}`), ...exemptions].join() || 'nothing'
 }
 
 describe('a majority acknowledges no write for 12 s', () => {
@@ -77,7 +77,7 @@ describe('a majority acknowledges no write for 12 s', () => {
     toUs: 42e6,
   }
   const checked = (more: Partial<Absence>): Case => ({
-    examinations: [{ fromUs: 38e6, toUs: 42e6, absences: [{ ...absence, ...more }] }],
+    livenessResults: [{ fromUs: 38e6, toUs: 42e6, absences: [{ ...absence, ...more }] }],
   })
   const changed = (...states: MemberState[]): Case => ({
     events: [...events, ...states.map((state, at) => member('n2', state, 9 + at))],

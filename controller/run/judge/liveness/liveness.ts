@@ -30,7 +30,7 @@ function judgeElections(periods: RunPeriods, { promises = {}, protocol }: Promis
   const [first] = elections.length > 0 || periods.lagMs !== undefined ? elections : all
   if (first === undefined) return []
   const sentence = electionText(first)
-  const warning = (excuse: string): Warning[] => [{ kind: 'needless-election', sentence, excuse }]
+  const warning = (exemption: string): Warning[] => [{ kind: 'needless-election', sentence, excuse: exemption }]
   if (!first.isByAbsentNode) return warning('load may have delayed the leader')
   if (!promises.stableLeader) return warning('the definition has no `promises: { stableLeader: true }`')
   if (periods.lagMs !== undefined && (elections.length === 1 || periods.lagMs >= noticeableLagMs))

@@ -15,7 +15,7 @@ export interface LivenessRun {
   readonly plan: Pick<Plan, 'system' | 'recoveryMs' | 'scenarios'>
   readonly events: readonly SystemEvent[]
   readonly evidence: readonly FaultEvidence[]
-  readonly examinations?: readonly LivenessResult[] | undefined
+  readonly livenessResults?: readonly LivenessResult[] | undefined
   /** The end of the main phase, or the present moment. */
   readonly endUs: number
   /** The operations that can change data, in the order of their invocations. */
@@ -46,7 +46,7 @@ export interface RunPeriods extends LivenessRun {
 const shortestFailoverUs = 100_000
 
 export function periodsOfRun(run: LivenessRun): RunPeriods {
-  const { changes, endUs, events, evidence, examinations = [], plan } = run
+  const { changes, endUs, events, evidence, livenessResults = [], plan } = run
   const lastUs = Math.min(endUs, events.find(isDiskFailure)?.timeUs ?? Infinity)
   const toUs = Math.min(lastUs, events.find(({ type }) => type === 'member')?.timeUs ?? Infinity)
   const timeline = timelineOf(events)
@@ -54,7 +54,7 @@ export function periodsOfRun(run: LivenessRun): RunPeriods {
   const disturbances = evidence.flatMap(({ beganUs, endedUs = Infinity, isOwn, planned }) =>
     beganUs === undefined || traitsOf(planned.fault, isOwn).isInTimeline ? [] : { fromUs: beganUs, toUs: endedUs },
   )
-  const absences = examinations.flatMap((each) => each.absences)
+  const absences = livenessResults.flatMap((each) => each.absences)
   const writes = [
     ...changes.flatMap(({ invocation, completion }) =>
       completion?.type === 'ok' ? { fromUs: invocation.timeUs, toUs: completion.timeUs } : [],
@@ -73,7 +73,7 @@ export function periodsOfRun(run: LivenessRun): RunPeriods {
     ),
     disturbances,
     absences,
-    idle: examinations.flatMap(({ idle = [] }) => idle),
+    idle: livenessResults.flatMap(({ idle = [] }) => idle),
     failoverUs: Math.max(
       (plan.scenarios?.failoverMs ?? 1000) * 1000,
       firstElectionUs(events, facts.reigns),

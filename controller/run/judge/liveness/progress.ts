@@ -24,8 +24,15 @@ export function judgeProgress(periods: RunPeriods, kind: Promising): (Problem | 
   const stalls = stallsIn(periods).filter((stall) => !absences.some((each) => overlap(each, stall)))
   const first = unserved[0] ?? stalls[0]
   if (first === undefined) return []
-  const excuse = unserved[0]?.excuse?.text ?? whyUnpromised(first, kind) ?? whyUndecided(first, absences)
-  return [{ kind: 'no-progress', sentence: stallText(first, periods), excuse, isPartial: first.isPartial === true }]
+  const exemption = unserved[0]?.excuse?.text ?? whyUnpromised(first, kind) ?? whyUndecided(first, absences)
+  return [
+    {
+      kind: 'no-progress',
+      sentence: stallText(first, periods),
+      excuse: exemption,
+      isPartial: first.isPartial === true,
+    },
+  ]
 }
 
 function whyUndecided({ absent }: Stall, absences: readonly Absence[]): string {

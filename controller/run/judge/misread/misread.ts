@@ -14,14 +14,14 @@ type Verdict = Pick<Outcome, 'verdict' | 'checker' | 'counts'>
 export interface Split {
   readonly all: readonly Sample[]
   /** The responses that seem to be no successes. */
-  readonly doubted: readonly Sample[]
+  readonly suspects: readonly Sample[]
   /** Only the other responses have all of these. Empty if no condition is known. */
   readonly marks: readonly Mark[]
 }
 
 export interface Misread {
   readonly splits: readonly Split[]
-  /** The result of `decide` without the doubted responses, if that is still `illegal`. Otherwise `unknown`. */
+  /** The result of `decide` without the suspect responses, if that is still `illegal`. Otherwise `unknown`. */
   readonly verdict: Verdict
 }
 
@@ -51,74 +51,74 @@ export function misreadIn(
       ),
     ),
   )
-  const rest = doubtedIn(unseen).length > 0 ? decide(without(history, doubtedIn(unseen))) : undefined
+  const rest = suspectsIn(unseen).length > 0 ? decide(without(history, suspectsIn(unseen))) : undefined
   if (rest && rest.verdict !== 'illegal') return { splits: unseen, verdict: undecided(rest) }
 
   // These readings have weaker evidence, so they count only if they explain all anomalies.
   const unconfirmed = withSameKinds(byOperation.map((all) => splitBy(confirmedIn(all), all)))
-  const indeterminate = doubtedIn(unconfirmed)
+  const indeterminate = suspectsIn(unconfirmed)
   const ranked = Array.from({ length: maxTriedKinds }, (_, rank) => unconfirmed.map((each) => splitByKind(each, rank)))
   const keyOf = (splits: readonly Split[]): string =>
-    doubtedIn(splits)
+    suspectsIn(splits)
       .map(({ operation }) => operation.invocation.index)
       .join()
   const tried = new Set(['', keyOf(unseen)])
   for (const splits of [unconfirmed, ...ranked.map(withSameKinds)]) {
     if (tried.has(keyOf(splits))) continue
     tried.add(keyOf(splits))
-    const verdict = decide(without(history, indeterminate, doubtedIn(splits)))
+    const verdict = decide(without(history, indeterminate, suspectsIn(splits)))
     if (verdict.verdict !== 'valid') continue
     // The trusted kind must have had an effect. If no delete works, the response for an absent key is no better one.
-    const changes = splits.flatMap(({ all, doubted }) =>
-      doubted.length > 0 ? all.filter((each) => each.claimsChange) : [],
+    const changes = splits.flatMap(({ all, suspects }) =>
+      suspects.length > 0 ? all.filter((each) => each.claimsChange) : [],
     )
     const hasEffect =
       changes.some(({ isSeen }) => isSeen) ||
-      decide(without(history, indeterminate, [...doubtedIn(splits), ...changes])).verdict !== 'valid'
+      decide(without(history, indeterminate, [...suspectsIn(splits), ...changes])).verdict !== 'valid'
     if (hasEffect) return { splits, verdict: undecided(verdict) }
   }
   return rest && { splits: unseen, verdict: rest }
 }
 
-export function doubtedIn(splits: readonly Split[]): Sample[] {
-  return splits.flatMap(({ doubted }) => doubted)
+export function suspectsIn(splits: readonly Split[]): Sample[] {
+  return splits.flatMap(({ suspects }) => suspects)
 }
 
 function splitBy(successes: readonly Sample[], all: readonly Sample[], atLeast = minSuccesses): Split {
-  if (successes.length < atLeast) return { all, doubted: [], marks: [] }
+  if (successes.length < atLeast) return { all, suspects: [], marks: [] }
   const changes = all.filter(({ claimsChange }) => claimsChange)
   const ofChanges = marksOf(successes, changes)
   const others = Map.groupBy(
     changes.filter((each) => !hasMarks(each, ofChanges)),
     kindOf,
   )
-  const doubted = [...others.values()].filter((kind) => !isAboutAbsentKeys(kind, changes)).flat()
-  return splitOff(doubted, all)
+  const suspects = [...others.values()].filter((kind) => !isAboutAbsentKeys(kind, changes)).flat()
+  return splitOff(suspects, all)
 }
 
 /** A condition must also accept the other results, such as a compare-and-set that has found another value. */
-function splitOff(doubted: readonly Sample[], all: readonly Sample[]): Split {
-  const excluded = new Set(doubted)
+function splitOff(suspects: readonly Sample[], all: readonly Sample[]): Split {
+  const excluded = new Set(suspects)
   const trusted = all.filter((each) => !excluded.has(each))
-  // If no other read has found a key absent, the doubted response may be the one that says so.
+  // If no other read has found a key absent, the suspect response may be the one that says so.
   const results = new Set(trusted.map(({ result }) => result))
   const isClear =
-    doubted.length > 0 && doubted.every(({ result }) => (result !== null && result !== false) || results.has(result))
-  return { all, doubted, marks: isClear ? marksOf(trusted, all) : [] }
+    suspects.length > 0 && suspects.every(({ result }) => (result !== null && result !== false) || results.has(result))
+  return { all, suspects, marks: isClear ? marksOf(trusted, all) : [] }
 }
 
 /** The response with which a store refuses writes is no result of a delete or a read either. */
 function withSameKinds(splits: readonly Split[]): readonly Split[] {
-  const outlines = new Set(doubtedIn(splits).map(({ outline }) => outline))
+  const outlines = new Set(suspectsIn(splits).map(({ outline }) => outline))
   if (outlines.size === 0) return splits
-  const kinds = new Set(doubtedIn(splits).map(kindOf))
-  for (const { all, doubted } of splits.filter((each) => each.doubted.length > 0)) {
-    const excluded = new Set(doubted)
+  const kinds = new Set(suspectsIn(splits).map(kindOf))
+  for (const { all, suspects } of splits.filter((each) => each.suspects.length > 0)) {
+    const excluded = new Set(suspects)
     for (const each of all) if (each.claimsChange && !excluded.has(each)) kinds.delete(kindOf(each))
   }
-  return splits.map(({ all, doubted }) => {
+  return splits.map(({ all, suspects }) => {
     const same = all.filter((each) => !each.isSeen && (outlines.has(each.outline) || kinds.has(kindOf(each))))
-    return splitOff([...new Set([...doubted, ...same])], all)
+    return splitOff([...new Set([...suspects, ...same])], all)
   })
 }
 

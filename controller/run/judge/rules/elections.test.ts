@@ -48,7 +48,7 @@ test.each<[string, EventWithoutTime[], string[]]>([
   expect(checkRules(timed(events), undefined)).toEqual({ broken: [], notes: [] })
 })
 
-test('an excused violation, and a run without terms, have a note', () => {
+test('an exempt violation, and a run without terms, have a note', () => {
   const notesOf = (...events: EventWithoutTime[]) => checkRules(timed(events), 'raft').notes
   expect(notesOf(leads('n1', 2), disk('flip'), leads('n2', 2))).toEqual([
     'at 2.000 s, n1 and n2 both became leader of term 2. This alone proves no violation, because a fault had damaged a file of n3',

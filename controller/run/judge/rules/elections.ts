@@ -50,8 +50,8 @@ function twoLeaders(events: readonly SystemEvent[]): Suspicion[] {
     const broken = election.led(node, undefined)
     if (broken === undefined) continue
     const sentence = `${broken.sentence}${inShard(group)}`
-    const excuse = wipe && term <= wipe.term ? `${wipe.node} had been wiped, which deleted its vote` : undefined
-    found.push({ name: 'election-safety', node, timeUs, ...factsOf(broken), sentence, excuse })
+    const exemption = wipe && term <= wipe.term ? `${wipe.node} had been wiped, which deleted its vote` : undefined
+    found.push({ name: 'election-safety', node, timeUs, ...factsOf(broken), sentence, exemption })
   }
   return found
 }

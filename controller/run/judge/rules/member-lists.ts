@@ -83,7 +83,7 @@ function suspicionOf({ calmUs, correctedBy, first, last, leader, term }: Contrad
     timeUs,
     term,
     sentence: `${what}: ${lists.join('; ')}`,
-    excuse: isCorrected || calmUs < catchUpUs ? `${stale}. Check that \`members.list\` is linearizable` : undefined,
+    exemption: isCorrected || calmUs < catchUpUs ? `${stale}. Check that \`members.list\` is linearizable` : undefined,
   }
 }
 

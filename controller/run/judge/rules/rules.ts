@@ -32,17 +32,17 @@ export function checkRules(
   const isRaft = protocol === 'raft'
   const suspicions = [...(isRaft ? electionSuspicions(events) : []), ...memberSuspicions(events)].map((suspicion) => ({
     ...suspicion,
-    excuse: suspicion.excuse ?? damageBefore(suspicion.timeUs, events),
+    exemption: suspicion.exemption ?? damageBefore(suspicion.timeUs, events),
   }))
-  const proven = suspicions.flatMap(({ excuse, ...broken }) => (excuse === undefined ? broken : []))
-  const excused = suspicions.filter(({ name }) => !proven.some((broken) => broken.name === name))
+  const proven = suspicions.flatMap(({ exemption, ...broken }) => (exemption === undefined ? broken : []))
+  const exempt = suspicions.filter(({ name }) => !proven.some((broken) => broken.name === name))
   const hasStarted = hasMainPhase && events.some(({ timeUs }) => timeUs >= 0)
   return {
     broken: firstOfEachRule(byTime(proven)),
     notes: [
-      ...firstOfEachRule(byTime(excused)).map(
-        ({ excuse, sentence, timeUs }) =>
-          `at ${moment(timeUs)}, ${sentence}. This alone proves no violation, because ${excuse}`,
+      ...firstOfEachRule(byTime(exempt)).map(
+        ({ exemption, sentence, timeUs }) =>
+          `at ${moment(timeUs)}, ${sentence}. This alone proves no violation, because ${exemption}`,
       ),
       ...(isRaft && hasStarted && !messages?.understood && !reportsTerms(events) ? [noTermsNote] : []),
       ...(messages && hasMainPhase ? auditNotes(messages) : []),
