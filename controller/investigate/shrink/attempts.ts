@@ -100,6 +100,8 @@ export class Attempts {
   readonly mode: Trials['mode']
   readonly endMs: number
   count = 0
+  /** Those of all loops. */
+  hits = 0
   /** The signatures of the failures that counted as hits since `settle`. */
   readonly counted = new Set<string>()
   /** The signatures of the other failures that tries have shown. */
@@ -202,6 +204,7 @@ export class Attempts {
         overheadMs: this.#overheadMs,
         hurry: this.#hurry,
         onTry: (finished, isHit) => {
+          this.hits += Number(isHit)
           counting.tally = this.#counted(counting.tally, finished, isHit)
         },
       },
@@ -314,18 +317,20 @@ const shortestMeanMs = { sim: 250, real: 3_000 }
 
 /**
  * The loop with a main phase that is long enough for most tries to fail: `times` the mean time to the violation. An
- * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %.
+ * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %. If all tries failed at about the
+ * same time, the loop ends at twice the latest one.
  */
 export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3): Loop {
-  const { earlyHits, hits, mainMs, tries } = tally
+  const { earlyHits, hits, hitsMs, mainMs, tries } = tally
   const { plan, roundMs = 0 } = loop
   const isRepeating = plan.faults.length === 0 || roundMs > 0
   const endsEarly = 2 * earlyHits >= hits
   if (hits === 0 || !isRepeating || (hits === tries && !endsEarly)) return loop
   // A few hits often underestimate the mean.
   const meanMs = mainMs / (hits - 0.5)
+  const enoughMs = hits >= 2 && earlyHits === tries ? 2 * Math.max(...hitsMs, mainMs / hits) : Infinity
   // A failure that shows only after the main phase has no time, so its rate decides.
-  const wantedMs = endsEarly ? times * meanMs : (plan.durationMs * tries) / hits
+  const wantedMs = endsEarly ? Math.min(times * meanMs, enoughMs) : (plan.durationMs * tries) / hits
   const shortestMs = Math.max(times * shortestMeanMs[mode], roundMs)
   const durationMs = roundedMs(Math.max(shortestMs, Math.min(wantedMs, longestMs(plan, meanMs))))
   return { ...loop, plan: { ...plan, durationMs } }

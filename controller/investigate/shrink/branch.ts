@@ -7,7 +7,8 @@
 import type { BranchFacts } from '../../../results/store/experiments.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { type Attempts, type Counting, untried } from './attempts.ts'
-import { type FailedRun, shownMs } from './focus.ts'
+import { shownMs } from './focus.ts'
+import type { FailedRun } from './plays.ts'
 
 export interface Branched {
   /** A failed run whose plan has the branch. */

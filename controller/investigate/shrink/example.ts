@@ -25,8 +25,8 @@ import { Interrupted, runSimulated, type SimulatedRun, type SimulateOptions } fr
 import { storeSimulated } from '../../run/simulate/store-simulated.ts'
 import { isStall } from '../stalls.ts'
 import { endingAt, nowOf } from '../try-plans.ts'
-import type { FailedRun } from './focus.ts'
 import { originalOf, writeOriginal } from './original.ts'
+import type { FailedRun } from './plays.ts'
 import { type ShrinkSearch, type Shrunk, shrink } from './shrink.ts'
 
 /** The time to write the report of a real reproducer again. */

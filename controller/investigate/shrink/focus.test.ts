@@ -10,6 +10,7 @@ import { ruleProblem } from '../../../results/store/problems.ts'
 import { withoutSteps } from '../../planning/inputs/fewer-faults.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 import { candidatesOf, focusedPlans } from './focus.ts'
+import { candidatesWithLeadUp } from './lead-up.ts'
 import { unrolled } from './loop.ts'
 import { finePasses, mainPasses } from './smaller.ts'
 
@@ -86,6 +87,14 @@ test('a window of timed faults begins at once, and repeats on other nodes', () =
   })
   expect(plans.at(-1)).toEqual({ ...timed, endsAtViolation: true })
   expect(plans.map(planProblem).filter(Boolean)).toEqual([])
+})
+
+test('real tries also play the scenarios before the damage, and then repeat the suspected one', () => {
+  const [run, sought] = crashed(scripted, plays, 14_000)
+  const { loop } = candidatesWithLeadUp(run, sought).find(({ key }) => key === 'start')!
+  expect(loop.plan.scenarios?.list.map(({ id }) => id).join(' ')).toBe('s1 s2 s3 s4 s4r1 s4r2 s4r3 s4r4 s4r5')
+  const again = candidatesWithLeadUp({ ...run, plan: loop.plan }, sought)
+  expect(again.map((each) => planProblem(unrolled(each.loop))).filter(Boolean)).toEqual([])
 })
 
 test('every smaller loop of every scenario is a valid plan', { tags: ['slow'] }, () => {

@@ -3,16 +3,13 @@
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
 
-import { parseFaultId, scenarioOf } from '../../../nemesis/plan/fault-id.ts'
-import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
-import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
-import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import { historyTimeUs } from '../../../nemesis/plan/liveness-check.ts'
+import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { failuresOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isAmbiguousLoss } from '../../../results/findings/origins.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { type Sought, shows } from '../../../results/findings/wanted.ts'
 import type { Loss } from '../../../results/store/origin.ts'
-import type { Outcome } from '../../../results/store/outcome.ts'
 import type { Problem } from '../../../results/store/problems.ts'
 import { endingAtViolation } from '../try-plans.ts'
 import {
@@ -26,14 +23,7 @@ import {
   withoutLivenessChecks,
   withScenarios,
 } from './loop.ts'
-
-/** The records of a failed run that guide a search. A stored run and a simulated one both have them. */
-export interface FailedRun {
-  readonly plan: Plan
-  /** Without it, only the whole plan is a candidate. */
-  readonly evidence?: readonly FaultEvidence[] | undefined
-  readonly outcome?: Outcome | undefined
-}
+import { type FailedRun, type Play, planMsOf, playsOf } from './plays.ts'
 
 export interface Candidate {
   /** The ids of its scenarios or faults. The same in all runs of one plan. */
@@ -153,11 +143,6 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   return all.filter((candidate) => all.find(({ key }) => key === candidate.key) === candidate)
 }
 
-/** Plans and their loops count no time while a liveness check lasts. */
-function planMsOf({ outcome }: FailedRun, timeUs: number): number {
-  return planTimeUs(timeUs, outcome?.examinations) / 1000
-}
-
 /** Other failures get loops without liveness checks, which are shorter and have fewer faults. */
 function isShownByLivenessCheck({ outcome }: FailedRun, problems: readonly Problem[]): boolean {
   const firstUs = firstMsOf(problems) * 1000
@@ -226,45 +211,6 @@ function momentsOf(run: FailedRun, problems: readonly Problem[], firstMs: number
     return [...at(0.5, timesUs[0]), ...at(0.5, loss?.lacked.timeUs), ...at(0.65, lastGoodUs)]
   })
   return [firstMs <= durationMs ? { atMs: firstMs, weight: 1 } : { atMs: durationMs, weight: 0.5 }, ...moments]
-}
-
-/** One performance of a scenario, or the timed faults that belong together. */
-interface Play {
-  /** That of the scenario, or of the group of faults. */
-  readonly id: string
-  readonly scenario: PlannedScenario | undefined
-  readonly faults: readonly PlannedFault[]
-  readonly fromMs: number
-  readonly toMs: number
-  /** The time from its end until the next play began. */
-  readonly calmMs: number
-}
-
-/** In the order in which they began. */
-function playsOf(run: FailedRun, plan: Plan): Play[] {
-  const begun = (run.evidence ?? []).flatMap(({ planned, beganUs, endedUs }) =>
-    beganUs === undefined
-      ? []
-      : {
-          planned,
-          fromMs: planMsOf(run, beganUs),
-          toMs: endedUs === undefined ? plan.durationMs : planMsOf(run, endedUs),
-        },
-  )
-  const plays = [...Map.groupBy(begun, ({ planned }) => parseFaultId(planned.id).play)].map(([group, parts]) => {
-    const faults = plan.faults.filter(({ id }) => parts.some(({ planned }) => planned.id === id))
-    const list = faults.length > 0 ? [] : (plan.scenarios?.list ?? [])
-    const scenario = scenarioOf(list, group)
-    const [fromMs, toMs] = [Math.min(...parts.map((part) => part.fromMs)), Math.max(...parts.map((part) => part.toMs))]
-    return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
-  })
-  return plays
-    .filter(({ faults, scenario }) => scenario !== undefined || faults.length > 0)
-    .sort((a, b) => a.fromMs - b.fromMs)
-    .map((play, _at, all) => {
-      const nextMs = all.find(({ fromMs }) => fromMs >= play.toMs)?.fromMs ?? play.toMs
-      return { ...play, calmMs: nextMs - play.toMs }
-    })
 }
 
 /** Each play gets the weight of the moment that points to it most clearly. */

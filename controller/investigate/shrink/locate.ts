@@ -1,8 +1,10 @@
 /** The first phase of a search: finds the loop that fails in the fewest seconds. */
 import { type Attempts, costOf, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
 import { proofHits, simulatedPassesNeeded } from './chance.ts'
-import { type Candidate, candidatesOf, type FailedRun } from './focus.ts'
+import { type Candidate, candidatesOf } from './focus.ts'
+import { candidatesWithLeadUp } from './lead-up.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
+import type { FailedRun } from './plays.ts'
 
 export interface LocateLimits {
   /** Until then, a loop that fails slowly does not end the phase. */
@@ -26,6 +28,8 @@ const enoughHits = { sim: 4, real: 2, proof: 3 }
 const mostTries = { confirmed: 40, unconfirmed: 150 }
 /** A reader can follow this many faults. */
 const fewFaults = 6
+/** A plan with all faults is slow, so only this share of the time for its rate is set aside. */
+const broadRateShare = 0.6
 
 /**
  * Always tries the candidate that is most likely to fail, by its weight and its tries so far. Returns `undefined` if no
@@ -33,7 +37,8 @@ const fewFaults = 6
  */
 export async function locate(run: FailedRun, attempts: Attempts, limits: LocateLimits): Promise<Measured | undefined> {
   const { mode, sought } = attempts
-  const arms: Arm[] = candidatesOf(run, sought).map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
+  const candidates = mode === 'real' ? candidatesWithLeadUp(run, sought) : candidatesOf(run, sought)
+  const arms: Arm[] = candidates.map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
   const enough = enoughHits[limits.isForProof && mode === 'sim' ? 'proof' : mode]
   const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enough && isFaithful(tally)
   const isReadable = ({ isBroad, tally }: Arm): boolean =>
@@ -70,11 +75,11 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
   return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
 }
 
-/** Once a short loop has failed on real processes, the time for its rate is not spent on a better one. */
+/** Once a loop has failed on real processes, the time for its rate is not spent on a better one. */
 function rateBeginsMs(arms: readonly Arm[], attempts: Attempts): number {
-  const failing = arms.filter(({ isBroad, tally }) => !isBroad && isFaithful(tally))
+  const failing = arms.filter(({ tally }) => isFaithful(tally))
   if (attempts.mode === 'sim' || failing.length === 0) return Infinity
-  return attempts.endMs - Math.min(...failing.map((arm) => attempts.rateMs(arm)))
+  return attempts.endMs - Math.min(...failing.map((arm) => (arm.isBroad ? broadRateShare : 1) * attempts.rateMs(arm)))
 }
 
 /** A better loop would shorten the rate and the proof. The search may spend half of the tries that it could save. */

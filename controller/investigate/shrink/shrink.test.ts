@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
+import { planProblem } from '../../../nemesis/plan/plan-schema.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import { soughtOf } from '../../../results/findings/wanted.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
@@ -13,7 +14,7 @@ import { type FinishedRun, simulate } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { asIfReal, trialsWith } from '../trials.fixture.ts'
 import { keepingOthers, type Trials, withSeed } from '../try-plans.ts'
-import { Attempts } from './attempts.ts'
+import { Attempts, fitted, untried } from './attempts.ts'
 import { branchOf } from './branch.ts'
 import { experimentsOn, isBeyondChance } from './experiments.ts'
 import { locate } from './locate.ts'
@@ -185,6 +186,38 @@ test.each([
 ])('%i s on real processes leave a rate, if a failure takes %i ms', async (seconds, failureMs, tries) => {
   const { hit, rate } = await inTime(seconds, () => true, failureMs)
   expect([hit?.run.outcome, rate]).toEqual(['stuck', { hits: tries, tries }])
+})
+
+const lateKinds = ({ faults }: Plan): string[] =>
+  faults.filter((each) => beginMs(each) > 50_000).map(({ fault }) => fault)
+
+test.each<[string, (tried: Plan) => boolean]>([
+  ['an old store', () => true],
+  ['the first fault', ({ faults }) => faults.some(({ id }) => id === plan.faults[0]?.id)],
+])(
+  'real tries reproduce a failure that needs %s, and then more late faults than its run had',
+  async (_what, isPrepared) => {
+    const isStuck = (tried: Plan) => isPrepared(tried) && lateKinds(tried).length > lateKinds(plan).length
+    const { hit, rate } = await inTime(600, isStuck, 70_000)
+    expect(rate?.hits).toBeGreaterThanOrEqual(2)
+    expect(planProblem(hit!.plan)).toBeUndefined()
+  },
+)
+
+test('a short search counts the later tries of the only loop that failed, but not the hit that chose it', async () => {
+  const seeds: string[] = []
+  const isStuck = ({ durationMs, seed }: Plan) => durationMs === 15_000 && seeds.push(seed) > 0
+  const { rate, failedTries } = await inTime(480, isStuck, 60_000)
+  expect(failedTries?.map(({ seed }) => seed)).toEqual(seeds.slice(1, 6))
+  expect(rate).toEqual({ hits: 5, tries: 5 })
+})
+
+test.each([
+  ['at the same time ends soon after that', [5_000, 5_000, 5_500], 11_000],
+  ['at scattered times lasts for three times their mean', [1_000, 2_000, 12_000], 18_000],
+])('a loop whose tries all fail %s', (_when, hitsMs, durationMs) => {
+  const tally = { ...untried, tries: 3, hits: 3, earlyHits: 3, hitsMs, mainMs: 15_000 }
+  expect(fitted({ loop: { plan, roundMs: 1_000 }, tally }, 'real').plan.durationMs).toBe(durationMs)
 })
 
 test('if the time ends with the first hit, the tries of the other loops count against its rate', async () => {

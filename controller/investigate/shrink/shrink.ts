@@ -23,9 +23,10 @@ import { Attempts, type Counting, fitted, type Measured, rateTries, untried } fr
 import { type Branched, branchOf } from './branch.ts'
 import { isShortestProof, mostPassesWithoutBranch, passesNeeded, proofHits, simulatedPassesNeeded } from './chance.ts'
 import { type Experiments, experimentsOn } from './experiments.ts'
-import { aimsAtRule, type FailedRun, firstPlanMs, isAmbiguous } from './focus.ts'
+import { aimsAtRule, firstPlanMs, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
+import type { FailedRun } from './plays.ts'
 import { reduce } from './reduce.ts'
 
 export interface ShrinkSearch {
@@ -129,6 +130,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     const limits = { betterUntilMs: startMs + betterShare * forMs, untilMs: startMs + anyShare * forMs, isForProof }
     const located = await locate(run, attempts, limits)
     const searched = located && pooled(located, attempts.count)
+    const countable = located && countableTries(located, attempts)
     smallest = located ?? smallest
 
     if (isForProof) smallest = { ...smallest, loop: quickestToProve(smallest, mode, firstPlanMs(run, sought)) }
@@ -148,10 +150,10 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     attempts.settle()
     smallest = withinTime(smallest, attempts)
     const isKnown = isForProof ? isKnownForProof : isKnownRate[mode]
-    const { counting, branched }: Begun =
-      located && goesOnCounting(located, attempts)
-        ? { counting: { loop: located.loop, tally: located.tally } }
-        : await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
+    const carried = located && smallest.tally === located.tally && isShortOfTime(located, attempts) && countable
+    const { counting, branched }: Begun = carried
+      ? { counting: carried }
+      : await branchIfRare(smallest, { run, attempts, enter, isForProof, isKnown })
     await measureRate(counting, attempts, { isKnown })
     hit = branched?.hit ?? counting.tally.best ?? smallest.tally.best
     // An earlier hit may have had a shorter plan than the one that was measured.
@@ -197,10 +199,24 @@ function pooled({ loop, tally }: Measured, tries: number): Measured {
   return { loop, tally: { ...tally, tries } }
 }
 
-/** Whether the time is too short for a new rate, and all real tries so far had this loop. It was then not chosen among others. */
-function goesOnCounting(located: Measured, attempts: Attempts): boolean {
-  const isShort = attempts.endMs - attempts.nowMs < attempts.rateMs(located) + attempts.passMs(located.loop)
-  return attempts.mode === 'real' && located.tally.tries === attempts.count && isShort
+/** Whether the time is too short for a new rate on real processes. */
+function isShortOfTime(located: Measured, attempts: Attempts): boolean {
+  const neededMs = attempts.rateMs(located) + attempts.passMs(located.loop)
+  return attempts.mode === 'real' && attempts.endMs - attempts.nowMs < neededMs
+}
+
+/**
+ * The tries of the first phase from which a rate can go on. If only one loop has failed, its first hit alone has chosen
+ * it. That hit is left out, unless no other loop was tried.
+ */
+function countableTries({ loop, tally }: Measured, attempts: Attempts): Counting | undefined {
+  if (tally.hits < attempts.hits) return undefined
+  if (tally.tries === attempts.count) return { loop, tally }
+  if (tally.hits === 1) return undefined
+  const first = tally.failedTries.findIndex(({ isHit }) => isHit)
+  const failedTries = tally.failedTries.toSpliced(first, 1)
+  const seconds = tally.seconds * (1 - 1 / tally.tries)
+  return { loop, tally: { ...tally, hits: tally.hits - 1, tries: tally.tries - 1, failedTries, seconds } }
 }
 
 /** The share of the time that the rate and a few passes of experiments will take. */

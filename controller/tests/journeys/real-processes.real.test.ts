@@ -9,10 +9,9 @@ test(`on Node.js ${oldestMajor}, real processes find the bug and prove the fix`,
   const loop = await describeStore(user)
   expect(await user.type(loop.command('check-system'))).toContain('✔ a failover took')
   expect(await user.type(loop.command('simulate'), 254)).toMatch(/Node\.js 22\.15/)
-  // The guide's campaign takes six minutes. This run isolates the leader several times, which shows the bug at once.
-  const isolations =
-    '--faults partition:isolate-leader --time 15 --fault-length 3 --calm 1 --with rate=20 --with keys=2'
-  expect(await user.type(`npx faultline run --system ./my-store.yaml ${isolations}`, 1)).toMatch(/^ILLEGAL: /m)
+  // The guide's campaign takes six minutes. This scenario reads from the deposed leader, which shows the bug at once.
+  const sleeper = '--scenario sleeper --time 10 --with rate=10 --clients 3'
+  expect(await user.type(`npx faultline run --system ./my-store.yaml ${sleeper}`, 1)).toMatch(/^ILLEGAL: /m)
   await shrink(user, 'npx faultline shrink --for 90s --jobs 2')
   await fixStore(user)
   expect(await verified(user, `${loop.command('verify')} --for 2m --jobs 2`)).toMatch(

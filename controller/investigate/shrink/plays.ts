@@ -1,0 +1,58 @@
+/** Reads from the records of a failed run which scenarios and faults it played, and when. */
+import { parseFaultId, scenarioOf } from '../../../nemesis/plan/fault-id.ts'
+import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
+import type { FaultEvidence, Plan, PlannedFault } from '../../../nemesis/plan/plan.ts'
+import type { PlannedScenario } from '../../../nemesis/plan/scenario.ts'
+import type { Outcome } from '../../../results/store/outcome.ts'
+
+/** The records of a failed run that guide a search. A stored run and a simulated one both have them. */
+export interface FailedRun {
+  readonly plan: Plan
+  /** Without it, only the whole plan is a candidate. */
+  readonly evidence?: readonly FaultEvidence[] | undefined
+  readonly outcome?: Outcome | undefined
+}
+
+/** One performance of a scenario, or the timed faults that belong together. */
+export interface Play {
+  /** That of the scenario, or of the group of faults. */
+  readonly id: string
+  readonly scenario: PlannedScenario | undefined
+  readonly faults: readonly PlannedFault[]
+  readonly fromMs: number
+  readonly toMs: number
+  /** The time from its end until the next play began. */
+  readonly calmMs: number
+}
+
+/** In the order in which they began. */
+export function playsOf(run: FailedRun, plan: Plan): Play[] {
+  const begun = (run.evidence ?? []).flatMap(({ planned, beganUs, endedUs }) =>
+    beganUs === undefined
+      ? []
+      : {
+          planned,
+          fromMs: planMsOf(run, beganUs),
+          toMs: endedUs === undefined ? plan.durationMs : planMsOf(run, endedUs),
+        },
+  )
+  const plays = [...Map.groupBy(begun, ({ planned }) => parseFaultId(planned.id).play)].map(([group, parts]) => {
+    const faults = plan.faults.filter(({ id }) => parts.some(({ planned }) => planned.id === id))
+    const list = faults.length > 0 ? [] : (plan.scenarios?.list ?? [])
+    const scenario = scenarioOf(list, group)
+    const [fromMs, toMs] = [Math.min(...parts.map((part) => part.fromMs)), Math.max(...parts.map((part) => part.toMs))]
+    return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
+  })
+  return plays
+    .filter(({ faults, scenario }) => scenario !== undefined || faults.length > 0)
+    .sort((a, b) => a.fromMs - b.fromMs)
+    .map((play, _at, all) => {
+      const nextMs = all.find(({ fromMs }) => fromMs >= play.toMs)?.fromMs ?? play.toMs
+      return { ...play, calmMs: nextMs - play.toMs }
+    })
+}
+
+/** Plans and their loops count no time while a liveness check lasts. */
+export function planMsOf({ outcome }: FailedRun, timeUs: number): number {
+  return planTimeUs(timeUs, outcome?.examinations) / 1000
+}
