@@ -135,6 +135,7 @@ export class MessageAudit implements WireListener {
     this.#events.reach(timeUs)
     const message = this.reader.read(wire)
     const node = cluster.node(wire.to)
+    this.#followers.soleRequests.delivered(message)
     if ((message.deliveredUs ?? none) > node.wipedUs) return
     message.deliveredUs = timeUs
     this.#reached.delivered(message)

@@ -13,6 +13,7 @@ import { revealAppend } from './leaders.ts'
 import { Prefixes } from './prefixes.ts'
 import type { Reached } from './reached.ts'
 import type { Snapshots } from './snapshots.ts'
+import { SoleRequests } from './sole-requests.ts'
 import { checkTerm } from './votes.ts'
 
 const maxAppends = 64
@@ -40,6 +41,7 @@ class Inbox {
 }
 
 export class Followers {
+  readonly soleRequests: SoleRequests
   readonly #cluster: Cluster
   readonly #snapshots: Snapshots
   readonly #reached: Reached
@@ -49,6 +51,7 @@ export class Followers {
 
   constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached) {
     this.#cluster = cluster
+    this.soleRequests = new SoleRequests(cluster)
     this.#snapshots = snapshots
     this.#reached = reached
   }
@@ -120,8 +123,12 @@ export class Followers {
         why: 'some replies to appends had no clear answer',
         fix: { roles: ['success'] },
       } as const
-      this.#cluster.assumptions.weaken('answers', ['term-went-back', ...needing('acknowledgements')], failedAssumption)
+      const cause = reply.request && (reply.fields.term ?? reply.fields.match) === undefined ? 'receipts' : 'answers'
+      this.#cluster.assumptions.weaken(cause, ['term-went-back', ...needing('acknowledgements')], failedAssumption)
     }
+    // A separate reply shows that the bare responses before it were only receipts.
+    if (reply.isYes && reply.wire.status === undefined && reply.request === undefined)
+      this.#cluster.assumptions.weakened.delete('receipts')
     if (isPromise(reply)) this.#accepted(reply, term)
     else if (reply.isYes === false && !isUnprocessed(reply)) this.#refused(reply, term)
   }
@@ -227,14 +234,14 @@ export class Followers {
     const { leader } = term
     if (leader?.node !== to || leader.isAmbiguous) return
     const inbox = this.#inbox(from, to)
-    const requests = reply.request ? [reply.request] : inbox.refusedBy(reply)
+    const { refusedIndex } = reply.fields
+    const unpaired = refusedIndex === undefined ? this.soleRequests : inbox
+    const requests = reply.request ? [reply.request] : unpaired.refusedBy(reply)
     const [request] = requests
-    // The habits of a library are known, so a refusal matters only if its position may have been acknowledged.
-    const { refusedIndex = none } = reply.fields
+    // A refusal matters only if its position may have been acknowledged.
     const mayMatter =
-      !reply.wire.library ||
-      refusedIndex <= (term.of(from).acknowledgements.at(-1)?.index ?? none) ||
-      this.#snapshots.endsAt(from, refusedIndex)
+      (refusedIndex ?? 0) <= (term.of(from).acknowledgements.at(-1)?.index ?? none) ||
+      this.#snapshots.mayEndAt(from, refusedIndex)
     if (
       request === undefined &&
       mayMatter &&

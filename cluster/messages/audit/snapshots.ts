@@ -68,9 +68,10 @@ export class Snapshots {
     this.#transfers.delete(id)
   }
 
-  /** Whether the node has received a snapshot up to this index, and has accepted no entries since. */
-  endsAt(id: NodeId, index: number): boolean {
-    return this.#transfers.get(id)?.last.index === index
+  /** Whether the node has received a snapshot up to this index, or to any if it is unknown, and has accepted no entries since. */
+  mayEndAt(id: NodeId, index: number | undefined): boolean {
+    const transfer = this.#transfers.get(id)
+    return transfer !== undefined && (index === undefined || transfer.last.index === index)
   }
 
   appendDelivered(request: RaftMessage): void {

@@ -7,6 +7,7 @@ import { type AuditSettings, type MessageKind, messageRules } from '../../interf
 import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
 import { none, termOf } from '../../messages/raft/positions.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { wholeNumber } from '../../messages/raft/roles.ts'
 import { Groups } from './assumptions/groups.ts'
 import type { Cluster } from './cluster.ts'
 import type { Position } from './leader-log.ts'
@@ -97,6 +98,13 @@ export class Understanding {
     const { habits } = this.#cluster
     habits.groupMark = this.#groups?.mark(quoted)
     habits.rivals = this.#reader.rivals
+    const { misfit } = this.#reader.etcdPorts
+    if (misfit === undefined) return
+    const why = `the messages resemble those of etcd, but ${JSON.stringify(misfit)} has another meaning`
+    this.#cluster.assumptions.end('terms', {
+      why,
+      fix: wholeNumber(misfit) === undefined ? { decodes: true } : { label: misfit },
+    })
   }
 
   /** The message cannot be misread, but a node may run the library once for each of several groups. */

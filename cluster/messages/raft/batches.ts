@@ -1,6 +1,7 @@
 /** Splits a body that has a list of Raft's messages. The reader takes any batch that remains for not understood. */
 import { isObject } from '../../base/schema.ts'
 import type { RaftMapping } from '../../interfaces/audit-settings.ts'
+import { isOfPort } from './etcd-ports.ts'
 import { argumentLists, FieldFinder } from './fields.ts'
 
 const maxDepth = 4
@@ -32,7 +33,10 @@ export class Batches {
 
   #holdsMessages(body: unknown, list: readonly unknown[], path: readonly string[]): boolean {
     if (list.length === 0 || list.some((item) => typeof item !== 'object' || item === null)) return false
-    const isMessage = (item: unknown): boolean => this.#finder.fieldsOf(item).messageCount > 0
+    const isMessage = (item: unknown): boolean => {
+      const fields = this.#finder.fieldsOf(item)
+      return fields.messageCount > 0 || isOfPort(item, fields)
+    }
     if (argumentLists.test(path.at(-1) ?? '')) return list.length > 1 && list.every(isMessage)
     const key = path.join('.')
     const known = this.#isBatch.get(key)

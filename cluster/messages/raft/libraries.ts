@@ -10,6 +10,25 @@ export type Form = readonly [kind: MessageKind, paths: Readonly<Partial<Record<F
 
 type Body = Readonly<Record<string, unknown>>
 
+/** By their numbers in `raft.proto`. The other types never leave a node. */
+export const etcdTypes: Readonly<Record<number, string>> = {
+  2: 'MsgProp',
+  3: 'MsgApp',
+  4: 'MsgAppResp',
+  5: 'MsgVote',
+  6: 'MsgVoteResp',
+  7: 'MsgSnap',
+  8: 'MsgHeartbeat',
+  9: 'MsgHeartbeatResp',
+  13: 'MsgTransferLeader',
+  14: 'MsgTimeoutNow',
+  15: 'MsgReadIndex',
+  16: 'MsgReadIndexResp',
+  17: 'MsgPreVote',
+  18: 'MsgPreVoteResp',
+}
+export const etcdEntryTypes = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2']
+
 const term = 'term'
 const etcd = {
   MsgPreVote: ['pre-vote', { term, lastIndex: 'index', lastTerm: 'logTerm' }],
@@ -44,14 +63,13 @@ const hashicorp = {
 } satisfies Record<string, Form>
 
 export class LibraryReader {
-  /** By leader and follower: the last snapshot of etcd, until its reply. */
-  readonly #snapshots = new Map<string, Body>()
+  readonly #etcd = new EtcdForms()
   /** By kind: the paths of the fields that were read. */
   readonly paths = new Map<MessageKind, Form[1]>()
 
   read(wire: WireMessage): { kind: MessageKind; fields: Fields; entryTerms: (number | undefined)[] } {
     const body = isObject(wire.body) ? wire.body : {}
-    const [kind, paths] = wire.library === 'etcd' ? this.#formInEtcd(wire, body) : formInHashicorp(wire, body)
+    const [kind, paths] = wire.library === 'etcd' ? this.#etcd.of(wire, body) : formInHashicorp(wire, body)
     if (kind !== 'other') this.paths.set(kind, Object.assign(this.paths.get(kind) ?? {}, paths))
     const fields = noFields()
     const slots: Record<FieldRole, unknown> = fields
@@ -59,8 +77,13 @@ export class LibraryReader {
       slots[role] = valueAs(role, valueAt(body, path) ?? (role === 'entries' ? [] : 0))
     return { kind, fields, entryTerms: fields.entries?.map((entry) => wholeNumber(valueAt(entry, 'Term'))) ?? [] }
   }
+}
 
-  #formInEtcd({ from, to }: WireMessage, body: Body): Form {
+export class EtcdForms {
+  /** By leader and follower: the last snapshot of etcd, until its reply. */
+  readonly #snapshots = new Map<string, Body>()
+
+  of({ from, to }: WireMessage, body: Body): Form {
     if (body.type === 'MsgSnap') this.#snapshots.set(`${from} ${to}`, body)
     if (body.type !== 'MsgAppResp') return formNamed(etcd, String(body.type))
     if (body.reject) return etcd.refused

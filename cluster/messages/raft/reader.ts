@@ -5,6 +5,7 @@
 import type { FieldRole, MessageKind, RaftMapping } from '../../interfaces/audit-settings.ts'
 import type { WireMessage } from '../../interfaces/wire.ts'
 import { MessageMap } from '../message-map.ts'
+import { EtcdPorts } from './etcd-ports.ts'
 import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
 import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
 import { type Label, Labels, type Topic } from './labels.ts'
@@ -86,9 +87,11 @@ export class RaftReader {
   readonly rivals = new Map<FieldRole, Rivals['paths']>()
   /** Absent if the definition says where entries have their term. */
   readonly termPosition: TermPosition | undefined
+  readonly etcdPorts: EtcdPorts
 
   constructor({ fields, kinds }: RaftMapping = {}) {
     this.#finder = new FieldFinder(fields)
+    this.etcdPorts = new EtcdPorts(fields)
     this.#labels = new Labels(kinds)
     this.termPosition = fields?.entryTerm === undefined ? new TermPosition() : undefined
   }
@@ -120,7 +123,8 @@ export class RaftReader {
     return [...this.#seen].map(([kind, { count, example, paths, hasNumbers }]) => {
       const found = [...paths].flatMap((path) => (path.role === undefined ? [] : [[roleIn(kind, path), path.text]]))
       const ofEntries = kind === 'append' && entryTermName !== undefined && { entryTerm: entryTermName }
-      const fields = { ...Object.fromEntries(found), ...ofEntries, ...this.#libraries.paths.get(kind) }
+      const ofTable = this.#libraries.paths.get(kind) ?? this.etcdPorts.paths.get(kind)
+      const fields = { ...Object.fromEntries(found), ...ofEntries, ...ofTable }
       return { kind, count, example, hasNumbers, fields }
     })
   }
@@ -138,9 +142,30 @@ export class RaftReader {
     return { wire, kind, label: {}, fields, request, isYes, entryTerms, isOpaque: false, deliveredUs: undefined }
   }
 
+  /** etcd's messages are one-way, so a response may carry any of them, and is paired with no request. */
+  #ofPort(wire: WireMessage, label: Label, { kind, fields }: Pick<RaftMessage, 'kind' | 'fields'>): RaftMessage {
+    const isYes = fields.granted ?? fields.success
+    if (kind.endsWith('-reply')) for (const replies of Object.values(this.#replies)) replies.areSeparate = true
+    const entryTerms = this.#entryTerms(kind, fields, wire)
+    const topic = requestTopics[kind] ?? 'other'
+    return {
+      wire,
+      kind,
+      label: { ...label, topic },
+      fields,
+      request: undefined,
+      isYes,
+      entryTerms,
+      isOpaque: false,
+      deliveredUs: undefined,
+    }
+  }
+
   #interpret(wire: WireMessage, paired: RaftMessage | undefined): RaftMessage {
     const fields = this.#finder.fieldsOf(wire.body)
     const own = this.#labels.of(wire.path, fields.type ?? eventOf(wire.body), fields.envelope)
+    const ported = this.etcdPorts.read(wire, own, fields)
+    if (ported) return this.#ofPort(wire, own, ported)
     const request = paired && this.#answers(wire, paired, own, fields) ? paired : undefined
     const label = paired ? own : this.#plainRequests.labelOf(wire, own, fields)
     const topic = request ? requestTopics[request.kind] : topicOf(label, fields)
@@ -263,7 +288,8 @@ function kindOf(topic: Topic, label: Label, fields: Fields, request: RaftMessage
 }
 
 function isOpaqueOther(label: Label, fields: Fields, request: RaftMessage | undefined): boolean {
-  if (request === undefined) return mayMatter(label, fields)
+  // A reply asks for nothing, so the response to it matters only by its own content.
+  if (request === undefined || request.kind.endsWith('-reply')) return mayMatter(label, fields)
   return (
     request.isOpaque ||
     request.kind !== 'other' ||

@@ -1,4 +1,5 @@
 /** Decodes the Protocol Buffers of etcd-io/raft. The names and numbers are those of its `raft.proto`. */
+import { etcdEntryTypes, etcdTypes } from '../../raft/libraries.ts'
 import { type Budget, Undecodable } from '../reading/input.ts'
 import { stringOf } from '../reading/values.ts'
 
@@ -24,28 +25,9 @@ export interface Entry {
   readonly Data: string
 }
 
-/** The other types never leave a node. */
-const messageTypes: Readonly<Record<number, string>> = {
-  2: 'MsgProp',
-  3: 'MsgApp',
-  4: 'MsgAppResp',
-  5: 'MsgVote',
-  6: 'MsgVoteResp',
-  7: 'MsgSnap',
-  8: 'MsgHeartbeat',
-  9: 'MsgHeartbeatResp',
-  13: 'MsgTransferLeader',
-  14: 'MsgTimeoutNow',
-  15: 'MsgReadIndex',
-  16: 'MsgReadIndexResp',
-  17: 'MsgPreVote',
-  18: 'MsgPreVoteResp',
-}
-const entryTypes = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2']
-
 export function messageOf(bytes: Buffer, budget: Budget): Message {
   const { numbers, parts } = fieldsOf(bytes, budget)
-  const message: Message = { type: messageTypes[numbers[1] ?? 0] ?? invalid(), term: numbers[4] ?? 0 }
+  const message: Message = { type: etcdTypes[numbers[1] ?? 0] ?? invalid(), term: numbers[4] ?? 0 }
   if (numbers[5]) message.logTerm = numbers[5]
   if (numbers[6]) message.index = numbers[6]
   if (numbers[8]) message.commit = numbers[8]
@@ -67,7 +49,7 @@ export function entryOf(bytes: Buffer, budget: Budget): Entry {
   return {
     Term: numbers[2] ?? 0,
     Index: numbers[3] ?? 0,
-    Type: entryTypes[numbers[1] ?? 0] ?? invalid(),
+    Type: etcdEntryTypes[numbers[1] ?? 0] ?? invalid(),
     Data: data ? stringOf(data) : '',
   }
 }
