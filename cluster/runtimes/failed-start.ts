@@ -25,9 +25,10 @@ export function lateAfterReady({ limitMs, readyMs }: { readonly limitMs: number;
   return `the start ran out of time. The nodes needed ${share} to become ready, and the first requests or steps did not finish in the rest`
 }
 
-/** How Node.js, its flag `--env-file`, Python and Go report a file that does not exist. */
+/** How Node.js, its flag `--env-file`, Python, Go and Java report a file that does not exist. */
 const missingFile =
-  /no such file or directory(?:, \w+|:) '([^']+)'|node: (\S+): not found|\bopen (\S+): no such file or directory/gi
+  /no such file or directory(?:, \w+|:) '([^']+)'|node: (\S+): not found|\bopen (\S+): no such file or directory|(?<!\S)(\S+) \(no such file or directory\)|(?:NoSuchFileException:|Unable to access jarfile|JAR manifest missing :) (\S+)/gi
+const missingClass = /(?:Could not find or load main class|NoClassDefFoundError:) (\S+)$/m
 const missingModule = /Cannot find (?:module|package) '([^']+)'/
 
 /** Names a file of the project that the end of a node's log shows as missing. */
@@ -67,11 +68,14 @@ export function missingFileAdvice(log: string, definition: InProject, node: Defi
   }
 
   const [, module] = missingModule.exec(log) ?? []
+  const [, javaClass] = missingClass.exec(log) ?? []
   const file = [...log.matchAll(missingFile)].at(-1)?.slice(1).find(Boolean)
   const template = ['.env.example', '.env.sample', '.env.template'].map(inProject).find(Boolean)
   const lacksEnv = template !== undefined && !inProject('.env')
   const hints = [
     module ? ofModule(module) : file && ofFile(file),
+    javaClass &&
+      `${node.id} runs in its own directory, and does not find ${javaClass}. Build it first, and write \`java -cp PATHS\` in \`start\`, with paths from ${place} (docs/definitions.md#a-store-on-the-jvm).`,
     lacksEnv && !module && `the project has ${basename(template)}, but no .env. If the nodes need one, copy it.`,
   ]
   return hints.flatMap((hint) => (hint ? `Hint from faultline: ${hint}` : [])).join('\n') || undefined

@@ -4,6 +4,7 @@ import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { directoryWith } from './scripts/package-manager.ts'
 import type { Invocation, Variables } from './scripts/recorder.ts'
 import { flagWithPath } from './scripts/watchers.ts'
+import { withSearchPath } from './search-paths.ts'
 
 interface Place {
   readonly directory: string
@@ -60,8 +61,18 @@ export function nodeWordsIn(words: readonly string[]): { script: number; flags: 
 function withPaths(command: readonly string[], { directory, written }: Place): string[] {
   const full = (word: string, find = fileAt): string =>
     (Object.hasOwn(written, word.replace(/^\.\//, '')) ? undefined : find(resolve(directory, word))) ?? word
+  const inShell = (line: string): string => {
+    const before: string[] = []
+    // A search path may or may not be within quotes, so it can take only a directory that needs none.
+    const isPlain = !/[\s'"`$\\();&|<>]/.test(directory)
+    return line.replace(/[^\s'"();&|<>]+/g, (word) => {
+      const replaced = isPlain ? withSearchPath(full(word), before, directory) : full(word)
+      before.push(word)
+      return replaced
+    })
+  }
   const words = command.map((word, at) =>
-    command[at - 1] === '-c' ? word.replace(/[^\s'"();&|<>]+/g, (each) => full(each)) : full(word),
+    command[at - 1] === '-c' ? inShell(word) : withSearchPath(full(word), command.slice(0, at), directory),
   )
   const node = nodeWordsIn(command)
   if (node === undefined) return words
