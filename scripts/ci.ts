@@ -16,6 +16,7 @@ const packages = {
   etcd: 'etcd-server',
   'redis-server': 'redis-server',
   'nats-server': 'nats-server',
+  javac: 'default-jdk-headless',
   strace: 'strace',
   ip: 'iproute2',
   nft: 'nftables',

@@ -5,16 +5,18 @@
 import Module from 'node:module'
 import { inspect } from 'node:util'
 import type { Refusal } from '../../../interfaces/runtime.ts'
+import { importerOf, packageOf } from './importers.ts'
+import { importedUrls } from './modules.ts'
 import { frames, isInPackage } from './own-code.ts'
 import { exited, type Process } from './process.ts'
 import { describe, refuse } from './refusals.ts'
 import { addonRemedy } from './remedies.ts'
-import { type Original, replace, replaceIo } from './replace.ts'
+import { type Original, outside, replace, replaceIo } from './replace.ts'
 
 const message = 'native addons are not simulated'
 
 interface Attempt {
-  readonly refusal: Refusal
+  refusal(): Refusal
   readonly uptimeUs: number
   /** Set when a module has finished loading in spite of the error. */
   isHandled?: boolean
@@ -31,7 +33,7 @@ export function failAddons(): void {
     const remedy = addonRemedy(path)
     if (!isLoadingPackage()) refuse(self, what, remedy)
     if (!firstPids.has(self.machine)) firstPids.set(self.machine, self.options.pid)
-    attempts.set(self, { refusal: { why: describe(self, what), remedy }, uptimeUs: self.uptimeUs })
+    attempts.set(self, { refusal: refusalFor(describe(self, what), remedy), uptimeUs: self.uptimeUs })
     throw Object.assign(new Error(`${path}: ${message}`), { code: 'ERR_DLOPEN_FAILED' })
   })
   const load: Original = replace(Module, '_load', (self, name: string, parent?: Module, ...more: unknown[]) => {
@@ -45,7 +47,8 @@ export function failAddons(): void {
     } catch (error) {
       const attempt = newAttempt()
       if (attempt === undefined || attempt.isHandled || isInPackage(parent?.filename ?? '')) throw error
-      self.refuse(attempt.refusal.why, attempt.refusal.remedy)
+      const { why, remedy } = attempt.refusal()
+      self.refuse(why, remedy)
       throw exited
     }
   })
@@ -56,7 +59,18 @@ export function missedAddon(self: Process, error: unknown): Refusal | undefined 
   const attempt = attempts.get(self)
   if (attempt === undefined) return undefined
   const isAtOnce = firstPids.get(self.machine) === self.options.pid && attempt.uptimeUs === self.uptimeUs
-  return isAtOnce || inspect(error).includes(message) ? attempt.refusal : undefined
+  return isAtOnce || inspect(error).includes(message) ? attempt.refusal() : undefined
+}
+
+/** Adds the program's import if its code is not on the stack. That reads files, so it waits until the addon is missed. */
+function refusalFor(why: string, remedy: string | undefined): () => Refusal {
+  const files = frames().filter((frame) => !frame.startsWith('node:'))
+  const name = files.every(isInPackage) ? packageOf(files.at(-1) ?? '') : undefined
+  const urls = importedUrls()
+  return () => {
+    const importer = name && outside(() => importerOf(name, urls))
+    return { why: importer ? `${why}, imported from ${importer}` : why, remedy }
+  }
 }
 
 /** False if the store's own code has called a function that needs the addon, such as the constructor of a database. */

@@ -12,7 +12,7 @@ import { type Original, perProgram, replace } from './replace.ts'
 import { compileTypeScript } from './typescript.ts'
 
 interface EsmLoader {
-  readonly loadCache: { readonly constructor: new () => object }
+  readonly loadCache: { readonly constructor: new () => object; keys(): Iterable<string> }
   import(url: string, parentUrl: string | undefined, attributes: object): Promise<unknown>
 }
 
@@ -41,6 +41,11 @@ export function separateModules(): void {
       }),
     })
   }
+}
+
+/** The URLs of the modules that the current program has imported. */
+export function importedUrls(): string[] {
+  return [...esmLoader().loadCache.keys()]
 }
 
 const isProgram = (): boolean => Process.current?.options.program !== undefined

@@ -35,7 +35,9 @@ test.each([
   ['better-sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
   ['sqlite3', "require('./addon.node')", /node-sqlite3-wasm/],
   ['database', "new (require('node:sqlite').DatabaseSync)(':memory:')", /node-sqlite3-wasm/],
-  ['level', "require('./addon.node')", /^none$/],
+  ['level', "require('./addon.node')", /level\.cjs/],
+  ['classic-level', "require('./addon.node')", /level\.cjs/],
+  ['lmdb', "require('./addon.node')", /^none$/],
 ])('the refusal of the package %s has its remedy', async (name, code, remedy) => {
   const lib = { [`node_modules/${name}/index.js`]: code, [`node_modules/${name}/addon.node`]: '' }
   const remedyGiven = await onTwo({ 'main.cjs': `require('${name}')`, ...lib }).then(
@@ -106,6 +108,25 @@ describe('a native addon', () => {
 
   test.each(["require('lib')", "import('lib')"])('is optional if its package falls back during %s', async (main) => {
     expect(await run(main, `try { ${load} } catch { console.log('fallback') }`)).toEqual(['fallback', 'fallback'])
+  })
+
+  test.each([
+    "import 'lib'",
+    "export * from 'lib/index.js'",
+    "await import('lib')",
+    "import '@scope/wrapper'",
+    "import 'esm'",
+    "process.getBuiltinModule('module').createRequire(import.meta.url)('lib')",
+  ])('is traced to the line `%s`', async (line) => {
+    const files = {
+      'main.cjs': "import('./disk.mjs')",
+      'disk.mjs': `// import 'lib'\n${line}`,
+      'node_modules/@scope/wrapper/index.js': "import 'lib'",
+      'node_modules/esm/index.js': "import Module from 'module'; Module.createRequire(import.meta.url)('lib')",
+      'node_modules/lib/index.js': load,
+      'node_modules/lib/addon.node': '',
+    }
+    await expect(onTwo(files)).rejects.toThrow(/loads the native addon .* from \/.*\/disk.mjs:2$/)
   })
 
   test('that is optional does not hide a crash at a restart', async () => {

@@ -17,6 +17,9 @@ export function threadRemedy(): string | undefined {
 
 /** For the code that is loading this addon now. */
 export function addonRemedy(path: string): string | undefined {
-  const isSqlite = [path, ...frames()].some((file) => /(better|node)_sqlite3|\/(better-)?sqlite3\//.test(file))
-  return isSqlite ? sqliteRemedy : undefined
+  const isOf = (pattern: RegExp): boolean => [path, ...frames()].some((file) => pattern.test(file))
+  if (isOf(/(better|node)_sqlite3|\/(better-)?sqlite3\//)) return sqliteRemedy
+  if (isOf(/\/node_modules\/(classic-level|level(down)?)\//))
+    return 'install memory-level, and load docs/example/level.cjs as your LevelDB (docs/node-simulation.md#leveldb)'
+  return undefined
 }
