@@ -1,17 +1,45 @@
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { workload } from '../../interfaces/workload.fixture.ts'
 import { asSystem, clusterNodes, clusterTemplate } from '../../runtimes/already-running/definition.ts'
 import { writeCertificate } from '../../runtimes/third-party/fixtures/certificate.ts'
 import { isInstalled } from '../check-definition.ts'
 import type { SystemDefinition } from '../definition.ts'
+import { isSurelyFailed } from './client-connection.ts'
 import { http } from './http.ts'
 import { prepareSystem } from './trial.ts'
+
+const ok = 'HTTP/1.1 200 OK\r\n'
+
+test.each([
+  ['chunks', `${ok}transfer-encoding: chunked\r\n\r\n1\r\n4\r\n1\r\n2\r\n0\r\n\r\n`, 42],
+  ['a body that ends with the connection', `${ok}\r\n42`, 42],
+  ['a byte order mark', `${ok}content-length: 5\r\n\r\n\uFEFF42`, 42],
+  ['early hints', `HTTP/1.1 103 Early Hints\r\n\r\n${ok}content-length: 2\r\n\r\n42`, 42],
+  ['half of a body', `${ok}content-length: 2\r\n\r\n4`, 'info'],
+  ['no response', '', 'info'],
+])('a reused connection that closes after %s', async (_what, response, expected) => {
+  let requests = 0
+  const server = createTcpServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .on('data', () => (++requests === 1 ? socket.write(`${ok}content-length: 0\r\n\r\n`) : socket.end(response))),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const client = http(`127.0.0.1:${(server.address() as AddressInfo).port}`)
+  onTestFinished(() => {
+    client.close()
+    server.close()
+  })
+  await client.call('PUT', '/k')
+  const result = await client.call('PUT', '/k').catch((error) => (isSurelyFailed(error) ? 'fail' : 'info'))
+  expect([result, requests]).toEqual([expected, 2])
+})
 
 describe.skipIf(!isInstalled('openssl'))('TLS (needs openssl)', () => {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-tls-'))

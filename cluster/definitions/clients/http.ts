@@ -1,6 +1,6 @@
 /** An HTTP client for definitions: one connection, one request at a time, JSON both ways, and no repetitions. */
 import assert from 'node:assert'
-import type { Client } from 'undici'
+import type { Client, Dispatcher } from 'undici'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { stringifyExact } from '../../base/exact-json.ts'
 import { undici } from '../../base/lazy-packages.ts'
@@ -60,6 +60,7 @@ export const maxResponseSize = 64 * 1024 * 1024
 const maskedLength = 65_536
 /** A node that does not respond to a health check in this time is asked again. */
 const healthCheckMs = 1000
+const byteOrderMark = /^\uFEFF/
 
 /** The error of all closed clients. Node.js would otherwise format a stack trace for each connection. */
 let destroyed: Error | undefined
@@ -83,20 +84,20 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
   const client = clientOf(address, options)
   const given = Object.entries(options.headers ?? {})
   const headers = Object.fromEntries(given.map(([name, value]) => [name.toLowerCase(), value]))
-  const send = ({ body, headers: more, method, path, text }: HttpRequest) => {
+  const prepared = ({ body, headers: more, method, path, text }: HttpRequest) => {
     const content = text ?? (body === undefined ? undefined : stringifyExact(body))
     const type = content === undefined ? {} : { 'content-type': text === undefined ? 'application/json' : 'text/plain' }
     noteRequest(() => `${method} ${path} ${content ?? ''}`.trim())
-    return client.request({ method, path, headers: { ...type, ...headers, ...more }, body: content ?? null })
+    return { method, path, headers: { ...type, ...headers, ...more }, body: content ?? null }
   }
   const errorOf = (status: number, text: string): HttpError =>
     new HttpError(status, text, options.surelyFailed?.includes(status) ?? false)
   const exchange = async (request: HttpRequest): Promise<HttpResponse> => {
     try {
-      const answer = await send(request)
-      const text = await answer.body.text()
+      const answer = await wholeResponse(client, prepared(request))
+      const { text } = answer
       noteContact('responded')
-      const received = { status: answer.statusCode, body: parsed(text) }
+      const received = { status: answer.status, body: parsed(text) }
       noteResponse(`status ${received.status} ${text}`, address, received)
       const location = answer.headers.location?.toString()
       return { status: received.status, body: received.body, text, location, headers: answer.headers }
@@ -106,7 +107,7 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
     }
   }
   const stream = async (request: HttpRequest): Promise<AsyncIterable<Uint8Array>> => {
-    const answer = await send(request)
+    const answer = await client.request(prepared(request))
     noteContact('responded')
     if (!isSuccess(answer.statusCode)) throw errorOf(answer.statusCode, await answer.body.text())
     answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
@@ -203,6 +204,27 @@ export async function requireSuccess(
   } finally {
     await client.destroy()
   }
+}
+
+/** Collects the body without the stream that `client.request` creates for each response. */
+function wholeResponse(
+  client: Client,
+  request: Dispatcher.DispatchOptions,
+): Promise<Pick<HttpResponse, 'status' | 'headers' | 'text'>> {
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = []
+    let head: Pick<HttpResponse, 'status' | 'headers'>
+    client.dispatch(request, {
+      onRequestStart: () => undefined,
+      // The final response replaces an informational one, such as 103.
+      onResponseStart(_controller, status, headers) {
+        head = { status, headers }
+      },
+      onResponseData: (_controller, chunk) => void chunks.push(chunk),
+      onResponseEnd: () => resolve({ ...head, text: Buffer.concat(chunks).toString().replace(byteOrderMark, '') }),
+      onResponseError: (_controller, error) => reject(error),
+    })
+  })
 }
 
 function clientOf(address: string, options: HttpOptions): Client {
