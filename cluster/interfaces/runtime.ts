@@ -148,6 +148,8 @@ export interface SimulatedSetup extends Setup, Observers {
 export interface EarlyEnding {
   /** That of an earlier run, which this one repeats. */
   readonly cutoff?: Cutoff | undefined
+  /** Called now and then between events. If it returns true, the run is interrupted. */
+  readonly isStallCostly?: () => boolean
   /** The run must end at once, because the tester was interrupted. */
   onInterrupt(): void
   /** The run has ended within a callback that does not return. This function must hand over the result and end the process. */
@@ -169,6 +171,8 @@ export interface Cutoff {
   readonly limit?: string | undefined
   /** A sentence about the node whose callback had not returned when the run was interrupted. */
   readonly inCallback?: string
+  /** The run had failed, and its wait for the store was slow to simulate. */
+  readonly isInStall?: true
   /** 0.5.0 has ended the run when the callbacks of all nodes together reached the limit of one. Its `step` is -1. */
   readonly sharesCallbacks?: boolean
 }

@@ -192,7 +192,8 @@ export class Campaign {
           const faultsEndMs =
             next && next.id !== firstId && mayBeCut(next.plan) ? budget.faultsEndMs(pending) : undefined
           // The user waits for the first failure. Later runs go on, because a frequent bug would hide all others.
-          const endsAtFailure = next && budget.cutsRuns && !this.#hasFoundBug && mayBeCut(next.plan)
+          const endsAtFailure =
+            next && !this.#hasFoundBug && (mode === 'sim' || (budget.cutsRuns && mayBeCut(next.plan)))
           return (
             next && {
               ...round.waits.limited(next),

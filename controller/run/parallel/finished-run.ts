@@ -16,6 +16,7 @@ import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf } from '../../planning/inputs/seed.ts'
 import { allScenarios } from '../../planning/planner/scenarios/scenarios.ts'
 import type { SessionResult } from '../judge/session-result.ts'
+import { stallCpuMs } from '../simulate/costly-stall.ts'
 import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-run.ts'
 
@@ -57,6 +58,7 @@ export async function simulate(
     ...options,
     repeats: isTry ? 'never' : repeats,
     isDiscarded: true,
+    ...(planned.endsAtFailure && options.keepsInterrupted && { stallCpuMs }),
     coversFunctions: !isTry,
   })
   for (const each of isTry ? [] : signaturesOf(run.outcome)) repeated.add(each)

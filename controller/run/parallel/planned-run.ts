@@ -26,6 +26,7 @@ export interface PlannedRun {
   readonly hurriedMs?: number
   /** See `RunOptions`. */
   readonly faultsEndMs?: number
+  /** See `RunOptions`. A simulation keeps its history, and stops only in a stall: see `costly-stall.ts`. */
   readonly endsAtFailure?: boolean
 }
 

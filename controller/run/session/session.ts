@@ -154,7 +154,7 @@ export class Session {
   interrupt(): void {
     if (this.#state.isInterrupted || this.phase === 'over') return
     this.#state.isInterrupted = true
-    this.#openWaitMs = Math.round(this.#waitedUs() / 1000)
+    this.#openWaitMs = Math.round(this.waitedUs / 1000)
     this.#state.cancelWait()
     this.#heal()
     if (this.phase === 'start') this.#finish([])
@@ -167,12 +167,17 @@ export class Session {
   }
 
   /** For how long the run has been waiting for the system, in a liveness check or after its faults. */
-  #waitedUs(): number {
+  get waitedUs(): number {
     const isAfterFaults = this.phase === 'recover' || this.phase === 'final'
     return (
       this.#parts?.livenessChecks.waitedUs ??
       (isAfterFaults ? this.#options.clock.monotonicUs() - this.#phaseBeganUs : 0)
     )
+  }
+
+  /** Whether a crash or an anomaly is certain by now. Checks the whole history, and does not change the run. */
+  hasFailed(): boolean {
+    return this.#violations.areCertain(this.history?.events ?? [])
   }
 
   /** Ends a simulated run at this instant. Its faults stay active, and its open ops get no response. */

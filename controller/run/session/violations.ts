@@ -2,6 +2,7 @@
  * Ends a run early at an illegal history, a crash or a broken rule. With `--fail-fast`, the session freezes the nodes.
  * Otherwise the plan says whether the main phase ends, and the later phases follow as usual.
  */
+import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Death } from '../../../cluster/interfaces/crashes.ts'
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { TimeLimits } from '../../../nemesis/liveness/time-limits.ts'
@@ -50,6 +51,14 @@ export class Violations {
       if (plan.endsAtViolation) this.#endAtViolation(`${event.node} had crashed`)
     }
     if (plan.endsAtBrokenRule && state.phase === 'main' && mayBreakRule(event)) this.endIfRuleIsBroken()
+  }
+
+  areCertain(history: readonly HistoryEvent[]): boolean {
+    const { clock, events, parts, plan, state } = this.#options
+    if (events.some((event) => event.type === 'node-dead' && isCertainCrash(event, events))) return true
+    const watcher = watcherIfAny(parts.workload, plan)
+    if (history.some((event) => watcher?.observe(event))) return true
+    return watcher?.advance(clock.monotonicUs() - state.startUs) !== undefined
   }
 
   endIfRuleIsBroken(): void {

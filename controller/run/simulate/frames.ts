@@ -19,6 +19,7 @@ export interface Job {
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined
   readonly locates?: SimulateOptions['locates']
+  readonly stallCpuMs?: number | undefined
   readonly cutoff: Cutoff | undefined
   /** The endless loops that earlier runs have found. */
   readonly knownLoops: readonly EndlessLoop[]

@@ -60,7 +60,7 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
     simulator = new Simulator(flags)
     return simulator.simulate(again, { signal, onProgress })
   }
-  const first = await simulator.simulate(job, options)
+  const first = await simulator.simulate({ ...job, stallCpuMs: options.stallCpuMs }, options)
   const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
   const wantsStacks = needsStacks(first.run.outcome)
   const lacksStacks = wantsStacks && !isDiscarded && !takesStacks

@@ -24,6 +24,7 @@ import { watcherOf } from '../session/watcher.ts'
 import { withSetupWarnings } from '../setup-warnings.ts'
 import { auditOf, RunWire, wireTo } from '../wire.ts'
 import { Branches } from './branches.ts'
+import { watchStall } from './costly-stall.ts'
 import { sharedFileNotes } from './shared-file.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
@@ -88,6 +89,8 @@ export interface SimulateOptions extends Observers {
   readonly keepsInterrupted?: boolean | undefined
   /** Gets the simulated seconds of a run of the user's programs, about twice a second. */
   readonly onProgress?: ((seconds: number) => void) | undefined
+  /** Stops a failed run of the user's programs when a stall has taken this much processor time. Default: never. */
+  readonly stallCpuMs?: number | undefined
   /** That of an earlier run of the same plan, which this one repeats exactly. */
   readonly cutoff?: Cutoff | undefined
   /** Simulate only until `startUs` is known, or until an action on the history's clock, which needs `takesStacks`. */
@@ -110,6 +113,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     signal,
     keepsInterrupted,
     onProgress,
+    stallCpuMs,
     cutoff: knownCutoff,
     onAbandoned,
     isDiscarded,
@@ -148,6 +152,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     onTrace: (hash ?? branches ?? onTrace) && traced,
     ending: {
       cutoff: knownCutoff,
+      isStallCostly: (): boolean => isStallCostly?.() === true,
       onInterrupt: () => session.abort(),
       onAbandoned: ({ steps, loop }) => onAbandoned?.(conclude(steps), loop),
     },
@@ -174,6 +179,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
       result = ended
     },
   })
+  const isStallCostly = stallCpuMs === undefined ? undefined : watchStall(session, stallCpuMs)
   historyMs = () => (session.startUs === undefined ? -1 : (clock.monotonicUs() - session.startUs) / 1000)
   const act = locates === 'start' ? undefined : locates
   let isLocating = locates !== undefined

@@ -23,6 +23,10 @@ interface LimitsOptions {
   emit(event: EventWithoutTime): void
 }
 
+/** The interval of the calls of `isStallCostly`. */
+const stepsPerQuestion = 64
+const stallNote = 'the run had already failed, so the campaign did not wait out a stall that was slow to simulate'
+
 export class RunLimits implements Limits {
   readonly budget: Budget
   /** Present if the run has ended at a moment that its plan does not determine. */
@@ -42,7 +46,7 @@ export class RunLimits implements Limits {
   }
 
   notes(): string[] {
-    const notes = [...this.budget.notes(), this.cutoff?.inCallback ?? []]
+    const notes = [...this.budget.notes(), this.cutoff?.inCallback ?? [], this.cutoff?.isInStall ? stallNote : []]
     return notes.flat().map((note) => readable(note, 500))
   }
 
@@ -86,8 +90,12 @@ export class RunLimits implements Limits {
     if (this.#deaths.length === 0) this.budget.memory.afterEvent(step)
     if (this.#deaths.length > 0) return tester.post(() => this.#emitDeaths())
     const isAtCutoff = step === ending?.cutoff?.step && ending.cutoff.leaker === undefined
-    if (ending === undefined || this.cutoff || !(state.isStopAsked[0] === 1 || isAtCutoff)) return
-    this.cutoff = { step }
+    if (ending === undefined || this.cutoff) return
+    const isInStall = isAtCutoff
+      ? ending.cutoff?.isInStall
+      : step % stepsPerQuestion === 0 && outside(() => ending.isStallCostly?.())
+    if (!(state.isStopAsked[0] === 1 || isAtCutoff || isInStall)) return
+    this.cutoff = { step, ...(isInStall && { isInStall }) }
     tester.post(() => ending.onInterrupt())
   }
 
