@@ -14,6 +14,7 @@ interface Options {
   readonly for: string
   readonly firstSeed: string
   readonly checkout: string
+  readonly jobs?: string
 }
 
 const pollMs = 250
@@ -23,6 +24,7 @@ const program = new Command('npm run bench:real --')
   .argument('[bugs...]', 'default: all')
   .option('--for <duration>', 'the time limit of each campaign', '2m')
   .option('--first-seed <seed>', 'the first seed of each campaign', 'v5-1001')
+  .option('--jobs <n>', 'the clusters that run at once (default: as many as the load allows)')
   .option('--checkout <folder>', 'the checkout of faultline to measure', join(import.meta.dirname, '../..'))
   .parse()
 const options = program.opts<Options>()
@@ -54,6 +56,7 @@ async function campaignWith(bug: string): Promise<{ failed: CampaignRun | undefi
     [
       ...[resolve(options.checkout, 'controller/launch.js'), 'campaign', '--system', 'raft-kv-blind', '--audit'],
       ...['--set', `bug=${bug}`, '--for', options.for, '--first-seed', options.firstSeed],
+      ...(options.jobs === undefined ? [] : ['--jobs', options.jobs]),
       ...['--root', join(scratch, 'runs'), '--name', 'bench'],
     ],
     { reject: false, stdout: 'ignore', stderr: 'inherit', forceKillAfterDelay: false },

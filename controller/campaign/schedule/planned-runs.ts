@@ -9,6 +9,7 @@ import { emptyTally } from '../../../results/analysis/coverage/tally.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
 import { readCampaign } from '../../../results/text/campaign/of-campaign.ts'
+import { longChecks } from '../../planning/inputs/fewer-faults.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { numberOf, parseSeed, seedAfter, seedText } from '../../planning/inputs/seed.ts'
@@ -18,7 +19,7 @@ import { longestTimeoutMs } from '../../planning/planner/ranges/ranges.ts'
 import { switchesFor, withCampaignChoices } from '../../planning/planner/v1/planner.ts'
 import { asWord, type PlannedRuns } from '../../run/parallel/planned-run.ts'
 import { generalRunsFirst } from './opening.ts'
-import { cheaper, shortRuns } from './short-runs.ts'
+import { atLeader, cheaper, shortRuns, without } from './short-runs.ts'
 import { Steering } from './steering.ts'
 
 /** `given` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
@@ -107,7 +108,7 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
   return { campaign: 1, runs }
 }
 
-/** The runs of `campaign` and `nightly`: those of `realRuns`, and at first also short ones between them. */
+/** The runs of `campaign` and `nightly`: those of `realRuns`, most without long checks, and at first also short ones. */
 export function campaignRuns(definition: CampaignDefinition): PlannedRuns {
   const { open } = definition
   return open ? openRuns(open, { hasShortRuns: isUnrestricted(open) }) : realRuns(definition)
@@ -153,8 +154,11 @@ function groupOf({
   return `${asWord(workload)} ${faults.join('+') || 'none'}`
 }
 
-/** Each run of a consecutive seed is followed by this many short ones, while there are any. */
+/** A campaign begins with so many short runs. Each consecutive seed is then followed by more, while there are any. */
+const shortRunsFirst = 2
 const shortRunsInTurn = 7
+/** One in so many runs keeps its long checks, which take about as long as its faults, and spreads its requests. */
+const thoroughEvery = 5
 
 function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns: boolean }): PlannedRuns {
   const { faultSets = [], firstSeed, workloads = [] } = open
@@ -178,9 +182,9 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
   const short = hasShortRuns ? shortRuns(optionsOf(0, String(firstSeed))) : []
   /** The options of the short run at this place, or else the index of a consecutive seed. */
   const placeOf = (index: number): PlanOptions | number => {
-    const turn = Math.floor(index / (shortRunsInTurn + 1))
-    if (index % (shortRunsInTurn + 1) === 0) return index - Math.min(short.length, index - turn)
-    return short[index - turn - 1] ?? index - short.length
+    const turns = (index - shortRunsFirst) / (shortRunsInTurn + 1)
+    const shortBefore = Math.min(short.length, index - Math.ceil(turns))
+    return (Number.isInteger(turns) ? undefined : short[shortBefore]) ?? index - shortBefore
   }
   const idAt = (index: number): string => {
     const place = placeOf(index)
@@ -197,11 +201,13 @@ function openRuns(open: OpenCampaign, { hasShortRuns }: { readonly hasShortRuns:
       const place = placeOf(index)
       const isShort = typeof place !== 'number'
       const drawn = isShort ? place : optionsOf(place, seedAt(place))
-      const chosen = isShort
+      const steered = isShort
         ? cheaper(steering.withOwnStart(drawn, seen ?? emptyTally))
         : seen
           ? steering.steered(drawn, seen)
           : drawn
+      const isThorough = !hasShortRuns || (index + 1) % thoroughEvery === 0
+      const chosen = isThorough ? steered : atLeader(without(steered, [longChecks]))
       const asked = planOf(chosen).opTimeoutMs > unmetMs ? chosen : { ...chosen, opTimeoutMs: longestTimeoutMs }
       return drawnRun(idAt(index), asked, isShort || asked !== drawn)
     },

@@ -65,10 +65,40 @@ test('short runs stand between the consecutive seeds, and their commands repeat 
   const { idAt } = realRuns(definitionOf(system))
   expect(consecutive).toEqual(consecutive.map((_id, at) => idAt(at)))
   expect(new Set(runs.map(({ id }) => id)).size).toBe(40)
-  expect(runs.slice(0, 9).map(isShort)).toEqual([false, true, true, true, true, true, true, true, false])
+  expect(runs.slice(0, 12).flatMap((run, at) => (isShort(run) ? [] : at))).toEqual([2, 10])
   for (const { plan, repeat } of runs.filter(isShort)) {
     expect(plansOfCommand(split(repeat).slice(2))).toEqual([plan])
     expect([Number(plan.workload.options.rate) <= 8, plan.durationMs]).toEqual([true, 20_000])
+  }
+})
+
+test.for([
+  ['protocol: raft', 3, ['kill', 'partition', 'power']],
+  ['', 3, ['kill', 'partition', 'power']],
+  ['protocol: raft\nvary: { exclude: { power: no syncs } }', 3, ['kill', 'partition']],
+  ['vary: { nodes: [1] }', 1, ['kill', 'power']],
+] as const)('with `%s`, the first two scenarios have %i nodes and %j', { tags: ['slow'] }, ([fields, nodes, kinds]) => {
+  const { plan } = firstRuns(systemWith(fields), 1)[0]!
+  const steps = plan.scenarios?.list.slice(0, 2).flatMap((scenario) => scenario.steps)
+  expect(steps?.flatMap((step) => (step.step === 'begin' ? step.fault : []))).toEqual(
+    expect.arrayContaining([...kinds]),
+  )
+  expect(plan.system.nodes).toBe(nodes)
+  expect(kindsOf([plan]).filter((kind) => ['crash-point', 'disk', 'disk-step'].includes(kind))).toEqual([])
+})
+
+test('only every fifth run keeps its long checks, and spreads its requests', { tags: ['slow'] }, () => {
+  const runs = firstRuns(systemWith('protocol: raft'), 30)
+  const whole = runs.filter((_run, at) => at % 5 === 4)
+  for (const run of runs) {
+    const { examination = [], prefersLeader, scenarios, sweep } = run.plan
+    const opening = examination.map(({ task }) => task)
+    if (whole.includes(run)) expect([opening.includes('followers-away'), prefersLeader]).toEqual([true, undefined])
+    else {
+      expect([opening, prefersLeader, sweep]).toEqual([['leader-away'], true, undefined])
+      for (const scenario of scenarios?.list ?? []) expect(scenario.examination).toEqual([{ task: 'catch-up' }])
+    }
+    expect(plansOfCommand(split(run.repeat).slice(2))).toEqual([run.plan])
   }
 })
 

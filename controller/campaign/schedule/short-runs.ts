@@ -10,19 +10,26 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { type Control, controlsOf } from '../../../cluster/interfaces/fault.ts'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { builtInFaults } from '../../../nemesis/registry.ts'
+import { keyValueModelOf } from '../../../workloads/definition/guarantee.ts'
 import { defaults, type PlanOptions } from '../../planning/inputs/options.ts'
-import { systemNamed } from '../../planning/inputs/parts.ts'
+import { systemNamed, workloadFor } from '../../planning/inputs/parts.ts'
 import { seedAfter } from '../../planning/inputs/seed.ts'
 import { planOf } from '../../planning/planner/planner.ts'
 
 /**
- * The scenarios and faults that each run plays first. Those that find most of the known bugs in their time come first. A
- * scenario is listed twice if a single play often misses its bugs.
+ * The first run plays those of these scenarios that the system draws. A slow machine may get no further than the first two,
+ * which cut the power, partition and kill.
+ */
+const firstRow = ['blackout', 'latecomer', 'sleeper', 'lockstep', 'comeback', 'reboot', 'handover']
+
+/**
+ * The scenarios and faults that each later run plays first. Those that find most of the known bugs in their time come first.
+ * A scenario is listed twice if a single play often misses its bugs.
  */
 const rows: readonly (readonly string[])[] = [
+  ['figure-8', 'late-append', 'late-ack', 'figure-8', 'late-append'],
   ['purge', 'farewell', 'rivals', 'revoked'],
   ['latecomer', 'lockstep', 'latecomer', 'comeback', 'handover', 'latecomer'],
-  ['figure-8', 'late-append', 'late-ack', 'figure-8', 'late-append'],
   ['split-vote', 'second-term', 'after-vote', 'split-vote'],
   ['blackout', 'blackout', 'crash', 'clock', 'disk', 'latecomer'],
   ['revoked', 'rivals', 'purge', 'farewell'],
@@ -51,6 +58,8 @@ const tracedFaults = Object.values(builtInFaults)
   .flatMap((fault) => (controlsOf(fault).some((control) => tracedControls.includes(control)) ? fault.name : []))
   .sort()
 const needTracer = [...tracedFaults, 'blackout', 'crash', 'stumble']
+/** These slow the nodes or their links, so the first run does without them. */
+const slowFaults = [...tracedFaults.filter((fault) => fault !== 'power'), 'weather']
 
 /** Operations per second and client. */
 const quietRate = 8
@@ -65,21 +74,23 @@ const seedsSearched = 90
 /** `first` has the first seed of the campaign. A row is left out if the system never draws its first scenario. */
 export function shortRuns(first: PlanOptions): PlanOptions[] {
   const seeds = Array.from({ length: seedsSearched }, (_none, at) => seedAfter(first.seed, seedsApart + at))
-  const without = [...new Set([...(first.without ?? []), ...tracedFaults])]
-  const untraced = seeds.flatMap((seed) => candidateFor({ ...first, seed, without }))
+  const untraced = seeds.flatMap((seed) => candidateFor(without({ ...first, seed }, tracedFaults)))
   const size = untraced.some(({ nodes }) => nodes === cheapestSize) ? { nodes: cheapestSize } : {}
   const traced = seeds.flatMap((seed) => candidateFor({ ...first, seed, ...size }))
   const taken = new Set<string>()
-  return rows.flatMap((row) => {
+  const runOf = (row: readonly string[], candidates: readonly Candidate[], spared: readonly string[] = []) => {
     const namesFor = ({ names }: Candidate): string[] => row.filter((name) => names.has(name))
-    const [best] = (row.some((name) => needTracer.includes(name)) ? traced : untraced)
-      .filter(({ names, options }) => names.has(row[0] ?? '') && !taken.has(options.seed))
+    const [best] = candidates
+      .filter((each) => namesFor(each).length > 0 && !taken.has(each.options.seed))
       .sort((a, b) => namesFor(b).length - namesFor(a).length || a.cost - b.cost)
-    const asked = best && { ...best.options, startsWith: namesFor(best) }
+    const asked = best && { ...without(best.options, spared), startsWith: namesFor(best) }
     if (asked === undefined || planIfAny(asked) === undefined) return []
     taken.add(asked.seed)
-    return asked
-  })
+    return [asked]
+  }
+  const candidatesOf = (row: readonly string[]): Candidate[] =>
+    (row.some((name) => needTracer.includes(name)) ? traced : untraced).filter(({ names }) => names.has(row[0] ?? ''))
+  return [...runOf(firstRow, traced, slowFaults), ...rows.flatMap((row) => runOf(row, candidatesOf(row)))]
 }
 
 interface Candidate {
@@ -90,13 +101,18 @@ interface Candidate {
   readonly cost: number
 }
 
-/** A sweep restarts each node once more, and a full machine may not meet the shortest timeout. */
+/**
+ * The cost has the drawbacks of a seed, worst first. A full machine may not meet the shortest timeout, few requests rarely
+ * meet on many keys, and graceful restarts would overlap the scenarios of the row.
+ */
 function candidateFor(options: PlanOptions): Candidate | [] {
   const plan = planIfAny(options)
   if (plan?.scenarios === undefined) return []
-  const { opTimeoutMs, scenarios, sweep, system } = plan
+  const { opTimeoutMs, scenarios, system, workload } = plan
   const names = new Set([...scenarios.list.map(({ name }) => name), ...faultsOf(plan).map(({ fault }) => fault)])
-  const cost = Math.abs(system.nodes - cheapestSize) + (sweep ? 0.5 : 0) + (opTimeoutMs < 300 ? 0.25 : 0)
+  const drawbacks = [opTimeoutMs < 300, Number(workload.options.keys) > 16, names.has('restart')]
+  const cost =
+    Math.abs(system.nodes - cheapestSize) + drawbacks.reduce((sum, has, at) => sum + Number(has) / 2 ** (at + 1), 0)
   return { options, names, nodes: system.nodes, cost }
 }
 
@@ -114,6 +130,21 @@ export function cheaper(asked: PlanOptions): PlanOptions {
     ...(isBusy && { workload: plan.workload.name, workloadOptions: { ...asked.workloadOptions, rate: quietRate } }),
     ...(isOpen(times) && plan.durationMs > shortMs && { durationMs: shortMs }),
   }
+}
+
+/**
+ * Sends most requests to a node that serves them, unless the user or the definition has decided that. Workloads other than
+ * those of a key-value store may keep a client at one node on purpose.
+ */
+export function atLeader(asked: PlanOptions): PlanOptions {
+  const kind = systemNamed(asked.system ?? defaults.system)
+  const isOpen = (asked.prefersLeader ?? kind.defaults?.prefersLeader) === undefined
+  const isKeyValue = keyValueModelOf(workloadFor(kind, planOf(asked).workload.name)) !== undefined
+  return isOpen && isKeyValue ? { ...asked, prefersLeader: true } : asked
+}
+
+export function without(asked: PlanOptions, names: readonly string[]): PlanOptions {
+  return { ...asked, without: [...new Set([...(asked.without ?? []), ...names])] }
 }
 
 function pacesOf({ calmMs, faultLengthMs }: Pick<PlanOptions, 'calmMs' | 'faultLengthMs'>): unknown[] {

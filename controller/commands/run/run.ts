@@ -46,7 +46,7 @@ export function runCommand(): Command {
     )
     .option(
       '--without <names>',
-      'comma-separated faults to leave out of a drawn or stored plan, as on a machine that lacks them (default: none)',
+      'comma-separated faults to leave out of a drawn or stored plan, as on a machine that lacks them; long-checks shortens its liveness checks (default: none)',
       someNames,
     )
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')

@@ -5,6 +5,7 @@ import { labelsOf, type PlannedScenario } from '../../../nemesis/plan/scenario.t
 
 /** Removes all faults of one kind, also from the scenarios and liveness checks. `hold:TARGET` removes only those holds. */
 export function withoutKind(whole: Plan, kind: string): Plan {
+  if (kind === longChecks) return withoutLongChecks(whole)
   const isKind = ({ fault, target }: Pick<PlannedFault, 'fault' | 'target'>): boolean =>
     fault === kind || `${fault}:${target.pick}` === kind
   const plan = withTasks(whole, (tasks) => tasks.filter((task) => !('fault' in task && task.fault === kind)))
@@ -15,6 +16,21 @@ export function withoutKind(whole: Plan, kind: string): Plan {
     ),
   )
   return withOnlyScenarios({ ...plan, faults: plan.faults.filter((fault) => !isKind(fault)) }, list)
+}
+
+/** The name in `--without` for `withoutLongChecks`. */
+export const longChecks = 'long-checks'
+
+/**
+ * Leaves the time of a run to its faults. It has no sweep, the calm cluster only shows how long a failover takes, and the
+ * other liveness checks only let all members catch up. A run still waits out each stall that its faults cause.
+ */
+export function withoutLongChecks({ examination = [], sweep: _sweep, ...plan }: Plan): Plan {
+  const failover = examination.filter(({ task }) => task === 'leader-away')
+  return {
+    ...withTasks(plan, (tasks) => tasks.filter(({ task }) => task === 'catch-up').slice(-1)),
+    ...(failover.length > 0 && { examination: failover }),
+  }
 }
 
 /** Changes the tasks of each liveness check. One without tasks is removed. */

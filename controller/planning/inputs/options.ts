@@ -17,7 +17,7 @@ export interface PlanOptions {
   readonly nodes?: number
   readonly workload?: string
   readonly faults?: readonly string[]
-  /** Kinds of faults that are left out, as on a machine that lacks them. Default: none. */
+  /** Kinds of faults that are left out, as on a machine that lacks them, and `long-checks`. Default: none. */
   readonly without?: readonly string[]
   readonly clients?: number
   /** The length of the main phase, as with `--time`. */

@@ -8,6 +8,7 @@ import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { portableFormats } from '../../../cluster/messages/decode-file.ts'
 import { hold } from '../../../nemesis/faults/hold-fault.ts'
 import { builtInFaults, nameIn, whyNotInjected } from '../../../nemesis/registry.ts'
+import { longChecks } from './fewer-faults.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'
 
@@ -107,11 +108,11 @@ export function unsupportedText(fault: string, whyNot: WhyNot): string {
 
 export const leftOutOnRequest = 'the run was asked to do without it'
 
-/** Throws a `UsageError` unless each name in `--without` is a built-in kind of fault, or a target of `hold`. */
+/** Throws a `UsageError` unless each name in `--without` is a built-in kind of fault, a target of `hold`, or `long-checks`. */
 export function checkWithout({ known }: Pick<Subject, 'known'>, names: readonly string[]): void {
   const builtIn = Object.fromEntries(Object.entries(known).filter(([name, fault]) => fault === builtInFaults[name]))
   const triggers = Object.fromEntries(Object.keys(builtIn.hold?.picks ?? {}).map((pick) => [`hold:${pick}`, hold]))
-  for (const name of names)
+  for (const name of names.filter((each) => each !== longChecks))
     lookUp('fault', { ...builtIn, ...triggers }, name, (similar) => setting('without', [similar]))
 }
 

@@ -5,6 +5,7 @@ import type { Variations } from '../../../cluster/base/settings.ts'
 import { phraseParts, setting, UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { nameIn } from '../../../nemesis/registry.ts'
+import { longChecks, withoutLongChecks } from '../inputs/fewer-faults.ts'
 import type { PlanOptions } from '../inputs/options.ts'
 import { repeatCommand } from '../inputs/repeat.ts'
 import { parseSeed, seedText, withVariation } from '../inputs/seed.ts'
@@ -75,7 +76,11 @@ function completePlan(given: PlanOptions, lacking: Set<string>): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
   const subject = restricted(knownToSeed(subjectOf(options), options), options.without ?? [], lacking)
   const drawn = namingVary(subject, (each) => drawPlan(each, options))
-  const plan = withAudit(drawn, subject, options.isAudited)
+  const plan = withAudit(
+    options.without?.includes(longChecks) ? withoutLongChecks(drawn) : drawn,
+    subject,
+    options.isAudited,
+  )
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
 }
 
