@@ -10,13 +10,14 @@ import { deadlineOf } from '../explain/deadline.ts'
 import type { NameOf } from '../explain/stuck.ts'
 import { eventBatchesOf, opsPerBatch } from '../formats/events/batches.ts'
 import { Unchecked } from '../formats/events/unchecked.ts'
-import { isModelName, traitsOf } from '../models/index.ts'
+import { isModelName, models, traitsOf, withInitial } from '../models/index.ts'
 import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal } from './anomaly.ts'
 import { check } from './check.ts'
 import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput, withMisses } from './check-input.ts'
 import type { Explaining } from './diagnose.ts'
 import { rankedAnomalies } from './ranking.ts'
 import { type Survey, survey, type Unexamined } from './survey.ts'
+import { type Swept, sweepKeys } from './sweep-keys.ts'
 
 export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   /** The user's own model. It replaces the named one. */
@@ -35,7 +36,7 @@ export interface ExamineOptions extends Pick<Explaining, 'longestExaminedKey'> {
   readonly isBrief?: boolean
   /** Whether to return all partitions. They need about as much memory again as the history. */
   readonly keepsPartitions?: boolean
-  /** Whether the valid partitions of all batches but the last may lose their operations, which saves that memory. */
+  /** Whether valid partitions may lack their operations, which saves time and memory in a long history. */
   readonly dropsValidOperations?: boolean
   /** Whether each anomaly lists its other occurrences, so that the caller can choose another example. */
   readonly listsOccurrences?: boolean
@@ -78,6 +79,8 @@ type Subject = Pick<History, 'events' | 'model'> & Partial<Pick<History, 'initia
 
 const maxConfigurations = 20_000_000
 const maxUndecided = 3
+/** A shorter history takes too little time for a sweep to save any. */
+const minSweptEvents = 20_000
 
 /**
  * Checks a history against its model, and explains it if it is illegal. Throws a `HistoryError` if events do not fit
@@ -86,8 +89,12 @@ const maxUndecided = 3
 export function examine(history: Subject, options: ExamineOptions = {}): Examination {
   const limits = { maxConfigurations, ...options.limits }
   const inputOf = (events: readonly HistoryEvent[]) => inputFor({ ...history, events }, options)
-  const batches = inputsOf(history, options, inputOf)
-  const { illegal, validKeys, ...checked } = checkBatches(batches, limits, options)
+  const sweepStartMs = performance.now()
+  const swept = sweptOf(history, options)
+  const sweepMs = performance.now() - sweepStartMs
+  const batches = inputsOf({ ...history, events: swept?.rest ?? history.events }, options, inputOf)
+  const ofBatches = checkBatches(batches, limits, options, swept)
+  const { illegal, validKeys, ...checked } = { ...ofBatches, checkMs: sweepMs + ofBatches.checkMs }
   const brief = { ...checked, ...withoutSurvey([]), explainMs: 0 }
   if (illegal === undefined || options.isBrief) return brief
   options.onIllegal?.(brief)
@@ -104,6 +111,14 @@ export function examine(history: Subject, options: ExamineOptions = {}): Examina
     : withoutSurvey(ranked)
   const cut = explaining.deadline.isOver() && ({ isCutShort: true } as const)
   return { ...checked, ...found, ...cut, explainMs: performance.now() - startMs }
+}
+
+/** A sweep keeps no order, and counts neither its steps nor its time against a limit. */
+function sweptOf({ events, model, initial }: Subject, options: ExamineOptions): Swept | undefined {
+  const { dropsValidOperations, customModel, limits = {} } = options
+  const isAllowed = dropsValidOperations && customModel === undefined && Object.keys(limits).length === 0
+  if (!isAllowed || !isModelName(model) || events.length < minSweptEvents) return undefined
+  return sweepKeys(withInitial(models[model], options.initial ?? initial ?? null), events)
 }
 
 function withoutSurvey(anomalies: readonly Anomaly[]): Survey {
@@ -143,18 +158,21 @@ function checkBatches(
   [first, ...rest]: readonly [Batch, ...Batch[]],
   limits: CheckOptions,
   { keepsPartitions = false, dropsValidOperations = false }: ExamineOptions,
+  swept: Swept | undefined,
 ): Omit<Examination, keyof Survey | 'explainMs'> & {
   readonly illegal?: Illegal
   readonly validKeys: ReadonlySet<string | undefined>
 } {
-  const kept: (readonly PartitionResult<AnyOperation>[])[] = []
+  const settled = swept?.partitions ?? []
+  const kept: (readonly PartitionResult<AnyOperation>[])[] = keepsPartitions ? [settled] : []
+  const allKept = () => (swept ? kept.flat().sort((a, b) => swept.placeOf(a.key) - swept.placeOf(b.key)) : kept.flat())
   const undecided: PartitionResult<AnyOperation>[] = []
   const spent = {
     explored: 0,
-    partitionCount: 0,
+    partitionCount: settled.length,
     checkMs: 0,
-    validKeys: new Set<string | undefined>(),
-    notes: [] as readonly string[],
+    validKeys: new Set(settled.map(({ key }) => key)),
+    notes: swept?.notes ?? [],
   }
   const unchecked = new Unchecked()
   for (let batch = first; ; ) {
@@ -173,7 +191,7 @@ function checkBatches(
       if (keepsPartitions)
         kept.push(...rest.map((each) => each()).map((left) => unattempted(left.model, left.operations)))
       const illegal = { input, partition }
-      return { ...spent, verdict: 'illegal', input, illegal, undecided: [], partitions: kept.flat() }
+      return { ...spent, verdict: 'illegal', input, illegal, undecided: [], partitions: allKept() }
     }
     undecided.push(
       ...partitions.filter(({ verdict }) => verdict === 'unknown').slice(0, maxUndecided - undecided.length),
@@ -187,7 +205,7 @@ function checkBatches(
         verdict: undecided.length > 0 ? 'unknown' : 'valid',
         input,
         undecided,
-        partitions: kept.flat(),
+        partitions: allKept(),
       }
     batch = next
   }

@@ -27,7 +27,7 @@ export function addDroppedFields(
 }
 
 /** Fast path: no operation loses these fields. */
-function hasUsualOutput({ f, output }: HistoryEvent): boolean {
+export function hasUsualOutput({ f, output }: HistoryEvent): boolean {
   if (!isFields(output)) return true
   for (const name in output) if (name === 'value' ? f !== 'read' : name !== 'swapped' || f !== 'cas') return false
   return true

@@ -52,14 +52,13 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
-  if (isGeneral && chunks.bytes > longFileBytes && !hasLists(text)) await tuneForLongFile()
+  const endTuning = isGeneral && chunks.bytes > longFileBytes && !hasLists(text) ? await tuneForLongFile() : undefined
   if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)) await collectSooner()
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
-  return {
-    format: known,
-    history: readHistory(isLog ? text : textWith('fail'), known, { ...options, keepsLines: true }),
-  }
+  const history = readHistory(isLog ? text : textWith('fail'), known, { ...options, keepsLines: true })
+  endTuning?.()
+  return { format: known, history }
 }
 
 const longFileBytes = 1_000_000

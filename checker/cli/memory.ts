@@ -26,23 +26,26 @@ const nativeReport = /\n*(?:<--- Last few GCs|FATAL ERROR|#\n# Fatal|terminate c
 const aboutMemory = /out of memory|\bOOM\b|bad_alloc|allocation failed|failed to reserve/i
 
 /**
- * Makes V8 collect garbage whenever the heap has grown by 30 %. By default it may wait until the heap is four times as
+ * Makes V8 collect garbage whenever the heap has grown by 60 %. By default it may wait until the heap is four times as
  * large, so the records of a file would stay in memory during the whole check.
  */
 export async function collectSooner(): Promise<void> {
   const { setFlagsFromString } = await import('node:v8')
-  setFlagsFromString('--heap-growing-percent=30')
+  setFlagsFromString('--heap-growing-percent=60')
 }
 
 /**
  * Saves about a third of the processor time for 100,000 operations. Most loops over a history run once, so V8's best
  * compiler would finish too late for them. Most new objects survive, so a small young generation would only copy them.
+ * Until the returned function is called, that compiler also inlines less, which pays only in the loops of a search.
  */
-export async function tuneForLongFile(): Promise<void> {
+export async function tuneForLongFile(): Promise<(() => void) | undefined> {
   // V8 prints an error for a flag that it does not know.
-  if (!/^1[2-4]\./.test(process.versions.v8)) return
+  if (!/^1[2-4]\./.test(process.versions.v8)) return undefined
   const { setFlagsFromString } = await import('node:v8')
   setFlagsFromString('--invocation-count-for-turbofan=30000 --semi-space-growth-factor=16 --no-parallel-scavenge')
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200')
+  return () => setFlagsFromString('--max-inlined-bytecode-size-cumulative=920')
 }
 
 /** Whether JavaScript threw because it got no memory outside of its heap. */

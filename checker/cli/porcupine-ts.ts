@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The executable `porcupine-ts`. */
+import module from 'node:module'
 import { escapeWorkflowCommands } from '../base/text/workflow-commands.ts'
 import { runWatched } from './memory.ts'
 
@@ -15,7 +16,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 try {
   const words = process.argv.slice(2)
   process.exitCode = await runWatched(words, 'porcupine-ts')
-  process.exitCode ??= await (await import('./main.ts')).main(words, {
+  process.exitCode ??= await (await loadMain()).main(words, {
     out: (text) => process.stdout.write(escapeWorkflowCommands(text)),
     err: (text) => process.stderr.write(escapeWorkflowCommands(text)),
     hasColour: process.env.NO_COLOR === undefined && process.stdout.isTTY,
@@ -23,4 +24,12 @@ try {
 } catch (error) {
   console.error('porcupine-ts crashed. This is a bug in porcupine-ts:', error)
   process.exitCode = crashed
+}
+
+/** Node.js 20 has no compile cache. It is written at once, because it would not fit after `memory.ts` has set flags of V8. */
+async function loadMain() {
+  module.enableCompileCache?.()
+  const loaded = await import('./main.ts')
+  module.flushCompileCache?.()
+  return loaded
 }

@@ -90,11 +90,10 @@ export function inRealTime(events: readonly HistoryEvent[]): readonly HistoryEve
   let moved: HistoryEvent[] | undefined
   let latest = Number.NEGATIVE_INFINITY
   let latestGiven = latest
-  let lastEnd: number | undefined
-  let place = -1
-  for (const event of events) {
+  let lastEnd = Number.NaN
+  for (let place = 0; place < events.length; place++) {
+    const event = events[place] as HistoryEvent
     const { timeUs } = event
-    place++
     if (timeUs < latestGiven) return events
     latestGiven = timeUs
     if (timeUs > latest) latest = timeUs
@@ -127,28 +126,31 @@ const [noInvocation, noCompletion] = [0, -1]
 
 /** For each invocation, the place of its completion, or -1. Other events have 0. Throws the same errors as `pairs`. */
 export function completionPlaces(events: readonly HistoryEvent[]): Int32Array {
-  /** For each process, the place of its open invocation. */
-  const states = new Map<number, number | 'idle' | 'crashed'>()
+  /** For each process, the place of its open invocation. An array is faster than a map, and may have gaps. */
+  const states: number[] = []
   const ends = new Int32Array(events.length)
-  events.forEach((event, place) => {
+  for (let place = 0; place < events.length; place++) {
+    const event = events[place] as HistoryEvent
     const { type, process } = event
-    const state = states.get(process)
-    const begun = typeof state === 'number' ? events[state] : undefined
+    const state = states[process] ?? idle
+    const begun = state >= 0 ? events[state] : undefined
     if (type === 'invoke') {
       if (begun !== undefined)
         refuse(event, `begins an operation while that of event ${begun.index} is still open${stillOpen}`)
-      if (state === 'crashed') refuse(event, 'continues after an info; its client needs a new process number')
-      states.set(process, place)
+      if (state === crashed) refuse(event, 'continues after an info; its client needs a new process number')
+      states[process] = place
       ends[place] = noCompletion
-      return
+      continue
     }
     if (begun === undefined) refuse(event, 'completes an operation that it did not begin')
     checkPair(begun, event)
-    ends[Number(state)] = place
-    states.set(process, type === 'info' ? 'crashed' : 'idle')
-  })
+    ends[state] = place
+    states[process] = type === 'info' ? crashed : idle
+  }
   return ends
 }
+
+const [idle, crashed] = [-1, -2]
 
 type Mutable<T> = { -readonly [field in keyof T]: T[field] }
 
@@ -177,7 +179,8 @@ function checkArgument({ f, value: argument, index: begun }: HistoryEvent, { val
   throw new HistoryError(`${completed}, but the invocation ${JSON.stringify(argument)} (event ${begun})`, index)
 }
 
-function toOperation(invocation: HistoryEvent, completion: HistoryEvent | undefined): RecordedOperation {
+/** Throws a `HistoryError` if the events are not those of a key-value store. */
+export function toOperation(invocation: HistoryEvent, completion: HistoryEvent | undefined): RecordedOperation {
   const isOk = completion?.type === 'ok'
   if (isOk) checkArgument(invocation, completion)
   const { index: id, process, timeUs: call, client = completion?.client } = invocation

@@ -50,9 +50,29 @@ export function checkInClientOrder<S, I, O, Op extends Operation<I, O>>(
     if (result.verdict === 'illegal') return result
     reversed = result.partitions.map(reversedIn)
   }
-  const isRead = ({ input, output }: Op) => model.readOnly?.(input, output) === true
-  const open = reversed.find((ties) => ties.length > 0)?.[0] ?? tieWithinTick(recorded, isRead)
-  return open === undefined ? result : { ...result, notes: [...(result.notes ?? []), coarseClockNote(open)] }
+  const open = reversed.find((ties) => ties.length > 0)?.[0]
+  const notes =
+    open === undefined
+      ? aboutInstants(
+          model,
+          recorded.map(({ operations }) => operations),
+        )
+      : [coarseClockNote(open)]
+  return notes.length === 0 ? result : { ...result, notes: [...(result.notes ?? []), ...notes] }
+}
+
+/** A note if the order of two operations that took no time is unknown. Each list has the operations of one partition. */
+export function aboutInstants<S, I, O>(
+  model: Model<S, I, O>,
+  partitions: readonly (readonly Operation<I, O>[])[],
+): readonly string[] {
+  const tie = tieWithinTick(partitions, ({ input, output }) => model.readOnly?.(input, output) === true)
+  return tie === undefined ? [] : [coarseClockNote(tie)]
+}
+
+/** Whether two operations touch in a tick, and their client waited for the first before it began the second. */
+export function precedesInClient(first: Timed, second: Timed): boolean {
+  return isCertainTie(first, second) && clientOf(first) === clientOf(second) && !first.isPipelined
 }
 
 /** The clients that began an operation before the response to another one, as a pool of connections does. */
@@ -172,11 +192,11 @@ function merged<Op extends Timed>(result: CheckResult<Op>, rechecked: CheckResul
 
 /** Two operations of one client or one partition that both begin and return in the same tick. One of them is a change. */
 function tieWithinTick<Op extends Timed>(
-  partitions: readonly PartitionResult<Op>[],
+  partitions: readonly (readonly Op[])[],
   isRead: (operation: Op) => boolean,
 ): Tie | undefined {
   const ofClients = new Map<string, Op>()
-  for (const { operations } of partitions) {
+  for (const operations of partitions) {
     let ofPartition: Map<number, Op> | undefined
     for (const operation of operations.filter((each) => each.call === each.return)) {
       const clientAndTick = `${clientOf(operation)} ${operation.call}`

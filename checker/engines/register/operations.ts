@@ -3,7 +3,7 @@
  * and changes, with small integers in place of values and times.
  */
 
-import { sortNearlySorted } from '../../base/data/sort.ts'
+import { sortByTime } from '../../base/data/sort.ts'
 import type { KvInput, KvOutput, KvState, KvValue } from '../../base/history/kv-operations.ts'
 import type { Model } from '../../base/model.ts'
 import { isPending, type Operation } from '../../base/operation.ts'
@@ -111,26 +111,30 @@ export function withPositions<T extends Pick<KvOperation, 'call' | 'return'>>(
   operations: readonly T[],
   effectOf: (operation: T, index: number) => Effect | undefined,
 ): readonly RegisterOperation[] {
-  const effects = operations.map(effectOf)
+  const all: { -readonly [field in keyof RegisterOperation]: number }[] = []
+  const [calls, returns]: [number[], number[]] = [[], []]
   const byCall: number[] = []
-  for (let index = 0; index < operations.length; index++) if (effects[index] !== undefined) byCall.push(index)
-  const callOf = (index: number) => (operations[index] as T).call
-  const returnOf = (index: number) => (operations[index] as T).return
-  sortNearlySorted(byCall, callOf)
-  const byReturn = byCall.filter((index) => returnOf(index) < Number.POSITIVE_INFINITY)
-  sortNearlySorted(byReturn, returnOf)
-  const calls = new Int32Array(operations.length)
-  const returns = new Int32Array(operations.length).fill(infinity)
-  let [position, returned] = [0, 0]
-  for (const index of byCall) {
-    for (; returned < byReturn.length && returnOf(byReturn[returned] as number) < callOf(index); returned++) {
-      returns[byReturn[returned] as number] = position++
-    }
-    calls[index] = position++
+  for (let operation = 0; operation < operations.length; operation++) {
+    const given = operations[operation] as T
+    const effect = effectOf(given, operation)
+    if (effect === undefined) continue
+    byCall.push(all.length)
+    calls.push(given.call)
+    returns.push(given.return)
+    all.push({ meets: effect.meets, refuses: effect.refuses, puts: effect.puts, call: 0, return: infinity, operation })
   }
-  for (const index of byReturn.slice(returned)) returns[index] = position++
-  return byCall.map((operation) => {
-    const { meets, refuses, puts } = effects[operation] ?? nothing
-    return { meets, refuses, puts, call: calls[operation] ?? 0, return: returns[operation] ?? infinity, operation }
-  })
+  sortByTime(byCall, calls)
+  const byReturn = byCall.filter((index) => (returns[index] as number) < Number.POSITIVE_INFINITY)
+  sortByTime(byReturn, returns)
+  const at = (index: number) => all[index] as (typeof all)[number]
+  let position = 0
+  let called = 0
+  for (const index of byReturn) {
+    while (called < byCall.length && (calls[byCall[called] as number] as number) <= (returns[index] as number)) {
+      at(byCall[called++] as number).call = position++
+    }
+    at(index).return = position++
+  }
+  for (const index of byCall.slice(called)) at(index).call = position++
+  return byCall.map(at)
 }

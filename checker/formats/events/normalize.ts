@@ -2,7 +2,7 @@
 
 import { type Fields, isFields, type Json } from '../../base/data/json.ts'
 import type { HistoryEvent } from '../../base/history/history.ts'
-import { withNumbers } from './numbers.ts'
+import { showsNumeric, withNumbers } from './numbers.ts'
 
 /** Returns the changed events and a note about the change; `undefined` if nothing is to be changed. */
 type Normalizer = (events: readonly HistoryEvent[]) => readonly [readonly HistoryEvent[], note: string] | undefined
@@ -19,6 +19,11 @@ export function normalized(given: readonly HistoryEvent[], notes: string[]): rea
     given,
   )
   return withNumbers(versioned, notes)
+}
+
+/** `normalized` changes nothing in a history without such an output. */
+export function mayNeedNormalizing(output: Json): boolean {
+  return versionIn(output) !== undefined || showsNumeric(output)
 }
 
 /** In ZooKeeper, a key has version 0 after its first change, not 1. */

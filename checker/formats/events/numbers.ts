@@ -18,7 +18,7 @@ interface Usage {
 }
 
 export function withNumbers(events: readonly HistoryEvent[], notes: string[]): readonly HistoryEvent[] {
-  if (!events.some(({ output }) => hasNumeric(isFields(output) ? output.value : output))) return events
+  if (!events.some(({ output }) => showsNumeric(output))) return events
   if (!events.some((event) => writtenBy(event).some(([value]) => typeof value === 'number'))) return events
   const keys = keysOf(events)
   const usages = usagesOf(events, keys)
@@ -40,6 +40,11 @@ export function withNumbers(events: readonly HistoryEvent[], notes: string[]): r
   )
   notes.push(...Object.values(said))
   return said.equal === undefined ? events : changed
+}
+
+/** Whether an output has a string that spells a number. */
+export function showsNumeric(output: Json | undefined): boolean {
+  return hasNumeric(isFields(output) ? output.value : output)
 }
 
 /** A completion may leave out its key. */
@@ -76,7 +81,7 @@ function usagesOf(events: readonly HistoryEvent[], keys: readonly (string | unde
 }
 
 function isNumeric(value: Json | undefined): value is string {
-  return typeof value === 'string' && String(Number(value)) === value
+  return typeof value === 'string' && /^[-\dIN]/.test(value) && String(Number(value)) === value
 }
 
 function hasNumeric(value: Json | undefined): boolean {

@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../base/data/group-by.ts'
 import type { Json } from '../../base/data/json.ts'
-import { sortNearlySorted } from '../../base/data/sort.ts'
+import { sortByTime } from '../../base/data/sort.ts'
 import type { HistoryEvent } from '../../base/history/history.ts'
 import { HistoryError, type Matched, matched } from '../../base/history/pairs.ts'
 import { FormatError } from '../text/text.ts'
@@ -89,36 +89,56 @@ export function inOrder(operations: readonly Timed[]): readonly HistoryEvent[] {
 
 /**
  * Like `inOrder`, for events that have their times, and their clients as processes. A completion follows its invocation.
- * If its time is NaN, it came after all other events.
+ * If its time is NaN, it came after all other events. An `info` is left out, so that its operation stays open.
  */
 export function inOrderOfTime(given: readonly Draft[]): readonly HistoryEvent[] {
-  const [invocations, completions]: [Draft[], Draft[]] = [[], []]
-  const untimed: Draft[] = []
+  const { invocations, completions, times, width } = timelineOf(given)
+  // Each list is nearly sorted already, unlike both together.
+  sortByTime(invocations, times)
+  sortByTime(completions, times)
+  const processes = new Processes(width)
+  const events = new Array<Draft>(invocations.length + completions.length)
+  for (let index = 0, begun = 0, ended = 0; index < events.length; index++) {
+    // Operations are concurrent if one ends at the time when the other begins, so the beginning comes first.
+    const isBegin =
+      ended === completions.length ||
+      (begun < invocations.length &&
+        (times[invocations[begun] ?? 0] as number) <= (times[completions[ended] ?? 0] as number))
+    const place = (isBegin ? invocations[begun++] : completions[ended++]) ?? 0
+    const event = given[place] as Draft
+    if (isBegin) processes.assign(event, given[place + 1])
+    event.index = index
+    events[index] = event
+  }
+  processes.nameClients(events)
+  return events
+}
+
+/** The places of the invocations and completions, the time at each place, and a number above those of all clients. */
+function timelineOf(events: readonly Draft[]) {
+  const invocations: number[] = []
+  const completions: number[] = []
+  const untimed: number[] = []
+  const times = new Float64Array(events.length)
   let latestUs = Number.NEGATIVE_INFINITY
   let width = 1
-  given.forEach((event, place) => {
-    if (Number.isNaN(event.timeUs)) untimed.push(event)
-    else if (event.timeUs > latestUs) latestUs = event.timeUs
-    event.index = place
-    width = Math.max(width, event.process + 1)
-    if (event.type === 'invoke') invocations.push(event)
-    else completions.push(event)
-  })
+  for (let place = 0; place < events.length; place++) {
+    const { type, timeUs, process } = events[place] as Draft
+    if (type === 'info') continue
+    if (type === 'invoke') invocations.push(place)
+    else completions.push(place)
+    if (Number.isNaN(timeUs)) untimed.push(place)
+    else if (timeUs > latestUs) latestUs = timeUs
+    times[place] = timeUs
+    if (process >= width) width = process + 1
+  }
   refuseInexact(latestUs)
-  for (const event of untimed) event.timeUs = (Math.round(latestUs * 1000) + 1) / 1000
-  // Each list is nearly sorted already, unlike both together.
-  for (const list of [invocations, completions]) sortNearlySorted(list, ({ timeUs }) => timeUs)
-  assignProcesses(invocations, given, width)
-  let [begun, ended] = [0, 0]
-  return given.map((any, index) => {
-    const invocation = invocations[begun]
-    const completion = completions[ended]
-    // Operations are concurrent if one ends at the time when the other begins, so the beginning comes first.
-    const isBegin = completion === undefined || (invocation !== undefined && invocation.timeUs <= completion.timeUs)
-    const event = (isBegin ? invocations[begun++] : completions[ended++]) ?? any
-    event.index = index
-    return event
-  })
+  const timeUs = (Math.round(latestUs * 1000) + 1) / 1000
+  for (const place of untimed) {
+    times[place] = timeUs
+    Object.assign(events[place] ?? {}, { timeUs })
+  }
+  return { invocations, completions, times, width }
 }
 
 /** Above this, two different times in nanoseconds could become the same number of microseconds. */
@@ -133,51 +153,69 @@ function latestOf(events: readonly Draft[]): number {
   return events.reduce((latest, { timeUs }) => (timeUs > latest ? timeUs : latest), Number.NEGATIVE_INFINITY)
 }
 
+interface Lane {
+  readonly process: number
+  /** When its last operation returns. */
+  freeUs: number
+}
+
 interface Client {
-  /** Its processes, apart from those whose operation stays open, and when each is free again. */
-  readonly lanes: { readonly process: number; freeUs: number }[]
+  /** Its processes, apart from those whose operation stays open. */
+  readonly lanes: Lane[]
   nextProcess: number
 }
 
-/**
- * Gives each operation the first process of its client that has no other open operation. The invocations are in the order
- * of their times, and their indexes are their places in `events`. `width` is above the numbers of all clients.
- */
-function assignProcesses(invocations: readonly Draft[], events: readonly Draft[], width: number): void {
-  const clients = new Map<number, Client>()
-  const pipelined = new Set<number>()
-  let hasOthers = false
-  invocations.forEach((invocation) => {
-    const { process: client, timeUs, index } = invocation
-    const next = events[index + 1]
-    const completion = next?.type === 'invoke' ? undefined : next
-    let own = clients.get(client)
+/** Gives each operation the first process of its client that has no other open operation. */
+class Processes {
+  /** Above the numbers of all clients. */
+  readonly #width: number
+  readonly #clients = new Map<number, Client>()
+  readonly #pipelined = new Set<number>()
+  #hasOthers = false
+
+  constructor(width: number) {
+    this.#width = width
+  }
+
+  /** Takes the invocations in the order of their times, each with the event that follows it in the file. */
+  assign(invocation: Draft, next: Draft | undefined): void {
+    const { process: client, timeUs } = invocation
+    let own = this.#clients.get(client)
     if (own === undefined) {
       own = { lanes: [], nextProcess: client }
-      clients.set(client, own)
+      this.#clients.set(client, own)
     }
     const { lanes } = own
-    if (lanes.some(({ freeUs }) => freeUs > timeUs)) pipelined.add(client)
-    let lane = lanes.find(({ freeUs }) => freeUs < timeUs)
+    let lane: Lane | undefined
+    let isBusy = false
+    for (let place = 0; place < lanes.length && !(lane && isBusy); place++) {
+      const each = lanes[place] as Lane
+      if (each.freeUs < timeUs) lane ??= each
+      else if (each.freeUs > timeUs) isBusy = true
+    }
+    if (isBusy) this.#pipelined.add(client)
     if (lane === undefined) {
       lane = { process: own.nextProcess, freeUs: timeUs }
       lanes.push(lane)
-      own.nextProcess += width
+      own.nextProcess += this.#width
     }
     invocation.process = lane.process
-    hasOthers ||= lane.process !== client
-    if (completion === undefined) lanes.splice(lanes.indexOf(lane), 1)
-    else {
-      completion.process = lane.process
-      lane.freeUs = completion.timeUs
+    this.#hasOthers ||= lane.process !== client
+    if (next?.type === 'ok' || next?.type === 'fail') {
+      next.process = lane.process
+      lane.freeUs = next.timeUs
+    } else lanes.splice(lanes.indexOf(lane), 1)
+  }
+
+  /** Adds its client to each event, if some client has several processes. */
+  nameClients(events: readonly Draft[]): void {
+    if (!this.#hasOthers || (this.#pipelined.size === 0 && events[0]?.client !== undefined)) return
+    for (const event of events) {
+      event.client = event.process % this.#width
+      // Only the whole history shows this, and the check may see a part of it.
+      if (event.type === 'invoke' && this.#pipelined.has(event.client)) event.isPipelined = true
     }
-  })
-  if (!hasOthers || (pipelined.size === 0 && events[0]?.client !== undefined)) return
-  events.forEach((event) => {
-    event.client = event.process % width
-    // Only the whole history shows this, and the check may see a part of it.
-    if (event.type === 'invoke' && pipelined.has(event.client)) event.isPipelined = true
-  })
+  }
 }
 
 /**

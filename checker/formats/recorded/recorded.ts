@@ -11,12 +11,10 @@
  *     jepsen/      the same for Jepsen's Kafka workload, and for those of Maelstrom
  */
 
-import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
-import { isStoreName } from '../../models/index.ts'
+import { type History, type HistoryEvent, type ReadOptions } from '../../base/history/history.ts'
 import { isStoreFunction, plainName } from '../events/functions.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrderOfTime, ofLog } from '../events/order.ts'
-import { FormatError, type Text } from '../text/text.ts'
 import { unambiguous } from './ambiguity.ts'
 import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
@@ -25,16 +23,19 @@ import { aboutUnmatched, applyPaths, statedPaths } from './mapping/stated.ts'
 import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
 import { contradictionsIn } from './ops/contradictions.ts'
 import { eventsIn } from './ops/events.ts'
-import { type Ambiguity, findOp, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
+import { type Ambiguity, type Ops, type Reading, findOp, listOf, readingOf } from './ops/op.ts'
 import { operationsIn } from './ops/operations.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './ops/split-transactions.ts'
 import { addRecordedFields, readAsRecorded } from './own-model.ts'
 import { readCsv } from './table/csv.ts'
 import { type Notation, readRecords, twoTests } from './table/records.ts'
-import type { Table } from './table/table.ts'
+import { Table } from './table/table.ts'
 import { aboutEmptyOutcomes, aboutSessions, assumptionsOf } from './values/assumptions.ts'
-import { draftsOf, settleEmptyReads } from './values/drafts.ts'
+import { draftsOf } from './values/drafts.ts'
+import { settleEmptyReads } from './values/empty-reads.ts'
 import { meaningOf } from './values/meaning.ts'
+import { FormatError, type Text } from '../text/text.ts'
+import { isStoreName } from '../../models/index.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
   for (const [subject, meaning] of Object.entries(options.fields ?? {})) {
@@ -110,15 +111,16 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
   const meaning = meaningOf(ops, reading)
   const { model } = meaning
   if (meaning.hasTransactions) notes.push(...aboutSessions(ops, reading))
-  const { drafts, conditions } = draftsOf(meaning, reading)
-  const initial = isStoreName(model) && model !== 'conditional-kv' ? settleEmptyReads(drafts, reading) : null
+  const { drafts, conditions, hasEmptyReads, needsNormalizing } = draftsOf(meaning, reading)
+  const initial =
+    hasEmptyReads && isStoreName(model) && model !== 'conditional-kv' ? settleEmptyReads(drafts, reading) : null
   notes.push(
     ...(whole === undefined ? reading.unchecked.notes() : addRecordedFields(drafts, listOf(ops), whole, options)),
   )
   const ordered = isLog ? ofLog(drafts, notes) : ofOperations(drafts, model, reading)
   if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
   notes.push(...assumptionsOf(model, drafts, options))
-  const events = normalized(ordered, notes)
+  const events = needsNormalizing ? normalized(ordered, notes) : ordered
   for (const [event, condition] of conditions) {
     event.value = event.value === undefined ? condition : { value: event.value, ...condition }
   }
@@ -133,8 +135,7 @@ function ofOperations(
   model: string,
   { table, columns, options, fail }: Reading,
 ): readonly HistoryEvent[] {
-  const isOpen = ({ type }: Draft) => type === 'info'
-  const events = inOrderOfTime(drafts.some(isOpen) ? drafts.filter((each) => !isOpen(each)) : drafts)
+  const events = inOrderOfTime(drafts)
   const part = options.separateOperations ? undefined : withSharedTimes(events)
   if (part !== undefined) fail(sharedTimes, table.find((row) => table.lineOf(row) === part.line) ?? 0)
   // Operations without a client may come from any number of clients. Transactions and logs have their own rules.

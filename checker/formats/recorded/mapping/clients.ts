@@ -11,8 +11,7 @@ export function processesOf(table: Table, columns: Columns): (row: number) => nu
   if (client === undefined) return impliedProcesses(table, columns)
   const idOf = (row: number) => comparable(client.cell(row))
   const ids = [...new Set(client.values.map(comparable))]
-  const areNumbers =
-    client.cells.length === table.length && client.cells.findIndex((cell) => !Number.isSafeInteger(cell)) === -1
+  const areNumbers = client.cells.length === table.length && client.areWhole
   const odd = areNumbers
     ? undefined
     : table.find((row) => !Number.isSafeInteger(client.cells[row]) && typeof idOf(row) !== 'string')

@@ -57,13 +57,14 @@ export function fieldsOf(table: Table, options: ReadOptions): FoundFields {
 
 /** Some names have several roles, so their values decide: a `response` can be a time, an answer or a word such as ok. */
 function fits(role: Role, column: Column, table: Table, { f, type }: Columns): boolean {
+  // The first cell rules out most columns with many different values.
   const areWords = (meaningOf: typeof outcomeIn) =>
-    column.some() &&
-    column.cells.every((cell = null) => cell === null || (typeof cell === 'string' && meaningOf(cell) !== undefined))
+    meaningOf(column.cell(column.find() ?? 0)) !== undefined &&
+    column.values.every((cell) => meaningOf(cell) !== undefined)
   const isRead = (row: number) => /^:?(?:r|get|read|load|0|true)$/i.test(String(f?.cell(row)))
   const isResponse = (row: number) => type !== undefined && eventTypeIn(type.cell(row)) !== 'invoke'
   if (timeRoles.includes(role))
-    return column.some() && column.cells.every((cell = null) => cell === null || isTime(cell))
+    return column.some() && (column.areWhole || column.cells.every((cell = null) => cell === null || isTime(cell)))
   switch (role) {
     case 'type': {
       // The type of a whole operation is its outcome or its function.

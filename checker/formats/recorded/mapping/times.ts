@@ -33,17 +33,25 @@ export function timesOf(table: Table, found: FoundFields, isLog: boolean): Times
     : columns.end === undefined
       ? read('duration', 0n).map((length, row) => length + (begins[row] ?? 0))
       : read('end', sample)
-  let [earliest, latest] = [0, 0]
-  for (let row = 0; row < begins.length; row++) {
-    earliest = Math.min(earliest, begins[row] || 0)
-    latest = Math.max(latest, begins[row] || 0)
-  }
+  const [earliest, latest] = rangeOf(begins)
   // The margin leaves room for the ends.
   const isLarge = [earliest, latest].some((time) => Math.abs(Number(sample) + time) > 0.99 * largestExactNs)
   for (const times of [begins, ends]) shift(times, isLarge ? -earliest : Number(sample))
   if (!found.units.has(first) && units.get(first) === 0)
     table.notes.push(...aboutEpoch(columns, [...units.keys()], Number(sample) + earliest))
   return { begins, ends, units }
+}
+
+/** The range includes 0. */
+function rangeOf(times: Float64Array): readonly [earliest: number, latest: number] {
+  let earliest = 0
+  let latest = 0
+  for (let row = 0; row < times.length; row++) {
+    const time = times[row] as number
+    if (time < earliest) earliest = time
+    if (time > latest) latest = time
+  }
+  return [earliest, latest]
 }
 
 function shift(times: Float64Array, by: number): void {
@@ -55,6 +63,7 @@ function unitsOf(table: Table, { columns, units }: FoundFields, wanted: readonly
   const present = wanted.filter((role) => columns[role] !== undefined)
   // Whole numbers show no unit.
   const has = (role: Role, pattern: RegExp) =>
+    !columns[role]?.areWhole &&
     columns[role]?.cells.some(
       (time) => !Number.isInteger(time) && typeof time !== 'bigint' && pattern.test(timeText(time)),
     )

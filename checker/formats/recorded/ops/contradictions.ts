@@ -76,11 +76,12 @@ export function contradictionsIn(reading: Reading): readonly string[] {
     let count = 0
     if (typeof response === 'object' && !Array.isArray(response)) for (const _ in response) count++
     if (sources.length === 0) return count < 2
-    return (
-      count === 0 &&
-      typeof columns.answer?.cells[row] !== 'string' &&
-      sources.every(({ column: { cells } }) => cells[row] === 'ok' || cells[row] === 200 || (cells[row] ?? '') === '')
-    )
+    if (count > 0 || typeof columns.answer?.cells[row] === 'string') return false
+    for (let place = 0; place < sources.length; place++) {
+      const cell = sources[place]?.column.cells[row] ?? ''
+      if (cell !== 'ok' && cell !== 200 && cell !== '') return false
+    }
+    return true
   }
 
   const rows = new Map<string, number[]>()
@@ -91,9 +92,9 @@ export function contradictionsIn(reading: Reading): readonly string[] {
     rows.set(pair, known)
   }
   const endless: number[] = []
-  for (let row = 0; row < table.length; row++) {
-    const hasEnd = isLog || !Number.isNaN(reading.times.ends[row])
-    if (!hasEnd && claimsAt(row).some(([, claim]) => claim === 'ok' || claim === 'applied')) endless.push(row)
+  const hasEnd = (row: number) => isLog || !Number.isNaN(reading.times.ends[row])
+  for (const row of table.rows((each) => !hasEnd(each) || !isPlain(each))) {
+    if (!hasEnd(row) && claimsAt(row).some(([, claim]) => claim === 'ok' || claim === 'applied')) endless.push(row)
     if (isPlain(row)) continue
     const claims = claimsAt(row)
     for (const [field, claim] of claims) {

@@ -37,23 +37,23 @@ export function operationsIn(reading: Reading): Ops {
     const hasNoArgument = mapped.takesNothing && !isTxn && !(hasEntries && isPoll(f))
     const process = processOf(row)
     const key = columns.key?.value(row) ?? null
-    const opOf = (type: Op['type'], time: number, value: Json | undefined, answer: Answer): Op => ({
+    const invocation: Op = {
       row,
       index: 0,
-      type,
+      type: 'invoke',
       process,
       client: undefined,
       time,
       f,
       name,
       key,
-      value: value ?? null,
-      answer,
-      error: errorOf(answer),
+      value: hasNoArgument ? null : (argument ?? null),
+      answer: noAnswer,
+      error: undefined,
       facts: undefined,
       isValueApart: false,
-    })
-    if (test(opOf('invoke', time, hasNoArgument ? null : argument, noAnswer))) return true
+    }
+    if (test(invocation)) return true
 
     const answer = answerAt(row)
     const given = columns.replaces === undefined ? columns.answer?.value(row) : versionedAnswer(reading, row, f)
@@ -65,7 +65,24 @@ export function operationsIn(reading: Reading): Ops {
     const seen = given === undefined && (mapped.takesNothing || (isTxn && !hasResponses)) ? argument : given
     if (f === 'read' && argument !== seen) refuseTwoValues([argument, seen], row, fail)
     if (type === 'ok' && (hasNoArgument || f === 'get')) addRivals(reading, row, f, [seen])
-    return test(withPosition(reading, opOf(type, end, seen, answer), argument))
+    // A spread of the invocation would be slower.
+    const completion: Op = {
+      row,
+      index: 0,
+      type,
+      process,
+      client: undefined,
+      time: end,
+      f,
+      name,
+      key,
+      value: seen ?? null,
+      answer,
+      error: errorOf(answer),
+      facts: undefined,
+      isValueApart: false,
+    }
+    return test(withPosition(reading, completion, argument))
   }
 
   return {
@@ -84,14 +101,12 @@ function unusualRows(reading: Reading): readonly number[] {
     columns: { value, answer, from },
   } = reading
   const seen = { read: 0, write: 0 }
-  const rows: number[] = []
-  for (let row = 0; row < table.length; row++) {
+  return table.rows((row) => {
     const { f } = functionAt(reading, row)
     const response = answer?.cells[row]
     const isKnown = f === 'read' ? seen.read++ > 0 : f === 'write' && seen.write++ > 0 && typeof response !== 'string'
-    if (!isKnown || !isPlain(response) || !isPlain(value?.cells[row]) || !isPlain(from?.cells[row])) rows.push(row)
-  }
-  return rows
+    return !isKnown || !isPlain(response) || !isPlain(value?.cells[row]) || !isPlain(from?.cells[row])
+  })
 }
 
 function isPlain(cell: unknown): boolean {

@@ -37,8 +37,12 @@ export function answerReader(mapping: Pick<Mapping, 'columns' | 'further'>): (ro
   const present = answerRoles.flatMap((role) => (columns[role] === undefined ? [] : [{ role, column: columns[role] }]))
   const all = [...present.map(({ column }) => column), ...(further.error ?? [])]
   let [last, lastRow]: [Answer | undefined, number] = [undefined, 0]
-  return (row) => {
-    if (last !== undefined && all.every(({ cells }) => cells[row] === cells[lastRow])) return last
+  const isLikeLast = (row: number) => {
+    for (let place = 0; place < all.length; place++)
+      if (all[place]?.cells[row] !== all[place]?.cells[lastRow]) return false
+    return true
+  }
+  const read = (row: number) => {
     const answer: { -readonly [role in keyof Answer]: Json } = {}
     for (const { role, column } of present) {
       const other = role === 'error' ? further.error?.find((each) => isError(comparable(each.cell(row)))) : undefined
@@ -49,13 +53,22 @@ export function answerReader(mapping: Pick<Mapping, 'columns' | 'further'>): (ro
     lastRow = row
     return answer
   }
+  return (row) => (last !== undefined && isLikeLast(row) ? last : read(row))
 }
 
 export function errorOf({ error }: Answer): string | undefined {
   return isNothing(error) ? undefined : typeof error === 'string' ? error : JSON.stringify(error)
 }
 
-export function argumentAt({ columns, fail, unchecked }: Reading, row: number, f: string): Json | undefined {
+export function argumentAt(reading: Reading, row: number, f: string): Json | undefined {
+  const { columns } = reading
+  const value = columns.value?.value(row)
+  const isWhole = f === 'read' || (f === 'write' && value !== undefined && value !== null)
+  return isWhole && !columns.from?.has(row) && !columns.to?.has(row) ? value : joinedArgument(reading, row, f)
+}
+
+/** An argument that may be spread over several fields. */
+function joinedArgument({ columns, fail, unchecked }: Reading, row: number, f: string): Json | undefined {
   const value = columns.value?.value(row)
   const from = columns.from?.value(row)
   const to = columns.to?.value(row)

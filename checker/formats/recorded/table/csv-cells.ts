@@ -1,7 +1,6 @@
 /** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
 
 import type { Json } from '../../../base/data/json.ts'
-import { remembered } from '../../events/functions.ts'
 import { FormatError } from '../../text/text.ts'
 import { Unreadable, ValueReader } from '../../text/value-reader.ts'
 import { type Role, timeRoles } from '../names/roles.ts'
@@ -42,25 +41,17 @@ export function convertCells(table: Sheet): void {
     if (/^(?:[[{]|#\{)/.test(text)) return structureIn(text, row, fail) ?? text
     return string
   }
-  for (const {
-    column: { cells },
-    role,
-  } of columns) {
+  for (const { column, role } of columns) {
     const keepsNumbers = role !== 'key' && !flagRoles.includes(role) && !(areStrings && valueRoles.includes(role))
-    let row = 0
-    const converted = remembered((cell: string) => valueIn(cell, role, row))
-    cells.forEach((cell, place) => {
-      row = place
-      if (typeof cell === 'string' || !keepsNumbers) cells[row] = converted(String(cell))
-    })
+    column.convert((cell, row) => valueIn(String(cell), role, row), keepsNumbers)
   }
 }
 
 /** The different strings that match a pattern in the columns with these roles, without blanks around them. */
 function textsIn({ columns }: Sheet, roles: readonly (Role | undefined)[], pattern: RegExp): readonly string[] {
   const texts = new Set<string>()
-  for (const { column } of columns.filter(({ role }) => roles.includes(role))) {
-    const cells = roles.includes('f') ? [...new Set(column.cells)] : column.cells
+  for (const { column } of columns.filter(({ role, column }) => roles.includes(role) && !column.areWhole)) {
+    const cells = roles.includes('f') ? column.values : column.cells
     cells.forEach((cell) => {
       if (typeof cell === 'string' && pattern.test(cell.trim())) texts.add(cell.trim())
     })

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readHistory } from '../../guess.ts'
 import { verdictOf } from '../../verdict.fixture.ts'
-import { rowsIn } from './csv.ts'
+import { forEachRow } from './csv-rows.ts'
 
 const rows = [
   'client,op,key,value,start,end',
@@ -115,7 +115,9 @@ test('any cells are read as they were written', () => {
   fc.assert(
     fc.property(fc.array(fc.array(cell, { minLength: 2, maxLength: 4 })), (table) => {
       const text = table.map((cells) => cells.map(quoted).join()).join('\n')
-      expect(Array.from(rowsIn(text, ',', 0, expect.fail), ({ cells }) => cells.map(String))).toEqual(table)
+      const rows: string[][] = []
+      forEachRow(text, { separator: ',', start: 0, fail: expect.fail }, (cells) => rows.push(cells.map(String)))
+      expect(rows).toEqual(table)
     }),
   )
 })

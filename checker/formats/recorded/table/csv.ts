@@ -3,33 +3,24 @@
  * The header names the fields, whose roles are found as for any other notation.
  */
 
-import type { ReadOptions } from '../../../base/history/history.ts'
+import { type ReadOptions } from '../../../base/history/history.ts'
 import { plural } from '../../../base/text/plural.ts'
 import { plainName } from '../../events/functions.ts'
+import { isId, isSkipped, likelyRole, roles } from '../names/roles.ts'
+import { convertCells, isNoValue } from './csv-cells.ts'
+import { type FailAtOffset, type RawCell, forEachRow, maxCells } from './csv-rows.ts'
+import { Column, Table, removeNemesis } from './table.ts'
 import {
-  extended,
   FormatError,
+  type Text,
   lineBreaksIn,
   piecesIn,
   positionIn,
-  sharedSlice,
   startOf,
-  type Text,
+  textOf,
   wholeOf,
   withLineFeeds,
 } from '../../text/text.ts'
-import { isId, isSkipped, likelyRole } from '../names/roles.ts'
-import { convertCells, isNoValue } from './csv-cells.ts'
-import { Column, removeNemesis, Table } from './table.ts'
-
-interface Row {
-  /** Offset in the text. */
-  readonly at: number
-  /** The number of line breaks between the start of the rows and this one. */
-  readonly linesBefore: number
-  /** A whole number without any other character may already be a number. */
-  readonly cells: readonly (string | number)[]
-}
 
 interface Header {
   readonly at: number
@@ -44,8 +35,6 @@ export function isTable(start: string, options: ReadOptions): boolean {
   return headerOf(wholeOf(withLineFeeds(start)), options) !== undefined
 }
 
-type FailAtOffset = (message: string, at: number) => never
-
 export function readCsv(given: Text, options: ReadOptions): Table {
   const text = withLineFeeds(given)
   const fail: FailAtOffset = (message, at) => {
@@ -56,20 +45,25 @@ export function readCsv(given: Text, options: ReadOptions): Table {
   const firstLine = 1 + lineBreaksIn(start.slice(0, header.end))
   const width = 1 + header.cells.findLastIndex((name) => !isBlank(name))
   const table = new Table(text)
-  const columns: (string | number)[][] = header.cells.map(() => [])
-  for (const { at, linesBefore, cells } of rowsIn(text, header.separator, header.end, fail)) {
-    const isHeader = cells[0] === header.cells[0] && cells.join() === header.cells.join()
-    if (isHeader || cells.every(isBlank)) continue
+  // A column that grew row by row would be copied many times.
+  const room = Math.min(linesIn(text), Math.floor(maxReservedCells / header.cells.length))
+  const columns = header.cells.map(() => new Array<RawCell>(room))
+  forEachRow(text, { separator: header.separator, start: header.end, fail }, (cells, at, linesBefore) => {
+    const isHeader =
+      typeof cells[0] === 'string' && cells[0] === header.cells[0] && cells.join() === header.cells.join()
+    if (isHeader || (isBlank(cells[0] ?? '') && cells.every(isBlank))) return
     if (cells.length < width)
       fail(`this row has only ${plural(cells.length, 'cell')}, fewer than the header; it may be cut off`, at)
     if (cells.length > columns.length) {
       const further = cells.findIndex((cell, place) => place >= columns.length && !isBlank(cell))
       if (further !== -1) fail(unnamed(further), at)
     }
-    for (let place = 0; place < columns.length; place++) columns[place]?.push(cells[place] ?? '')
+    for (let place = 0; place < columns.length; place++)
+      (columns[place] as RawCell[])[table.length] = cells[place] ?? ''
     table.addRow(at, firstLine + linesBefore)
-  }
+  })
   for (const [place, cells] of columns.entries()) {
+    cells.length = table.length
     const written = header.cells[place]?.trim() ?? ''
     if (table.columns.has(nameOf(written))) fail(`the header has two columns called ${written}`, header.at)
     if (nameOf(written) === '') refuseUnnamed(cells, place, table)
@@ -86,16 +80,16 @@ export function readCsv(given: Text, options: ReadOptions): Table {
   return table
 }
 
-function addColumn(table: Table, written: string, cells: (string | number)[], options: ReadOptions): void {
+function addColumn(table: Table, written: string, cells: RawCell[], options: ReadOptions): void {
   const name = nameOf(written)
-  const textOf = (cell: string | number) => (isNoValue(String(cell).trim()) ? undefined : String(cell).trim())
+  const textOf = (cell: RawCell) => (isNoValue(String(cell).trim()) ? undefined : String(cell).trim())
   if (!isSkipped(name, options)) table.column(name, written).cells = cells
   else if (cells.some(textOf)) table.skipped.add(written)
   if (isId(name, options))
     table.ids.push(Object.assign(new Column(name, written, table.fail), { cells: cells.map(textOf) }))
 }
 
-function refuseUnnamed(cells: Row['cells'], place: number, { fail }: Table): void {
+function refuseUnnamed(cells: readonly RawCell[], place: number, { fail }: Table): void {
   const filled = cells.findIndex((cell) => !isBlank(cell))
   // pandas and R put the numbers of the rows into a first column without a name.
   const isRowNumber = place === 0 && cells.every((cell) => /^\s*\d+\s*$/.test(String(cell)))
@@ -112,8 +106,7 @@ const separators = [',', ';', '\t', '|']
 /** A title or comments may come before the header. */
 const maxLinesAbove = 30
 const maxCharactersAbove = 1_000_000
-/** The width of a sheet in Excel. A longer row is damaged, and its cells could fill the memory. */
-const maxCells = 16_384
+const maxReservedCells = 20_000_000
 
 /** The first line that names columns for at least three roles. */
 function headerOf(text: string, options: ReadOptions): Header | undefined {
@@ -131,7 +124,7 @@ function headerOf(text: string, options: ReadOptions): Header | undefined {
   return undefined
 }
 
-/** Splits a possible header. Unlike `rowsIn`, it accepts stray quotes, because the line may be a title. */
+/** Splits a possible header. Unlike `forEachRow`, it accepts stray quotes, because the line may be a title. */
 function namesIn(line: string, separator: string): readonly string[] {
   const cell = new RegExp(`[${separator}](?: *"([^"]*(?:""[^"]*)*)" *(?=[${separator}]|$)|([^${separator}]*))`, 'g')
   const names: string[] = []
@@ -145,71 +138,12 @@ function nameOf(cell: string): string {
   return plainName(cell.replace('µ', 'u'))
 }
 
-/** Splits the text from `start` into rows and cells. In quotes, a cell can have separators, line breaks and `""`. */
-export function* rowsIn(text: Text, separator: string, start: number, fail: FailAtOffset): Generator<Row> {
-  const cell = new RegExp(` *"([^"]*(?:""[^"]*)*)" *(?=[${separator}\\n]|$)|(?! *")[^${separator}\\n]*`, 'y')
-  const pieces = piecesIn(text)[Symbol.iterator]()
-  /** The lines that are in memory, and their offset. */
-  let [lines, base] = ['', 0]
-  /** Drops the text before `at`, and adds further lines. Returns false at the end of the text. */
-  const readMore = (at: number): boolean => {
-    const dropped = Math.min(at - base, lines.length)
-    const more = extended(lines.slice(dropped), pieces)
-    if (more !== undefined) [lines, base] = [more, base + dropped]
-    return more !== undefined
-  }
-  for (let at = start, linesBefore = 0; ; linesBefore++) {
-    while (at >= base + lines.length) if (!readMore(at)) return
-    const end = lines.indexOf('\n', at - base)
-    const cells = end !== -1 && end - (at - base) < maxCells ? unquotedCells(lines, at - base, separator) : undefined
-    if (cells !== undefined) {
-      yield { at, linesBefore, cells }
-      at = base + end + 1
-      continue
-    }
-    const row = { at, linesBefore, cells: [] as string[] }
-    do {
-      cell.lastIndex = at - base
-      let match = cell.exec(lines)
-      // The cell may go on in the next piece.
-      for (; match === null; match = cell.exec(lines)) {
-        if (!readMore(at)) return fail('the quotes of this cell do not end with the cell', at)
-        cell.lastIndex = at - base
-      }
-      if (row.cells.length === maxCells) fail(`this row has more than ${maxCells} cells`, row.at)
-      row.cells.push(match[1]?.replaceAll('""', '"') ?? match[0])
-      linesBefore += lineBreaksIn(match[0])
-      at = base + cell.lastIndex + 1
-    } while (lines[cell.lastIndex] === separator)
-    yield row
-  }
-}
-
-const [newline, quote, zero] = [0x0a, 0x22, 0x30]
-
-/** Fast path for a line that ends with a line break. Returns `undefined` if it has quotes. */
-function unquotedCells(lines: string, start: number, separator: string): Row['cells'] | undefined {
-  const between = separator.charCodeAt(0)
-  const cells: (string | number)[] = []
-  for (let at = start, first = start, count = 0; ; at++) {
-    const code = lines.charCodeAt(at)
-    if (code === quote) return undefined
-    if (code !== between && code !== newline) {
-      count = count >= 0 && code >= zero && code <= zero + 9 ? 10 * count + (code - zero) : -1
-      continue
-    }
-    const isNumber =
-      count >= 0 &&
-      count <= Number.MAX_SAFE_INTEGER &&
-      at > first &&
-      (at === first + 1 || lines.charCodeAt(first) !== zero)
-    cells.push(isNumber ? count : sharedSlice(lines, first, at))
-    if (code === newline) return cells
-    first = at + 1
-    count = 0
-  }
-}
-
-function isBlank(cell: string | number): boolean {
+function isBlank(cell: RawCell): boolean {
   return typeof cell === 'string' && cell.trim() === ''
+}
+
+function linesIn(text: Text): number {
+  let count = 0
+  for (const piece of piecesIn(text)) count += lineBreaksIn(piece)
+  return count
 }

@@ -5,6 +5,7 @@
 
 import type { Json } from '../../../base/data/json.ts'
 import { plural } from '../../../base/text/plural.ts'
+import { remembered } from '../../events/functions.ts'
 import { FormatError, positionIn, type Text } from '../../text/text.ts'
 import { Unreadable } from '../../text/value-reader.ts'
 import { hasParts } from '../names/shapes.ts'
@@ -22,6 +23,7 @@ export class Column {
   cells: (Cell | bigint | undefined)[] = []
   readonly #fail: Fail
   #values: readonly Cell[] | undefined
+  #areWhole: boolean | undefined
 
   constructor(name: string, written: string, fail: Fail) {
     this.name = name
@@ -37,8 +39,12 @@ export class Column {
 
   /** Like `cell`, but fails if the value cannot be represented. */
   value(row: number): Json | undefined {
-    const cell = this.cell(row)
-    if (typeof cell !== 'object' || !(cell instanceof Unreadable)) return cell
+    const cell = this.cells[row]
+    return typeof cell === 'object' || typeof cell === 'bigint' ? this.#readable(this.cell(row)) : cell
+  }
+
+  #readable(cell: Cell | undefined): Json | undefined {
+    if (!(cell instanceof Unreadable)) return cell
     // Transactions only compare their values, so 64-bit ids can be strings. They may be inside `[key value]`.
     const { withDigits } = cell
     return hasParts(withDigits) || (Array.isArray(withDigits) && hasParts(withDigits[1])) ? withDigits : cell.throw()
@@ -63,22 +69,39 @@ export class Column {
 
   /** The different cells apart from null, in the order of their first rows. */
   get values(): readonly Cell[] {
-    this.#values ??= [...new Set(this.cells)].flatMap((cell): Cell[] =>
+    this.#values ??= distinct(this.cells).flatMap((cell): Cell[] =>
       cell === null || cell === undefined ? [] : [typeof cell === 'bigint' ? String(cell) : cell],
     )
     return this.#values
   }
 
+  /** Whether all cells are whole numbers, as most times and clients are. Other questions then need no pass over them. */
+  get areWhole(): boolean {
+    this.#areWhole ??= areWhole(this.cells)
+    return this.#areWhole
+  }
+
+  /** Replaces each cell. `convert` gets a cell that repeats only once, with its first row. */
+  convert(convert: (cell: Column['cells'][number], row: number) => Cell | bigint, keepsNumbers: boolean): void {
+    if (keepsNumbers && this.areWhole) return
+    const { cells } = this
+    let row = 0
+    const converted = remembered((cell: Column['cells'][number]) => convert(cell, row))
+    for (; row < cells.length; row++)
+      if (!keepsNumbers || typeof cells[row] !== 'number') cells[row] = converted(cells[row])
+    this.#values = this.#areWhole = undefined
+  }
+
   /** Changes a cell after the table was read. */
   replace(row: number, cell: Cell | undefined): void {
     this.cells[row] = cell
-    this.#values = undefined
+    this.#values = this.#areWhole = undefined
   }
 
   /** Keeps these rows. */
   keep(rows: readonly number[]): void {
     this.cells = rows.map((row) => this.cells[row])
-    this.#values = undefined
+    this.#values = this.#areWhole = undefined
   }
 
   #unreadable(digits: string, row: number): Unreadable {
@@ -145,8 +168,12 @@ export class Table {
     return this.find((row) => !test(row)) === undefined
   }
 
-  rows(): readonly number[] {
-    return this.#offsets.map((_, row) => row)
+  /** The rows that pass the test. */
+  rows(test?: (row: number) => boolean): readonly number[] {
+    if (test === undefined) return this.#offsets.map((_, row) => row)
+    const rows: number[] = []
+    for (let row = 0; row < this.length; row++) if (test(row)) rows.push(row)
+    return rows
   }
 
   /** Removes a column of flags, and returns the places of the rows in which it is true. */
@@ -160,7 +187,7 @@ export class Table {
   remove(test: (row: number) => boolean): number {
     const { length } = this
     if (this.find(test) === undefined) return 0
-    const kept = this.rows().filter((row) => !test(row))
+    const kept = this.rows((row) => !test(row))
     for (const column of new Set([...this.columns.values(), ...this.ids])) column.keep(kept)
     this.#places = kept.map((row) => this.placeOf(row))
     this.#lines = kept.map((row) => this.lineOf(row))
@@ -180,4 +207,16 @@ export function removeNemesis(table: Table): void {
   const isNemesis = (cell: Cell | undefined) => typeof cell === 'string' && /^:?nemesis/.test(cell)
   const count = process === undefined ? 0 : table.remove((row) => isNemesis(process.cell(row)))
   if (count > 0) table.notes.push(`${plural(count, 'event')} of the nemesis left out`)
+}
+
+function areWhole(cells: Column['cells']): boolean {
+  for (let row = 0; row < cells.length; row++) if (!Number.isSafeInteger(cells[row])) return false
+  return true
+}
+
+function distinct(cells: Column['cells']): Column['cells'] {
+  const found = new Set(cells.slice(0, 1))
+  for (let row = 1; row < cells.length; row++)
+    if (cells[row] !== cells[row - 1] && !found.has(cells[row])) found.add(cells[row])
+  return [...found]
 }

@@ -1,26 +1,29 @@
 /** Converts ops to events whose arguments and outputs have the form that their model expects. */
 
-import { type Fields, isFields, type Json } from '../../../base/data/json.ts'
-import { isStoreName } from '../../../models/index.ts'
+import { type Fields, type Json, isFields } from '../../../base/data/json.ts'
 import { isStoreFunction } from '../../events/functions.ts'
-import { keysOf } from '../../events/numbers.ts'
-import type { Draft } from '../../events/order.ts'
-import { statedAs } from '../names/entries.ts'
+import { mayNeedNormalizing } from '../../events/normalize.ts'
+import { type Draft } from '../../events/order.ts'
+import { missing } from '../mapping/fields.ts'
 import { isPoll } from '../names/logs.ts'
 import { mayMeanAbsent } from '../names/statuses.ts'
-import { forEachOp, type Op, type Reading } from '../ops/op.ts'
-import type { Fail } from '../table/table.ts'
+import { type Op, type Reading, forEachOp } from '../ops/op.ts'
+import { type Fail } from '../table/table.ts'
 import { isRepeated } from './answers.ts'
-import type { Meaning } from './meaning.ts'
-import { defined, type Ended, endingReader } from './outputs.ts'
+import { type Meaning } from './meaning.ts'
+import { type Ended, defined, endingReader } from './outputs.ts'
 import { lacksInvocations, noInvocations } from './transactions.ts'
 import { addUnchecked } from './unchecked-fields.ts'
+import { isStoreName } from '../../../models/index.ts'
 
 export interface Drafts {
   /** One for each op. */
   readonly drafts: readonly Draft[]
   /** The invocations with a condition. It joins their values once these are normalized. */
   readonly conditions: ReadonlyMap<Draft, Fields>
+  /** Whether some output needs `settleEmptyReads` or `normalized`. Each of them is another pass over all events. */
+  readonly hasEmptyReads: boolean
+  readonly needsNormalizing: boolean
 }
 
 export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
@@ -29,31 +32,34 @@ export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
   const isCompletionsOnly = lacksInvocations(ops)
   if (isCompletionsOnly && isStore) fail(noInvocations, 0)
   const endingOfOp = endingReader(ops, model, reading)
+  // Different strings have different names.
+  const hasNames = !options.independent && table.every((row) => typeof reading.columns.key?.cells[row] === 'string')
   const nameOf = keyNames(fail)
   const drafts: Draft[] = []
   const conditions = new Map<Draft, Fields>()
   const invocations = new Map<number, Op>()
+  const found = { hasEmptyReads: false, needsNormalizing: false }
   let latest: Op | undefined
 
   function add(op: Op, type: Op['type'], value: Json | undefined, output?: Json): Draft {
     const { index, process, row, error, client = isStore && !isLog ? process : undefined } = op
     // The mapping has given `put` the name that key-value stores use.
     const f = model === 'log' && op.f === 'write' ? 'put' : op.f
-    const key = op.key === null ? undefined : nameOf(op.key, row)
+    const key = hasNames ? (op.key as string) : op.key === null ? undefined : nameOf(op.key, row)
     const timeUs = op.time / 1000
     const line = table.lineOf(row)
     let event: Draft
     // An object that gets all its fields at once needs the least memory.
-    if (key === undefined || client === undefined) {
+    if (key === undefined || client === undefined || (value !== undefined && output !== undefined)) {
       event = { index, timeUs, process, type, f, line }
       if (key !== undefined) event.key = key
       if (client !== undefined) event.client = client
+      if (value !== undefined) event.value = value
+      if (output !== undefined) event.output = output
     } else if (output !== undefined) event = { index, timeUs, process, type, f, key, output, client, line }
     else if (value !== undefined) event = { index, timeUs, process, type, f, key, value, client, line }
     else event = { index, timeUs, process, type, f, key, client, line }
     if (error !== undefined) event.error = error
-    if (value !== undefined) event.value = value
-    if (output !== undefined) event.output = output
     drafts.push(event)
     return event
   }
@@ -84,6 +90,10 @@ export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
     if (!isLog && type !== 'info' && op.time < (invocation?.time ?? 0)) {
       fail('the operation has a return before its call; if it never returned, leave out the return', row)
     }
+    if (output !== undefined) {
+      found.hasEmptyReads ||= isFields(output) && output.value === ''
+      found.needsNormalizing ||= mayNeedNormalizing(output)
+    }
     const event = add(op, type, isArgument ? value : undefined, output)
     if (isStore && type !== 'ok' && (f === 'read' || f === 'delete') && mayMeanAbsent(op.error))
       unchecked.addRole('error', f)
@@ -92,52 +102,13 @@ export function draftsOf({ ops, model }: Meaning, reading: Reading): Drafts {
   }
 
   forEachOp(ops, (op) => (op.type === 'invoke' ? begin(op) : complete(op)))
-  return { drafts, conditions }
-}
-
-/**
- * Programs in Go read "" for an absent key. If only other strings are written and nothing is deleted, "" is the initial
- * value. Returns that value, and makes the reads of an absent key agree with it.
- */
-export function settleEmptyReads(events: readonly Draft[], { options, entries, notes }: Reading): '' | null {
-  const stated = statedAs('read', 'empty', options)
-  const hasRead = ({ output }: Draft, value: Json) => isFields(output) && output.value === value
-  if (stated === 'value' || !events.some((event) => hasRead(event, ''))) return null
-  const valuesOf = ({ value }: Draft) => (value === undefined ? [] : [value].flat())
-  const obstacle = events.find(
-    (event) => event.f === 'delete' || valuesOf(event).some((value) => typeof value !== 'string' || value === ''),
-  )
-  const isInitial = obstacle === undefined && events.some((event) => valuesOf(event).length > 0)
-  const keys = keysOf(events)
-  // The last value of a compare-and-set is the one that it stores.
-  const storing = new Set(events.flatMap((event, place) => (valuesOf(event).at(-1) === '' ? [keys[place]] : [])))
-  if (!isInitial && stated === undefined) {
-    const read = events.find((event, place) => hasRead(event, '') && !storing.has(keys[place]))
-    const what = obstacle?.f === 'delete' ? 'a delete' : `the value ${JSON.stringify(obstacle?.value)}`
-    const reason = obstacle === undefined ? 'nothing is written' : `line ${obstacle.line} has ${what}`
-    if (read !== undefined)
-      notes.push(
-        `the read of "" in line ${read.line} counted as a value, as ${reason}; pass --fields read:empty=absent if it means an absent key`,
-      )
-    return null
-  }
-  const [initial, other] = isInitial ? (['', null] as const) : ([null, ''] as const)
-  if (stated === undefined && events.some((event) => hasRead(event, null)))
-    notes.push('reads of "" and of null both counted as an absent key; pass --fields read:empty=value if "" is a value')
-  for (const [place, event] of events.entries())
-    if (isFields(event.output) && hasRead(event, other) && !storing.has(keys[place]))
-      event.output = { ...event.output, value: initial }
-  entries['read:empty'] = 'absent'
-  return initial
+  return { drafts, conditions, ...found }
 }
 
 /** Returns a function that names keys. It fails if two different keys have the same name, such as 1 and "1". */
 function keyNames(fail: Fail): (key: Json, row: number) => string {
   const keys = new Map<string, Json>()
-  let last: Json = null
   return (key, row) => {
-    if (key === last) return String(key)
-    last = key
     if (typeof key === 'object' && key !== null) return fail('a key should be a number or a string', row)
     const name = String(key)
     const known = keys.get(name)
