@@ -13,15 +13,10 @@ import type { PartitionResult } from '../base/result.ts'
 import { rules } from '../engines/transactions/spec/levels.ts'
 import { type WeakerConsistency, weakerConsistency } from '../explain/consistency.ts'
 import { explain, explainResponse } from '../explain/explain.ts'
+import { asInstants, lacksInvocations, noInvocations, withInvocations } from '../formats/events/completions.ts'
 import { eventFor, modelsKnowing } from '../formats/events/functions.ts'
 import { expandDrains } from '../formats/events/order.ts'
 import { Unchecked } from '../formats/events/unchecked.ts'
-import {
-  asInstants,
-  lacksInvocations,
-  noInvocations,
-  withInvocations,
-} from '../formats/recorded/values/transactions.ts'
 import { isModelName, isObjectName, modelNamed, objects, withInitial } from '../models/index.ts'
 import { UnknownModel } from './option-error.ts'
 import { addDroppedFields, withOpenRefusals } from './unchecked-outputs.ts'

@@ -125,7 +125,8 @@ function withoutSurvey(anomalies: readonly Anomaly[]): Survey {
   return { anomalies, unexamined: { keys: 0, partlyExaminedKeys: 0 } }
 }
 
-function inputFor(history: Subject, options: ExamineOptions): AnyInput {
+/** The operations of a history, with the model that these options choose. */
+export function inputFor(history: Subject, options: ExamineOptions): AnyInput {
   const { events, model } = history
   const { customModel, initial, isInitialAssumed, isolation, logRules } = options
   if (customModel !== undefined) return customCheckInput(customModel, events)

@@ -209,6 +209,7 @@ Input
                       field:NAME=KIND     ${meanings.field.join(', ')}
                       result:NAME=MEANING what a function returns: ${meanings.result.join(', ')}
                       read:empty=MEANING  what a read of "" means: ${meanings.read.join(', ')}
+                      lock:release=WHO    who may release a lock if no value names its owner: ${meanings.lock.join(', ')}
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: detected)
   --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)

@@ -17,7 +17,7 @@ import { hasTimes, timeFormatOf } from '../explain/evidence.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
 import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
 import { isModelName, traitsOf } from '../models/index.ts'
-import { linesOf, namesByLine } from './lines.ts'
+import { linesOf, namesByLine, type Place } from './lines.ts'
 
 export interface CheckHistoryOptions extends Pick<ExamineOptions, 'longestExaminedKey'> {
   /** The name of a model in `models` or `objects`. Default: the model of the history. */
@@ -75,18 +75,16 @@ export interface CheckedHistory {
 }
 
 /** The cause of an illegal history, as it appears in the JSON output. */
-export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confirmed' | 'weaker'> {
+export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confirmed' | 'weaker'>, Place {
   readonly key: string | undefined
   /** How much of the history is affected, if that was counted. */
   readonly damage?: string
   readonly core: readonly DescribedOperation[]
-  /** The lines of the file with the operations that `text` mentions, if they are known. */
-  readonly lines?: readonly number[]
   /** Only for a log, whose core proves the anomaly without a search: one anomaly of each further kind. */
-  readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core' | 'lines'>[]
+  readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core' | keyof Place>[]
 }
 
-export interface CheckedKind extends Pick<Cause, 'key' | 'kind' | 'text' | 'lines'> {
+export interface CheckedKind extends Pick<Cause, 'key' | 'kind' | 'text' | keyof Place> {
   /** `text` without the kind at its start. Absent if `text` does not begin with the kind. */
   readonly description?: string | undefined
   /** How many occurrences were found. `key` and `text` are those of one of them. */
@@ -261,9 +259,8 @@ function checkedKind({ input, key, kind, text, description, time, times }: Anoma
   return { key, kind, text, description, count: times.length, first: timeFormatOf(input.operations)(times[0] ?? time) }
 }
 
-function placeOf({ mentioned, core, failedIds = [] }: Anomaly, history: History): Pick<Cause, 'lines'> {
-  const lines = linesOf([...(mentioned.length > 0 ? mentioned : core), ...failedIds.map((id) => ({ id }))], history)
-  return lines.length === 0 ? {} : { lines }
+function placeOf({ mentioned, core, failedIds = [] }: Anomaly, history: History): Place {
+  return linesOf([...(mentioned.length > 0 ? mentioned : core), ...failedIds.map((id) => ({ id }))], history)
 }
 
 function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined, history: History): Cause {

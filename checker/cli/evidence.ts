@@ -1,12 +1,17 @@
-/** A history that tested nothing is linearizable, but a command must not report it as a pass. */
-import { customModelName } from '../api/check-input.ts'
-import { isFields, type Json } from '../base/data/json.ts'
-import type { History, HistoryEvent } from '../base/history/history.ts'
-import { partIn } from '../engines/transactions/codec.ts'
-import { functionOf } from '../formats/events/functions.ts'
+/**
+ * A history that tested nothing is linearizable, but a command must not report it as a pass. It has tested something if
+ * the state of a key changed, and a response on that key could have contradicted the model. Only the model's step is asked.
+ */
+import type { AnyInput, AnyOperation } from '../api/anomaly.ts'
+import { inputFor } from '../api/examine.ts'
+import { groupBy } from '../base/data/group-by.ts'
+import { isSameData } from '../base/data/plain-data.ts'
+import type { History } from '../base/history/history.ts'
+import { HistoryError } from '../base/history/pairs.ts'
+import { isPending } from '../base/operation.ts'
 import { withRefusals } from '../formats/events/normalize.ts'
-import { isWorkloadName } from '../formats/recorded/jepsen/maelstrom.ts'
-import { traitsOf } from '../models/index.ts'
+import { isModelName, isObjectName, isStoreName, traitsOf } from '../models/index.ts'
+import { fieldOf } from '../models/shape.ts'
 import { type CheckedHistory, type CheckHistoryOptions, ofKey } from './check-history.ts'
 
 /** Turns such a pass into the verdict `unknown`. */
@@ -27,7 +32,8 @@ export function withEvidenceRequired(
   }
 }
 
-function lackOf(history: History, model: string, { key, failedCasObserves }: CheckHistoryOptions): string | undefined {
+function lackOf(history: History, model: string, options: CheckHistoryOptions): string | undefined {
+  const { key, failedCasObserves, isolation } = options
   const { hasRules } = traitsOf(model)
   // The polls of a log can cover several keys, and some checks of workloads ignore the key.
   const selected = hasRules ? [] : ofKey(history.events, key)
@@ -35,53 +41,73 @@ function lackOf(history: History, model: string, { key, failedCasObserves }: Che
   const events = failedCasObserves ? withRefusals(all) : all
   if (!events.some(({ type }) => type === 'ok')) return 'no operation succeeded'
   // Only these checks know what their responses show, and a run of faultline has its own tests of progress.
-  if (hasRules || model === customModelName || isWorkloadName(model) || history.header !== undefined) return undefined
-  const invocations = new Map<number, HistoryEvent>()
-  const keys = { changed: new Set<string | undefined>(), empty: new Set<string | undefined>() }
-  const tagged = new Set<string | undefined>()
-  for (const event of events) {
-    if (event.type === 'invoke') invocations.set(event.process, event)
-    if (event.type !== 'ok') continue
-    const invocation = invocations.get(event.process) ?? event
-    const condition = model === 'conditional-kv' && isFields(invocation.value) ? invocation.value : undefined
-    // The first create of a key succeeds like any write, also in a store that ignores conditions.
-    const isFirstCreate = condition?.ifExists === false && !keys.changed.has(invocation.key)
-    const shown = shownBy(event, condition !== undefined && !isFirstCreate)
-    if (shown === 'state') return undefined
-    if (shown === 'tag') {
-      // Any first tag is legal. A second one can contradict it.
-      if (tagged.has(invocation.key)) return undefined
-      tagged.add(invocation.key)
+  if (hasRules || !(isModelName(model) || isObjectName(model)) || history.header !== undefined) return undefined
+  // The model begins empty, so the read of an initial value counts, too. Programs in Go read "" for an absent key.
+  const initial = (options.initial ?? history.initial) === '' ? '' : null
+  const lackInFirst = (count: number) =>
+    lackIn(inputFor({ model, initial, events: events.slice(0, count) }, { isolation }))
+  // The beginning of a history mostly suffices.
+  for (let count = 100; count < events.length; count *= 10) {
+    try {
+      if (lackInFirst(count) === undefined) return undefined
+    } catch (error) {
+      // A drain cannot be read without its response.
+      if (!(error instanceof HistoryError)) throw error
     }
-    if (shown !== 'nothing') keys[shown === 'tag' ? 'changed' : shown].add(invocation.key)
   }
-  if (keys.empty.size === 0) return 'no response shows the state, as that of a read would'
-  return [...keys.empty].some((each) => keys.changed.has(each))
-    ? undefined
-    : 'every read found nothing, and no change of its key succeeded'
+  return lackInFirst(events.length)
 }
 
-/** These succeed in any state. */
-const changes = ['write', 'append', 'delete', 'add', 'remove', 'enqueue', 'push', 'insert', 'transfer']
-const reads = ['read', 'dequeue', 'drain', 'pop', 'remove-min']
-const tags = ['tag', 'version', 'revision']
-const known = [...changes, ...reads, 'txn']
+/** A long history is compared with only the first changes of each key and function, in about this many pairs. */
+const maxPairs = 200_000
 
-/** `changed`: only that a change was acknowledged. `tag`: also its new tag or version. `empty`: that the key or the object was empty. */
-function shownBy(
-  { f: name, output = null }: HistoryEvent,
-  hasCondition: boolean,
-): 'state' | 'tag' | 'changed' | 'empty' | 'nothing' {
-  const f = functionOf(known, name)
-  const facts: readonly Json[] = isFields(output) ? Object.values(output) : [output]
-  if (f === 'txn' && Array.isArray(output)) return output.some((part) => partIn(part)?.f === 'r') ? 'state' : 'changed'
-  if (f === 'delete' && !hasCondition && isFields(output) && output.existed === false) return 'empty'
-  const isTag = isFields(output) && facts.length > 0 && Object.keys(output).every((each) => tags.includes(each))
-  if (changes.includes(f) && !hasCondition && isTag) return 'tag'
-  if (changes.includes(f))
-    return hasCondition || (/^(?:write|append|delete|add|remove)$/.test(f) && facts.some((each) => each !== null))
-      ? 'state'
-      : 'changed'
-  if (!reads.includes(f)) return 'state'
-  return facts.length === 0 ? 'nothing' : facts.flat().every((each) => each === null || each === '') ? 'empty' : 'state'
+function lackIn({ name, model, operations }: AnyInput): string | undefined {
+  const initial = model.init()
+  const refuses = (state: unknown, input: unknown, output: unknown) => model.step(state, input, output).length === 0
+  const completed = operations.filter((each) => !isPending(each))
+  // Such a response shows a change, also one that timed out.
+  if (completed.some(({ input, output }) => refuses(initial, input, output))) return undefined
+  // A store counts the delete of an absent key as a version.
+  const contentOf = (state: unknown) => (isStoreName(name) ? (fieldOf(state, 'value') ?? null) : state)
+  const stateAfter = ({ input, output }: AnyOperation) => model.step(initial, input, output)[0]
+  const isTested = (change: AnyOperation, all: readonly AnyOperation[]) => {
+    const changed = stateAfter(change)
+    return all.some((each) =>
+      someVariant(responseOf(each), change.output, (output) =>
+        refuses(each === change ? initial : changed, each.input, output),
+      ),
+    )
+  }
+  let lack = 'no operation changed the state'
+  for (const all of groupBy(completed, ({ input }) => model.key?.(input)).values()) {
+    const changes = all.filter((each) => !isSameData(contentOf(stateAfter(each)), contentOf(initial)))
+    for (const alike of groupBy(changes, ({ input }) => fieldOf(input, 'f')).values()) {
+      if (alike.slice(0, Math.ceil(maxPairs / completed.length)).some((change) => isTested(change, all)))
+        return undefined
+      lack = 'no response shows the state of anything that was changed'
+    }
+  }
+  return lack
+}
+
+/** An output leaves out that the expected tag matched. */
+function responseOf({ input, output }: AnyOperation): unknown {
+  return fieldOf(input, 'ifMatch') !== undefined && typeof output === 'object' ? { applied: true, ...output } : output
+}
+
+/**
+ * Whether the test holds for a response, or for one that differs in a single fact. That fact gets a new value, or the one
+ * that it has in `other`, as a tag would that a store fails to renew. `null` stays, because it may mean "not recorded".
+ */
+function someVariant(response: unknown, other: unknown, test: (variant: unknown) => boolean): boolean {
+  if (test(response)) return true
+  if (typeof response === 'boolean') return test(!response)
+  if (typeof response === 'number') return test(response + 1) || (typeof other === 'number' && test(other))
+  if (typeof response === 'string') return test(`${response}'`) || (typeof other === 'string' && test(other))
+  if (typeof response !== 'object' || response === null) return false
+  return Object.entries(response).some(([name, fact]) =>
+    someVariant(fact, fieldOf(other, name), (variant) =>
+      test(Array.isArray(response) ? response.with(Number(name), variant) : { ...response, [name]: variant }),
+    ),
+  )
 }

@@ -33,7 +33,8 @@ export async function historyAt(
 ): Promise<ReadHistory> {
   const isFolder = path !== '-' && statSync(path).isDirectory()
   const report = isFolder ? reportIn(path) : []
-  if (report.length > 0) return { format: 'etcd-report', history: readEtcdReport(report, options) }
+  if (report.length > 0)
+    return { format: 'etcd-report', history: readEtcdReport(report, { ...options, keepsLines: true }) }
   const file = path === '-' ? 0 : openSync(isFolder ? fileIn(path) : path, 'r')
   try {
     return await historyIn(await chunksOf(file), format, options)

@@ -6,6 +6,7 @@ import { plural } from '../base/text/plural.ts'
 import { visible } from '../base/text/visible.ts'
 import { optionFor } from '../formats/recorded/names/entries.ts'
 import type { Cause, CheckedHistory, CheckedKind, Headline } from './check-history.ts'
+import type { Place } from './lines.ts'
 
 /** The version of the JSON output. It increases with every change that is not just an addition. */
 export const schemaVersion = 1
@@ -73,32 +74,31 @@ function causeLines(cause: Cause): readonly string[] {
   if (cause.others === undefined)
     return [
       `  ${cause.text}`,
-      ...inFile(cause.lines, '  '),
+      ...inFile(cause, '  '),
       ...(cause.core.length === 0 ? [] : [...damage, `  ${confirmation(cause)}`]),
     ]
-  return [cause, ...cause.others].flatMap(({ text, core, lines }) => [
+  return [cause, ...cause.others].flatMap(({ text, core, ...where }) => [
     `  ${text}`,
     ...core.map((each) => `    event ${each.id}, c${each.process}: ${each.text}`),
-    ...inFile(lines, '    '),
+    ...inFile(where, '    '),
   ])
 }
 
 /** Lists all kinds of anomaly, unless the cause is the only occurrence. */
 function kindLines(kinds: readonly CheckedKind[]): readonly string[] {
   if (kinds.length < 2 && kinds.every(({ count }) => count === 1)) return []
-  const all = kinds.flatMap(({ kind = 'anomaly', count, first, text, description = text, lines }, place) => [
+  const all = kinds.flatMap(({ kind = 'anomaly', count, first, text, description = text, ...where }, place) => [
     `    ${kind} (${count > 1 ? `${plural(count, 'time')}, first ` : ''}at ${first})`,
-    ...(place === 0 ? [] : [`      ${description}`, ...inFile(lines, '      ')]),
+    ...(place === 0 ? [] : [`      ${description}`, ...inFile(where, '      ')]),
   ])
   return ['  all anomalies:', ...all]
 }
 
-function inFile(lines: Cause['lines'], indent: string): readonly string[] {
-  if (lines === undefined) return []
-  const more = lines.length > maxLines ? ` and ${lines.length - maxLines} more` : ''
-  return [
-    `${indent}in the file: ${lines.length === 1 ? 'line' : 'lines'} ${lines.slice(0, maxLines).join(', ')}${more}`,
-  ]
+function inFile({ lines: ofFile, linesByFile = {} }: Place, indent: string): readonly string[] {
+  return Object.entries(ofFile ? { 'the file': ofFile } : linesByFile).map(([file, lines]) => {
+    const more = lines.length > maxLines ? ` and ${lines.length - maxLines} more` : ''
+    return `${indent}in ${file}: ${lines.length === 1 ? 'line' : 'lines'} ${lines.slice(0, maxLines).join(', ')}${more}`
+  })
 }
 
 function confirmation(cause: Cause): string {

@@ -85,3 +85,22 @@ test('requests that were persisted at an unknown revision are noted', () => {
     '1 requests that were persisted at an unknown revision may have taken effect at any time after their call',
   ])
 })
+
+test.each(['\n', '\n\n'])('an explanation names the first line of each request, with %j between them', (gap) => {
+  const writes = [1, 2].map((count) => request(put({ Value: `${count}` }), done(count + 1)))
+  const stale = request(get, found({ Value: '1' }, 2))
+  const second = `${writes[0]}${gap}`.split('\n').length
+  const options = { keepsLines: true }
+  expect(checkHistory(readEtcdOperations([...writes, stale].join(gap), options)).cause?.lines).toEqual([
+    second,
+    2 * second - 1,
+  ])
+  const files = [
+    { name: 'client-1/operations.json', pieces: () => writes.map((each) => each + gap) },
+    { name: 'client-2/operations.json', pieces: () => [stale] },
+  ]
+  expect(checkHistory(readEtcdReport(files, options)).cause?.linesByFile).toEqual({
+    'client-1/operations.json': [second],
+    'client-2/operations.json': [1],
+  })
+})

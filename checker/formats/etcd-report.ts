@@ -11,7 +11,7 @@ import { UnreadableOp } from '../base/object-model.ts'
 import { answerOf, isDefault, requestOf } from '../engines/etcd/requests.ts'
 import { spanOf } from '../engines/etcd/watches.ts'
 import { type Draft, inOrder, type Timed } from './events/order.ts'
-import { FormatError, textOf } from './text/text.ts'
+import { FormatError, lineBreaksIn, textOf } from './text/text.ts'
 import { ValueReader } from './text/value-reader.ts'
 
 export interface ReportFile {
@@ -29,12 +29,11 @@ export function readEtcdReport(files: Iterable<ReportFile>, options: ReadOptions
     const client = Number(/(\d+)\D*$/.exec(name)?.[1] ?? 0)
     for (const text of pieces()) {
       try {
-        report.read(text, client)
+        line += report.read(text, { client, file: name, linesBefore: line })
       } catch (cause) {
         if (!(cause instanceof FormatError)) throw cause
         throw new FormatError(`${name}: ${cause.problem}`, line + cause.line, cause.column, { cause })
       }
-      for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) line++
     }
   }
   return report.history()
@@ -43,7 +42,7 @@ export function readEtcdReport(files: Iterable<ReportFile>, options: ReadOptions
 /** Reads a single file of a report. */
 export function readEtcdOperations(text: string, options: ReadOptions): History {
   const report = new Report(options)
-  report.read(text)
+  report.read(text, { client: 0, linesBefore: 0 })
   return report.history()
 }
 
@@ -78,7 +77,16 @@ type Fail = (message: string) => never
 const oldWatch =
   'this response of a watch lacks its Request, so it cannot be checked; remove the files watch.json to check only the requests'
 
+/** Where a text comes from. */
+interface Source {
+  /** The client of its watches, which do not name one. */
+  readonly client: number
+  readonly file?: string
+  readonly linesBefore: number
+}
+
 class Report {
+  readonly #keepsLines: boolean
   readonly #ignored: readonly string[]
   readonly #operations: Timed[] = []
   /** The responses of watches that have no time. */
@@ -86,18 +94,26 @@ class Report {
   /** Requests that etcd persisted at an unknown revision. */
   #persisted = 0
 
-  constructor({ ignoredFields = [] }: ReadOptions) {
+  constructor({ ignoredFields = [], keepsLines = false }: ReadOptions) {
+    this.#keepsLines = keepsLines
     // Metadata is a copy of the output for Porcupine's visualization.
     this.#ignored = ['Metadata', ...ignoredFields]
   }
 
-  /** A watch does not name its client, so it gets `client`. */
-  read(text: string, client = 0): void {
+  /** Returns the number of line breaks. */
+  read(text: string, source: Source): number {
     const exact = text.replaceAll(long, '$1"$2"')
     const { length } = this.#operations
     try {
-      const requests: readonly Json[] = JSON.parse(`[${exact.replaceAll('}\n{', '},{')}]`)
-      for (const request of requests) this.#readOne(request, client)
+      const parts = exact.split('}\n{')
+      const requests: readonly Json[] = JSON.parse(`[${parts.join('},{')}]`)
+      if (requests.length !== parts.length || !exact.startsWith('{')) refuse('the lines of the requests are unknown')
+      let lines = 0
+      for (const [place, request] of requests.entries()) {
+        this.#readOne(request, source, lines + 1)
+        lines += lineBreaksIn(parts[place] ?? '') + 1
+      }
+      return lines - 1
     } catch {
       // The file has another layout, or it is damaged. This reader is slower, but its errors have a line and a column.
       this.#operations.length = length
@@ -105,10 +121,12 @@ class Report {
       const readOne = () => {
         reader.peek()
         const { at } = reader
-        this.#readOne(reader.value(), client, (message) => reader.fail(message, at))
+        const line = reader.line()
+        this.#readOne(reader.value(), source, line, (message) => reader.fail(message, at))
       }
       if (reader.peek() === '[') for (const start = reader.at++; reader.hasMore(']', start); ) readOne()
       while (!reader.isAtEnd) readOne()
+      return lineBreaksIn(text)
     }
   }
 
@@ -120,7 +138,8 @@ class Report {
     return { events, model: 'etcd', initial: null, notes: this.#persisted === 0 ? [] : [note] }
   }
 
-  #readOne(record: Json, client: number, fail: Fail = refuse): void {
+  #readOne(record: Json, { client, file, linesBefore }: Source, line: number, fail: Fail = refuse): void {
+    const { length } = this.#operations
     try {
       if (isFields(record) && ('Request' in record || 'Responses' in record)) this.#readWatch(record, client, fail)
       else if (isFields(record) && 'Events' in record) fail(oldWatch)
@@ -128,6 +147,10 @@ class Report {
     } catch (cause) {
       if (cause instanceof UnreadableOp) fail(cause.message)
       throw cause
+    }
+    for (const { invocation } of this.#keepsLines ? this.#operations.slice(length) : []) {
+      invocation.line = linesBefore + line
+      if (file !== undefined) invocation.file = file
     }
   }
 
@@ -176,9 +199,19 @@ class Report {
   #eventsOf(input: Json, output: Json): Pick<Timed, 'invocation' | 'completion'> | undefined {
     const request = requestOf(input)
     if (request.type === 'defragment') return undefined
-    const draft = { index: 0, timeUs: Number.NaN, process: 0, f: request.type }
-    const invocation: Draft = { ...draft, type: 'invoke', value: input }
-    if (answerOf(request, output) !== undefined) return { invocation, completion: { ...draft, type: 'ok', output } }
+    const invocation: Draft = {
+      index: 0,
+      timeUs: Number.NaN,
+      process: 0,
+      f: request.type,
+      type: 'invoke',
+      value: input,
+    }
+    if (answerOf(request, output) !== undefined)
+      return {
+        invocation,
+        completion: { index: 0, timeUs: Number.NaN, process: 0, f: request.type, type: 'ok', output },
+      }
     // A read without an answer observed nothing. After a grant without an answer, no client knows the lease.
     if (request.type === 'range' || request.type === 'leaseGrant') return undefined
     if (isFields(output) && output.Persisted === true) this.#persisted++

@@ -43,7 +43,8 @@ test("Jepsen's bookkeeping needs no note", () => {
 })
 
 test('a full queue is not blamed for an item that it refused', () => {
-  const text = '[0 :invoke :offer 1] [0 :ok :offer false] [0 :invoke :poll nil] [0 :ok :poll nil]'
+  const text =
+    '[0 :invoke :offer 1] [0 :ok :offer false] [0 :invoke :poll nil] [0 :ok :poll nil] [0 :invoke :offer 2] [0 :ok :offer true]'
   expect(resultOf(text, 'queue')).toMatchObject({
     verdict: 'valid',
     notes: ['not checked: the response of enqueue'],

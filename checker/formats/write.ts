@@ -4,9 +4,10 @@ import { type Fields, isFields, type Json } from '../base/data/json.ts'
 import type { History, HistoryEvent } from '../base/history/history.ts'
 import { HistoryError, inRealTime, matched } from '../base/history/pairs.ts'
 import { isStoreName } from '../models/index.ts'
+import { lacksInvocations, noInvocations } from './events/completions.ts'
 import { encodeEvent, encodeHeader } from './events/jsonl.ts'
 import { isOpaque } from './recorded/values/answers.ts'
-import { lacksInvocations, noInvocations, withoutAnyValues } from './recorded/values/transactions.ts'
+import { withoutAnyValues } from './recorded/values/transactions.ts'
 
 /** The writers, by the name of their format. */
 export const writers = {

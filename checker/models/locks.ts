@@ -168,7 +168,8 @@ function lockInput(op: RecordedOp): MutexInput {
   const { f, value, client } = op
   if (f !== 'acquire' && f !== 'release') return throwUnknownFunction(f, functions)
   if (value !== undefined && value !== null && !isItem(value)) return throwUnexpected('an owner as its value', f, value)
-  const owner = value ?? client
+  // As in the state, `true` stands for an unknown owner.
+  const owner = value === true ? undefined : (value ?? client)
   return { f, ...keyOf(op), ...(owner === undefined ? {} : { owner }) }
 }
 

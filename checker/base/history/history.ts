@@ -53,8 +53,10 @@ export interface HistoryEvent {
   readonly isPipelined?: boolean
   /** The further recorded fields of an invocation, if it was read with `keepsAllFields`. */
   readonly fields?: Fields
-  /** The line of its record, from 1, with `keepsLines`. Absent in faultline's own format and in the reports of etcd. */
+  /** The line of its record, from 1, with `keepsLines`. Absent in faultline's own format. */
   readonly line?: number
+  /** The file with that line, if the history is a folder of files, as a report of etcd is. */
+  readonly file?: string
 }
 
 export interface ReadOptions {

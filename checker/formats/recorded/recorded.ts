@@ -11,10 +11,12 @@
  *     jepsen/      the same for Jepsen's Kafka workload, and for those of Maelstrom
  */
 
-import { type History, type HistoryEvent, type ReadOptions } from '../../base/history/history.ts'
+import type { History, HistoryEvent, ReadOptions } from '../../base/history/history.ts'
+import { isStoreName } from '../../models/index.ts'
 import { isStoreFunction, plainName } from '../events/functions.ts'
 import { normalized } from '../events/normalize.ts'
 import { type Draft, expandDrains, inOrderOfTime, ofLog } from '../events/order.ts'
+import { FormatError, type Text } from '../text/text.ts'
 import { unambiguous } from './ambiguity.ts'
 import { isKafka, kafkaHistory, takeKafkaFields } from './jepsen/kafka.ts'
 import { isFinalMark, takeWorkloadFields, workloadHistory } from './jepsen/maelstrom.ts'
@@ -23,19 +25,17 @@ import { aboutUnmatched, applyPaths, statedPaths } from './mapping/stated.ts'
 import { contradictionIn, isId, isIgnored, isSkipped, problemWithEntry } from './names/roles.ts'
 import { contradictionsIn } from './ops/contradictions.ts'
 import { eventsIn } from './ops/events.ts'
-import { type Ambiguity, type Ops, type Reading, findOp, listOf, readingOf } from './ops/op.ts'
+import { type Ambiguity, findOp, listOf, type Ops, type Reading, readingOf } from './ops/op.ts'
 import { operationsIn } from './ops/operations.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './ops/split-transactions.ts'
 import { addRecordedFields, readAsRecorded } from './own-model.ts'
 import { readCsv } from './table/csv.ts'
 import { type Notation, readRecords, twoTests } from './table/records.ts'
-import { Table } from './table/table.ts'
+import type { Table } from './table/table.ts'
 import { aboutEmptyOutcomes, aboutSessions, assumptionsOf } from './values/assumptions.ts'
+import { settleEmptyReads, settleOwners } from './values/conventions.ts'
 import { draftsOf } from './values/drafts.ts'
-import { settleEmptyReads } from './values/empty-reads.ts'
 import { meaningOf } from './values/meaning.ts'
-import { FormatError, type Text } from '../text/text.ts'
-import { isStoreName } from '../../models/index.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
   for (const [subject, meaning] of Object.entries(options.fields ?? {})) {
@@ -119,6 +119,7 @@ function historyOf(ops: Ops, reading: Reading, whole: Extras['whole']): History 
   )
   const ordered = isLog ? ofLog(drafts, notes) : ofOperations(drafts, model, reading)
   if (meaning.functions.includes('drain')) expandDrains(ordered) // Refuses a drain that makes the history undecidable.
+  if (whole === undefined && (model === 'mutex' || model === 'fenced-lock')) settleOwners(ordered, reading)
   notes.push(...assumptionsOf(model, drafts, options))
   const events = needsNormalizing ? normalized(ordered, notes) : ordered
   for (const [event, condition] of conditions) {

@@ -27,7 +27,8 @@ export function needsConditions(survey: Survey, { taken, table, functions, optio
     // A program that does not say so may have its own model, which expects the recorded names.
     const isRenamed = [f, storeFunction(name)].some((each) => (functionIn(each)?.[0] ?? each) !== each)
     return (
-      (isRenamed && (isStated || options.keepsAllFields === false)) || statedAs('result', name, options) !== undefined
+      (isRenamed && (isStated || options.keepsAllFields === false)) ||
+      (statedAs('result', name, options) ?? 'done') !== 'done'
     )
   }
   return survey.hasConditions || [...functions.values()].some(isVariant)
@@ -43,6 +44,7 @@ export function withConditions(ops: readonly Op[], context: ConditionContext): r
   const isStore = !isOther && names.every((f) => functionIn(f) !== undefined)
   const changed = isStore ? ofStore(ops, context, remarks) : withStatuses(ops, context, remarks)
   context.notes.push(...remarks.notes())
+  remarks.addEntries(context.entries)
   return changed
 }
 

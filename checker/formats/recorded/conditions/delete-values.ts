@@ -35,12 +35,14 @@ export function withDeleteResponses(ops: readonly Op[], reading: Reading): reado
     const [{ value }, completion] = [op, ops[place + 1]]
     if (!hasValue(op) || completion?.type !== 'ok' || completion.value === value) return
     if (!isOfRequest && isResponse(value)) {
-      const writer = statedAs('result', op.name, options) === undefined ? writers.get(formOf(value)) : undefined
+      const writer =
+        (statedAs('result', op.name, options) ?? 'done') === 'done' ? writers.get(formOf(value)) : undefined
       if (writer === undefined) {
         changed[place] = { ...op, value: null }
         changed[place + 1] = { ...completion, value }
         return
       }
+      reading.entries[`result:${op.name}`] = 'done'
       note ??=
         `the value of a delete did not count as its response, as line ${table.lineOf(writer.row)} writes such a value; ` +
         `pass ${optionFor({ [`result:${op.name}`]: 'found' })} if it says whether the delete found one`

@@ -31,7 +31,7 @@ const sentences = {
   omitted: (count: string, field: string) => `${field} is never false, so ${count} without it counted as refused`,
   silent: (count: string) => `${count} with a condition did not say whether it was applied, and counted as a timeout`,
   found: (_: string, field: string, { line, entry }: Basis) =>
-    `${field} of a delete was read as whether it found a value, since the history has both responses (the negative one in line ${line}); ${entry} states that`,
+    `${field} of a delete was read as whether it found a value, since the history has both responses (the negative one in line ${line}); ${entry} states that, and =done the opposite`,
   unusedFlag: (_: string, field: string, { line, entry }: Basis) =>
     `not checked: ${field} of delete, which seems unused, as the write in line ${line} has the same; pass ${entry} if it says whether the delete found a value`,
   alwaysDone: (count: string, field: string) =>
@@ -54,6 +54,19 @@ export class Remarks {
     string,
     { readonly about: keyof typeof sentences; readonly field: string; readonly basis: Basis; count: number }
   >()
+
+  /** `undefined` if no single entry states how all operations were read. */
+  readonly #meanings = new Map<string, string | undefined>()
+
+  /** Records how one operation was read, as an entry of the mapping. */
+  readAs(subject: string, meaning: string | undefined): void {
+    const agrees = !this.#meanings.has(subject) || this.#meanings.get(subject) === meaning
+    this.#meanings.set(subject, agrees ? meaning : undefined)
+  }
+
+  addEntries(entries: Record<string, string>): void {
+    for (const [subject, meaning] of this.#meanings) if (meaning !== undefined) entries[subject] ??= meaning
+  }
 
   add(about: keyof typeof sentences, field = '', basis: Basis = {}): void {
     const known = this.#counts.get(about + field) ?? { about, field, basis, count: 0 }

@@ -12,6 +12,7 @@ import type { ConditionContext } from './exchanges.ts'
 import { type Exchange, type Flag, flagsOf, groupOf, hasCondition, result, status, statusOf } from './flags.ts'
 import type { Basis, Remarks } from './notes.ts'
 import { existenceIn } from './results.ts'
+import { Usage } from './usage.ts'
 
 interface Context extends ConditionContext {
   readonly remarks: Remarks
@@ -23,40 +24,13 @@ interface Context extends ConditionContext {
 
 export class Responses {
   readonly #context: Context
-  /** Entries such as `delete found true`: a group of operations, a flag, and a value that it has. */
-  readonly #seen = new Set<string>()
-  /** The first row with each value of a flag, by its entry in `#seen`. */
-  readonly #rows = new Map<string, number>()
+  readonly #usage: Usage
   readonly #surelyExists: (invocation: Op) => boolean
-  readonly #keysWithEmptyValue = new Set<Json>()
-  /** For each group, the flag that is true wherever it appears. */
-  readonly #neverFalse = new Map<string, string>()
 
   constructor(exchanges: readonly Exchange[], context: Context) {
     this.#context = context
+    this.#usage = new Usage(exchanges)
     this.#surelyExists = existenceIn(exchanges)
-    for (const each of exchanges) {
-      const group = groupOf(each)
-      const { completion, invocation, tag, f } = each
-      const flags = flagsOf(each)
-      const { row } = completion ?? invocation
-      for (const [name, flag] of flags) this.#see(`${group} ${name} ${flag}`, row)
-      if (flags.some(([name]) => name === result)) this.#seen.add(`${group} returns ${typeof completion?.value}`)
-      if (flags.some(([name, flag]) => flag && kindOf(name) !== 'done')) this.#seen.add(`${group} has findings`)
-      if (flags.length > 0) this.#seen.add(`${group} has flags`)
-      const said = statusOf(each)
-      if (said === 'ok' || said === 'missing') this.#see(`${group} ${status} ${said === 'ok'}`, row)
-      if (said === 'ok' && each.response.status !== undefined) this.#seen.add(`${f} has statuses`)
-      if (tag !== undefined) this.#seen.add(`${group} has tags`)
-      if (f === 'read' && (completion?.value ?? null) !== null) this.#seen.add('read has values')
-      if (f === 'write' && invocation.value === '') this.#keysWithEmptyValue.add(invocation.key)
-      if (f === 'write' && codeIn(each.response.status) === 200) this.#seen.add('write 200')
-      if (f === 'write' && codeIn(each.response.status) === 204) this.#seen.add('write 200')
-    }
-    for (const entry of this.#seen) {
-      const [group = '', name = '', flag] = entry.split(' ')
-      if (flag === 'true' && name !== status && !this.#has(group, name, false)) this.#neverFalse.set(group, name)
-    }
   }
 
   /** Returns the completion without the fields that were interpreted. */
@@ -73,7 +47,7 @@ export class Responses {
     if (said === 'fail' || ((said ?? 'ok') === 'ok' && op.type === 'fail')) return ended('fail')
     if (said === undefined && (isError(op.answer.error) || op.answer.failed === true)) return op
     const isEmpty = op.value === null && Object.keys(response).every((name) => kindOf(name)?.startsWith('if'))
-    if (said === undefined && !isLog && isEmpty && this.#seen.has(`${f} has statuses`)) {
+    if (said === undefined && !isLog && isEmpty && this.#usage.shows(f, 'statuses')) {
       remarks.add('noStatus')
       return ended('info')
     }
@@ -111,8 +85,8 @@ export class Responses {
     const shown = tag ?? (said === 'unchanged' ? cached : undefined)
     const tagged = shown === undefined ? undefined : { tag: shown }
     if (value !== null) return { ...this.#ok(exchange, op, used, tagged), value }
-    const hasValues = hasBody && this.#seen.has('read has values')
-    const hasStatus = response.status !== undefined && this.#has('read', status, false)
+    const hasValues = hasBody && this.#usage.shows('read', 'values')
+    const hasStatus = response.status !== undefined && this.#usage.has('read', status, false)
     const isPresent = exists?.[1] ?? (!hasValues && (hasStatus || tagged !== undefined || !hasBody))
     if (isPresent) {
       if (hasBody) this.#context.remarks.add('noValue')
@@ -128,9 +102,10 @@ export class Responses {
   #isEmptyValue({ invocation, response, tag }: Exchange, exists = false): boolean {
     const { options, remarks } = this.#context
     const stated = statedAs('read', 'empty', options)
-    if (this.#keysWithEmptyValue.has(invocation.key)) return true
+    if (this.#usage.keysWithEmptyValue.has(invocation.key)) return true
     if (stated !== undefined) return stated === 'value'
     const showsKey = exists || (codeIn(response.status) !== undefined && typeof tag === 'string')
+    remarks.readAs('read:empty', showsKey ? 'value' : 'absent')
     if (showsKey) return true
     remarks.add('empty')
     return false
@@ -148,17 +123,17 @@ export class Responses {
     const [name, flag] =
       flagsOf(exchange)
         .filter(isAboutWrite)
-        .find(([each]) => !this.#isUnused(group, each)) ?? []
+        .find(([each]) => !this.#usage.isUnused(group, each)) ?? []
     const isPlain = !hasCondition(exchange) && f !== 'cas'
     if (flag === false && isPlain && (name !== result || op.value === false)) return this.#unsure(exchange, op, name)
     if (flag === false && !isPlain) {
       // Programs in Go also write the result that a write does not return, as 0.
-      if (name !== result || op.value === false || this.#has(group, result, true))
+      if (name !== result || op.value === false || this.#usage.has(group, result, true))
         return this.#refused(exchange, op, 'mismatch', name)
       remarks.add('silent')
       return endedAs('info', exchange, op)
     }
-    const omitted = flag === undefined && !isPlain ? this.#neverFalse.get(group) : undefined
+    const omitted = flag === undefined && !isPlain ? this.#usage.neverFalse(group) : undefined
     if (omitted !== undefined && isAboutWrite([omitted, true]) && (omitted !== result || op.value === null)) {
       // Redis answers nil if it refuses a write. Other clients record a timeout like that.
       const isRedis =
@@ -178,15 +153,15 @@ export class Responses {
     }
     const isSilent = flag === undefined && statusOf(exchange) === undefined && !this.#context.isLog && op.value === null
     // If all creates were refused, only the other conditional writes show that a flag was left out.
-    const sibling = this.#neverFalse.get(isCreate ? 'write-matching' : 'write-absent')
+    const sibling = this.#usage.neverFalse(isCreate ? 'write-matching' : 'write-absent')
     const mayBeOmitted =
-      omitted !== undefined || (kindOf(sibling ?? '') === 'done' && !this.#seen.has(`${group} has flags`))
-    const hasMore = mayBeOmitted || (tag === undefined && this.#seen.has(`${group} has tags`))
+      omitted !== undefined || (kindOf(sibling ?? '') === 'done' && !this.#usage.shows(group, 'flags'))
+    const hasMore = mayBeOmitted || (tag === undefined && this.#usage.shows(group, 'tags'))
     if (isSilent && !isPlain && f !== 'cas' && hasMore) {
       remarks.add('silent')
       return endedAs('info', exchange, op)
     }
-    if (codeIn(response.status) === 201 && !isCreate && this.#seen.has('write 200')) remarks.add('created')
+    if (codeIn(response.status) === 201 && !isCreate && this.#usage.shows('write', '200 or 204')) remarks.add('created')
     const done = this.#ok(exchange, op, [name], tag === undefined ? undefined : { tag })
     if (f === 'cas')
       return flag === true || statusOf(exchange) === 'ok' ? { ...done, value: true } : { ...done, value: op.value }
@@ -198,53 +173,65 @@ export class Responses {
   #ofDelete(exchange: Exchange, op: Op): Op {
     const { remarks } = this.#context
     const group = groupOf(exchange)
-    const isStated = this.#context.results.get(op.name) === 'found'
+    const stated = this.#context.results.get(op.name)
+    const isStated = stated === 'found'
+    const readAs = (meaning: string | undefined) => remarks.readAs(`result:${op.name}`, meaning)
     const isAboutDelete = ([name]: Flag) =>
       kindOf(name) !== 'done' && !/created|inserted|stored|written|updated/.test(name)
     const flags = flagsOf(exchange).filter((each) => {
       const [name, flag] = each
-      if (!this.#isUnused(group, name) || (isStated && isAboutDelete(each))) return true
-      if (isAboutDelete(each)) remarks.add('unusedFlag', this.#text(name), this.#basis(`write ${name} ${flag}`, op))
+      if (!this.#usage.isUnused(group, name) || (isStated && isAboutDelete(each))) return true
+      if (isAboutDelete(each))
+        remarks.add('unusedFlag', this.#text(name), this.#basis(this.#usage.rowOf('write', name, flag), op))
       return false
     })
     const done = flags.find(([name]) => kindOf(name) === 'done')
     const [name = status, flag = true] = flags.find(isAboutDelete) ?? []
     const isConditional = hasCondition(exchange)
-    if (name === 'existed' && !flag) return this.#notFound(exchange, op, [name, done?.[0]])
+    if (name === 'existed' && !flag && stated !== 'done') {
+      readAs('found')
+      return this.#notFound(exchange, op, [name, done?.[0]])
+    }
     if (done?.[1] === false && (isConditional || kindOf(name) !== 'found')) {
       return isConditional ? this.#refused(exchange, op, 'mismatch', done[0]) : this.#unsure(exchange, op, done[0])
     }
-    const hasBoth = this.#has(group, name, true) && this.#has(group, name, false)
+    const hasBoth = this.#usage.has(group, name, true) && this.#usage.has(group, name, false)
     // A count and `found` are clear. `deleted: true` may only mean done, and `exists: false` may describe the result.
     const isCount = kindOf(name) === 'changed' && (flag === false || typeof exchange.response[name] === 'number')
     const isClear = isCount || isStated || /^(?:found|existed|waspresent)$/.test(name)
     // If writes return the same kind of flag, it may only say whether the request succeeded.
     const mayBeFailure =
       name === result &&
-      this.#has('write', result, true) &&
-      (this.#has('write', result, false) || this.#seen.has(`write returns ${typeof op.value}`))
+      this.#usage.has('write', result, true) &&
+      (this.#usage.has('write', result, false) || this.#usage.shows('write', `${typeof op.value} results`))
     const used = [name, done?.[0]]
     const plain = name === result || statusIn(op.value) === 'ok' ? null : op.value
     if (isConditional && !flag && (isClear || hasBoth || op.value === false))
       return this.#refused(exchange, op, 'mismatch', name)
-    if (isClear || (hasBoth && !mayBeFailure && (!isConditional || name === status))) {
-      if (!isClear) remarks.add('found', this.#text(name), this.#basis(`${group} ${name} false`, op))
+    if (stated !== 'done' && (isClear || (hasBoth && !mayBeFailure && (!isConditional || name === status)))) {
+      readAs('found')
+      if (!isClear) remarks.add('found', this.#text(name), this.#basis(this.#usage.rowOf(group, name, false), op))
       return flag
         ? { ...this.#ok(exchange, op, used, { existed: true }), value: plain }
         : this.#notFound(exchange, op, used)
     }
-    const omitted = isConditional && flags.length === 0 ? this.#neverFalse.get(group) : undefined
+    const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure || stated === 'done')
+    // A result that is always 0 may be unused, and does not even say that the request failed.
+    const hasResult = flagsOf(exchange).length > 0 || exchange.response.status !== undefined
+    readAs(hasResult && (flag || name !== result || mayHaveFailed) ? 'done' : undefined)
+    const omitted = isConditional && flags.length === 0 ? this.#usage.neverFalse(group) : undefined
     if (omitted !== undefined || (isConditional && !flag)) {
       remarks.add('silent')
       return endedAs('info', exchange, op)
     }
+    const ended = mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
+    if (stated === 'done') return ended
     const saysMore = name !== status || codeIn(exchange.response.status) !== undefined
     if (mayBeFailure && hasBoth && !isConditional)
-      remarks.add('mayBeSuccess', '', this.#basis(`write ${result} true`, op))
+      remarks.add('mayBeSuccess', '', this.#basis(this.#usage.rowOf('write', result, true), op))
     else if (saysMore && !isConditional) remarks.add('alwaysDone', this.#text(name))
-    else if (!isConditional && this.#seen.has('delete has findings')) remarks.add('noFlag')
-    const mayHaveFailed = !flag && name === result && (op.value === false || mayBeFailure)
-    return mayHaveFailed ? endedAs('info', exchange, op) : { ...this.#ok(exchange, op, used), value: plain }
+    else if (!isConditional && this.#usage.shows('delete', 'findings')) remarks.add('noFlag')
+    return ended
   }
 
   /** Only whether there was a previous value is checked. */
@@ -305,26 +292,8 @@ export class Responses {
     return { ...op, type: 'ok', value: null, answer, error: undefined, facts }
   }
 
-  #see(entry: string, row: number): void {
-    if (!this.#seen.has(entry)) this.#rows.set(entry, row)
-    this.#seen.add(entry)
-  }
-
-  #basis(seen: string, { name, row }: Op): Basis {
-    const line = this.#context.table.lineOf(this.#rows.get(seen) ?? row)
-    return { line, entry: optionFor({ [`result:${name}`]: 'found' }) }
-  }
-
-  #has(group: string, name: string, flag: boolean): boolean {
-    return this.#seen.has(`${group} ${name} ${flag}`)
-  }
-
-  /** Programs in Go write all fields in all records. One that is also constant in plain writes then says nothing. */
-  #isUnused(group: string, name: string): boolean {
-    if (group === 'write' || name === result) return false
-    const isConstant = (flag: boolean) =>
-      this.#has('write', name, flag) && !this.#has('write', name, !flag) && !this.#has(group, name, !flag)
-    return isConstant(false) || (kindOf(name) === 'found' && isConstant(true))
+  #basis(row: number | undefined, op: Op): Basis {
+    return { line: this.#context.table.lineOf(row ?? op.row), entry: optionFor({ [`result:${op.name}`]: 'found' }) }
   }
 
   #written(name = ''): string {

@@ -42,9 +42,9 @@ const rows: readonly Row[] = [
   ...[[put('', other), get('', other)], [put(1, other)], [del(other)]].map((more): Row => [`an empty read before ${JSON.stringify(more)}`, lines(get(''), put('a'), get('a'), ...more), /^illegal.*line 4 has.*read:empty=absent/, { 'read:empty=absent': 'valid' }]),
   ...([['result', true], ['value', 7]] as const).map(([name, value]): Row => [`the ${name} of a delete beside that of a write`, lines(put('a'), get('a'), put('b', { ...other, [name]: value }), ...[1, 1, 0].map((flag) => del({ [name]: name === 'value' ? flag : flag === 1 }))), /^valid.*line 3.*result:delete=found/, { 'result:delete=found': 'illegal' }]),
   ['a flag that a write has, too', lines(put('a'), get('a'), del({ found: false }), put('b', { ...other, found: false })), /^valid.*line 4.*result:delete=found/, { 'result:delete=found': 'illegal' }],
-  ['a negative flag on another key', lines(put('a'), del({ result: true }), del({ result: true }), del({ ...other, result: false })), /^illegal.*line 4.*result:delete=found/],
-  ['a release by the holder of another lock', lines({ op: 'acquire' }, { op: 'acquire', ...other }, { op: 'release', client: 1 }), /^valid.*never acquired.*line 3/],
-  ['a lock whose events are paired by ids', [[0, 'invoke', 'acquire', 1], [0, 'ok', 'acquire', 1], [1, 'invoke', 'release', 2], [1, 'ok', 'release', 2], [2, 'invoke', 'acquire', 3], [2, 'invoke', 'acquire', 4]].map(([process, type, f, id]) => JSON.stringify({ process, type, f, id })).join('\n'), /^illegal.*line 6.*value=NAME/],
+  ['a negative flag on another key', lines(put('a'), del({ result: true }), del({ result: true }), del({ ...other, result: false })), /^illegal.*line 4.*result:delete=found/, { 'result:delete=done': 'unknown' }],
+  ['a release by the holder of another lock', lines({ op: 'acquire' }, { op: 'acquire', ...other }, { op: 'release', client: 1 }), /^valid.*never acquired.*line 3/, { 'lock:release=holder': 'illegal', 'lock:release=anyone': 'valid' }],
+  ['a lock whose events are paired by ids', [[0, 'invoke', 'acquire', 1], [0, 'ok', 'acquire', 1], [1, 'invoke', 'release', 2], [1, 'ok', 'release', 2], [2, 'invoke', 'acquire', 3], [2, 'invoke', 'acquire', 4]].map(([process, type, f, id]) => JSON.stringify({ process, type, f, id })).join('\n'), /^illegal.*line 6.*value=NAME/, { 'lock:release=holder': 'illegal', 'lock:release=anyone': 'valid' }],
   ['writes without results', twice({}), /^valid $/, { 'result:put=previous': 'valid' }],
   ['writes that both return null', twice({ result: null }), /^valid $/, { 'result:put=previous': 'illegal' }],
 
@@ -54,7 +54,7 @@ const rows: readonly Row[] = [
   ['an insert that counted no row', lines(call('insert', 5, 1), call('insert', 6, 0), got(5)), /^valid $/],
   ['an insert that was lost', lines(call('insert', 5), get(null), get(5)), /^illegal.*rests on/],
   ['the inserts of Rust', lines(call('insert', 5, null), call('insert', 6, 5), got(6)), /^refused.*as in Rust/, { 'f:insert=write,result:insert=previous': 'valid' }],
-  ['a replace of an absent key', lines(call('replace', 5, null), got(null)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid', 'f:replace=write': 'illegal' }],
+  ['a replace of an absent key', lines(call('replace', 5, null), got(null), put(4), got(4)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid', 'f:replace=write': 'illegal' }],
   ['a replace that returns a value', lines(put(4), call('replace', 5, 4), got(5)), /^refused.*as in Java/, { 'f:replace=write-if-exists,result:replace=previous': 'valid' }],
   ['an update that counted no row', lines(call('update', 5, 0), got(null), put(4), call('update', 6, 1), got(6)), /^refused.*f:update=write-if-exists/, { 'f:update=write-if-exists': 'valid' }],
   ['an update of an absent key without a result', lines(call('update', 5), get(null), put(4), get(4)), /^refused/],
@@ -88,12 +88,23 @@ const rows: readonly Row[] = [
 
   ['only writes', lines(put('a'), put('b'), del()), /^unknown.*no response shows/],
   ['reads that all timed out', lines(put('a', { status: 200 }), get(null, { status: 503 })), /^unknown/],
-  ['writes that all failed', lines(put('a', { status: 403 }), get(null, { status: 404 })), /^unknown.*found nothing/],
+  ['writes that all failed', lines(put('a', { status: 403 }), get(null, { status: 404 })), /^unknown.*no operation changed/],
   ['a delete that found nothing', lines(put('a', { status: 500 }), del({ status: 404 }), get(null, { status: 404 })), /^unknown/],
   ['reads of another key', lines(put('a'), get(null, { key: 'K', value: null })), /^unknown/],
   ['one tag and a read that failed', lines(put('a', { response: ok('e1') }), get(null, { status: 503 })), /^unknown/],
   ['one create and a read that failed', lines(created, get(null, { status: 503 })), /^unknown/],
   ['one tag for each key', lines(put('a', ok('e1')), put('b', ok('e2', other))), /^unknown/],
+  ['only refused conditional writes', lines(...['e1', 'e2'].map((tag) => put('a', { if_match: tag, status: 412 }))), /^unknown.*no operation changed/],
+  ['a refusal beside a write of another key', lines(put('a', ok('e1', other)), del({ if_match: 'e1', status: 412 })), /^unknown/],
+  ['only refused compare-and-sets', lines(call('cas', [1, 2], false), call('cas', [2, 3], false)), /^unknown/],
+  ['only refused releases', lines(call('release', null, false)), /^unknown/],
+  ['only adds without sums', lines(call('add', 1), call('add', 2)), /^unknown/],
+  ['only transactions that write', lines(call('txn', [['w', 'x', 1]]), call('txn', [['w', 'x', 2], ['w', 'y', 3]])), /^unknown/],
+  ['a transaction that reads its write', lines(call('txn', [['w', 'x', 1], ['r', 'x', 1]])), /^valid/],
+  ['a refusal after a create', lines(created, put('b', { if_match: 'e0', status: 412 })), /^valid/],
+  ['two tags of one key', lines(created, put('b', ok('e2'))), /^valid/],
+  ['a read of a write that timed out', lines(put('a', { status: 503 }), get('a', { status: 200 })), /^valid/],
+  ['one read after many writes', lines(...Array.from({ length: 60 }, (_, value) => put(value)), get(59)), /^valid/],
   ['only enqueues', lines(call('enqueue', 1)), /^unknown/],
   ['a read after a delete', lines(put('a'), del(), get(null, { value: null })), /^valid $/],
 ]
@@ -147,6 +158,37 @@ test.each(['options', 'headers', 'conditions', 'request', 'response'])(
     const options = { ignoredFields: [`${parent}.ttl`] }
     expect(outcomeOf(twice({ [parent]: { ttl: 1 } }), options)).toEqual({ verdict: 'valid', says: '' })
     expect(outcomeOf(twice({ ttl: 1 }), options).verdict).toBe('refused')
+  },
+)
+
+test.each([
+  ['read:empty', 'absent', [get(''), put('a'), get('a')], put(1, other), 'value'],
+  [
+    'result:delete',
+    'done',
+    [put('a'), get('a'), del({ result: true }), del({ result: true })],
+    del({ ...other, result: false }),
+    'found',
+  ],
+  [
+    'lock:release',
+    'anyone',
+    [{ op: 'acquire' }, { op: 'release' }],
+    { ...other, op: 'acquire', client: 0, start: 0 },
+    'holder',
+  ],
+])(
+  'the mapping shows %s, and once that is stated, an unrelated line changes no verdict',
+  (subject, meaning, records, unrelated, changed) => {
+    const [text, longer] = [lines(...records), lines(...records, unrelated)]
+    expect([text, longer].map((each) => [readHistory(each).mapping?.[subject], outcomeOf(each).verdict])).toEqual([
+      [meaning, 'valid'],
+      [changed, 'illegal'],
+    ])
+    for (const each of [text, longer]) {
+      const verdicts = [meaning, changed].map((stated) => outcomeOf(each, { fields: { [subject]: stated } }).verdict)
+      expect(verdicts).toEqual(['valid', 'illegal'])
+    }
   },
 )
 

@@ -9,7 +9,7 @@ import { plainName } from '../../events/functions.ts'
 export type Entries = Readonly<Record<string, string>>
 
 /** The meanings that each topic allows. The topic `f` allows the functions of any model. */
-export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read', readonly string[]>> = {
+export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read' | 'lock', readonly string[]>> = {
   field: [
     'if-match',
     'if-none-match',
@@ -26,10 +26,12 @@ export const meanings: Readonly<Record<'field' | 'status' | 'result' | 'read', r
     'unused',
   ],
   status: ['ok', 'fail', 'info', 'missing', 'mismatch', 'exists', 'unchanged', 'conflict'],
-  /** The bare result of a change says that it was made, that a delete found a value, or is the previous value. */
-  result: ['flag', 'found', 'previous'],
+  /** The bare result of a change says that it was made, that a delete found a value or only succeeded, or is the previous value. */
+  result: ['flag', 'found', 'done', 'previous'],
   /** `read:empty` is a read of "". */
   read: ['absent', 'value'],
+  /** `lock:release` says which client may release a lock whose operations name no owner. */
+  lock: ['holder', 'anyone'],
 }
 
 export type Topic = keyof typeof meanings | 'f'

@@ -8,7 +8,7 @@ import { answerRoles } from '../names/roles.ts'
 import { hasList, hasParts, isNothing, isTransaction } from '../names/shapes.ts'
 import { mayMeanAbsent, outcomeIn } from '../names/statuses.ts'
 import { comparable, type Fail } from '../table/table.ts'
-import type { Answer, Op, Ops, Reading } from './op.ts'
+import type { Op, Ops, Reading } from './op.ts'
 import { addRivals, answerReader, argumentAt, errorOf, functionAt, withPosition } from './row.ts'
 
 const noAnswer = {}

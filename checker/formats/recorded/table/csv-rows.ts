@@ -1,6 +1,6 @@
 /** Splits CSV into rows and cells. In quotes, a cell can have separators, line breaks and `""`. */
 
-import { type Text, extended, lineBreaksIn, piecesIn, sharedSlice } from '../../text/text.ts'
+import { extended, lineBreaksIn, piecesIn, sharedSlice, type Text } from '../../text/text.ts'
 
 /** A whole number without any other character may already be a number. */
 export type RawCell = string | number

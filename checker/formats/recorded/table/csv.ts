@@ -3,24 +3,23 @@
  * The header names the fields, whose roles are found as for any other notation.
  */
 
-import { type ReadOptions } from '../../../base/history/history.ts'
+import type { ReadOptions } from '../../../base/history/history.ts'
 import { plural } from '../../../base/text/plural.ts'
 import { plainName } from '../../events/functions.ts'
-import { isId, isSkipped, likelyRole, roles } from '../names/roles.ts'
-import { convertCells, isNoValue } from './csv-cells.ts'
-import { type FailAtOffset, type RawCell, forEachRow, maxCells } from './csv-rows.ts'
-import { Column, Table, removeNemesis } from './table.ts'
 import {
   FormatError,
-  type Text,
   lineBreaksIn,
   piecesIn,
   positionIn,
   startOf,
-  textOf,
+  type Text,
   wholeOf,
   withLineFeeds,
 } from '../../text/text.ts'
+import { isId, isSkipped, likelyRole } from '../names/roles.ts'
+import { convertCells, isNoValue } from './csv-cells.ts'
+import { type FailAtOffset, forEachRow, maxCells, type RawCell } from './csv-rows.ts'
+import { Column, removeNemesis, Table } from './table.ts'
 
 interface Header {
   readonly at: number

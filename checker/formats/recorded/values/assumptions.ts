@@ -5,7 +5,7 @@ import { isFields } from '../../../base/data/json.ts'
 import type { HistoryEvent, ReadOptions } from '../../../base/history/history.ts'
 import { plural } from '../../../base/text/plural.ts'
 import { balancesIn, transferIn } from '../../../models/bank.ts'
-import { functionOf, plainName } from '../../events/functions.ts'
+import { plainName } from '../../events/functions.ts'
 import { isNothing } from '../names/shapes.ts'
 import { listOf, type Op, type Ops, type Reading } from '../ops/op.ts'
 import type { Column } from '../table/table.ts'
@@ -17,7 +17,6 @@ export function assumptionsOf(
   { addsReturnSums }: ReadOptions,
 ): readonly string[] {
   if (model === 'bank') return [anyBalances, ...aboutAccounts(events)]
-  if (model === 'mutex' || model === 'fenced-lock') return aboutOwners(events)
   const hasNil = () => events.some(({ type, output }) => type === 'ok' && isFields(output) && output.value === null)
   if (model === 'set' || model === 'list')
     return hasNil() ? [`a read of nil counts as a read of the empty ${model}`] : []
@@ -33,24 +32,6 @@ export function assumptionsOf(
 const anyBalances =
   'any initial balances are accepted; --model bank checks that reads are linearizable, --model bank-total only that ' +
   'all have the same total'
-
-/** A lock has an owner only if its operations have a value, or events that name their client beside their process. */
-function aboutOwners(events: readonly HistoryEvent[]): readonly string[] {
-  const advice = 'record the owner as the value of each operation, or pass --fields value=NAME if a field holds it'
-  const unowned = events.filter(({ type, value }) => type === 'invoke' && value === undefined)
-  const overlap = events.find(({ process, client = process }) => client !== process)
-  if (overlap !== undefined && unowned.length > 0) {
-    const reason = `as a client calls again before its response in line ${overlap.line}`
-    return [`only the client that acquired a lock was allowed to release it, ${reason}; ${advice}`]
-  }
-  const holders = new Set<string>()
-  for (const { f, key, process, line } of unowned) {
-    if (functionOf(['acquire'], f) === 'acquire') holders.add(`${process} ${key}`)
-    else if (!holders.has(`${process} ${key}`))
-      return [`a release by a client that never acquired the lock was allowed, first in line ${line}; ${advice}`]
-  }
-  return []
-}
 
 function aboutAccounts(events: readonly HistoryEvent[]): readonly string[] {
   const reads = events.flatMap(({ f, output }) => (f === 'read' && isFields(output) ? [output.value ?? null] : []))

@@ -1,20 +1,19 @@
 /** Converts ops to events whose arguments and outputs have the form that their model expects. */
 
-import { type Fields, type Json, isFields } from '../../../base/data/json.ts'
+import { type Fields, isFields, type Json } from '../../../base/data/json.ts'
+import { isStoreName } from '../../../models/index.ts'
+import { lacksInvocations, noInvocations } from '../../events/completions.ts'
 import { isStoreFunction } from '../../events/functions.ts'
 import { mayNeedNormalizing } from '../../events/normalize.ts'
-import { type Draft } from '../../events/order.ts'
-import { missing } from '../mapping/fields.ts'
+import type { Draft } from '../../events/order.ts'
 import { isPoll } from '../names/logs.ts'
 import { mayMeanAbsent } from '../names/statuses.ts'
-import { type Op, type Reading, forEachOp } from '../ops/op.ts'
-import { type Fail } from '../table/table.ts'
+import { forEachOp, type Op, type Reading } from '../ops/op.ts'
+import type { Fail } from '../table/table.ts'
 import { isRepeated } from './answers.ts'
-import { type Meaning } from './meaning.ts'
-import { type Ended, defined, endingReader } from './outputs.ts'
-import { lacksInvocations, noInvocations } from './transactions.ts'
+import type { Meaning } from './meaning.ts'
+import { defined, type Ended, endingReader } from './outputs.ts'
 import { addUnchecked } from './unchecked-fields.ts'
-import { isStoreName } from '../../../models/index.ts'
 
 export interface Drafts {
   /** One for each op. */

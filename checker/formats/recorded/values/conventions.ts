@@ -1,10 +1,14 @@
-/** Decides what a read of "" means in a key-value store. */
+/**
+ * Applies the entries `read:empty` and `lock:release`. Unless the user states them, they follow from the whole file. The
+ * mapping then shows them, and a note names the line that decided.
+ */
 
-import { type Json, isFields } from '../../../base/data/json.ts'
+import { isFields, type Json } from '../../../base/data/json.ts'
+import { functionOf } from '../../events/functions.ts'
 import { keysOf } from '../../events/numbers.ts'
-import { type Draft } from '../../events/order.ts'
+import type { Draft } from '../../events/order.ts'
 import { statedAs } from '../names/entries.ts'
-import { type Reading } from '../ops/op.ts'
+import type { Reading } from '../ops/op.ts'
 
 /**
  * Programs in Go read "" for an absent key. If only other strings are written and nothing is deleted, "" is the initial
@@ -41,4 +45,40 @@ export function settleEmptyReads(events: readonly Draft[], { options, entries, n
       event.output = { ...event.output, value: initial }
   entries['read:empty'] = 'absent'
   return initial
+}
+
+/** The owner of a lock is the value of an operation, or else its `client`. Most events have a client only if one overlaps itself. */
+export function settleOwners(events: readonly Draft[], { options, entries, notes }: Reading): void {
+  const unowned = events.filter(({ type, value }) => type === 'invoke' && value === undefined)
+  if (unowned.length === 0) return
+  const stated = statedAs('lock', 'release', options)
+  const meaning = stated ?? (unowned.every(({ client }) => client !== undefined) ? 'holder' : 'anyone')
+  entries['lock:release'] = meaning
+  for (const event of unowned) {
+    if (meaning === 'holder') event.client ??= event.process
+    else if (event.client !== undefined) event.value = true // An unknown owner.
+  }
+  if (stated === undefined) notes.push(...(meaning === 'holder' ? aboutOverlap(events) : aboutStrangers(unowned)))
+}
+
+const orOwner = 'or --fields value=NAME if a field holds the owner'
+
+function aboutOverlap(events: readonly Draft[]): readonly string[] {
+  const overlap = events.find(({ process, client = process }) => client !== process)
+  const reason = `as a client calls again before its response in line ${overlap?.line}`
+  return [
+    `only the client that acquired a lock was allowed to release it, ${reason}; pass --fields lock:release=anyone to allow all, ${orOwner}`,
+  ]
+}
+
+function aboutStrangers(invocations: readonly Draft[]): readonly string[] {
+  const holders = new Set<string>()
+  for (const { f, key, process, client = process, line } of invocations) {
+    if (functionOf(['acquire'], f) === 'acquire') holders.add(`${client} ${key}`)
+    else if (!holders.has(`${client} ${key}`))
+      return [
+        `a release by a client that never acquired the lock was allowed, first in line ${line}; pass --fields lock:release=holder to forbid that, ${orOwner}`,
+      ]
+  }
+  return []
 }
