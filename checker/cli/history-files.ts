@@ -54,11 +54,14 @@ async function historyIn(chunks: Chunks, format: FormatName | undefined, options
   // The other readers leave little garbage.
   const isGeneral = known !== 'faultline' && known !== 'etcd-report'
   const endTuning = isGeneral && chunks.bytes > longFileBytes && !hasLists(text) ? await tuneForLongFile() : undefined
-  if (isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)) await collectSooner()
+  const savesMemory = isGeneral && hasManyLines(text, chunks.bytes) && !seemsPlain(text) && !hasLists(text)
+  // Most of what a reader builds is needed until it ends, so collections free less than during the check.
+  if (savesMemory) await collectSooner(60)
   // Jepsen writes its log in the code page of the machine, and most of its lines are not events.
   const isLog = known === 'jepsen-text' || known === 'etcd-log'
   const history = readHistory(isLog ? text : textWith('fail'), known, { ...options, keepsLines: true })
   endTuning?.()
+  if (savesMemory) await collectSooner(30)
   return { format: known, history }
 }
 

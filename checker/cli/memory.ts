@@ -26,12 +26,12 @@ const nativeReport = /\n*(?:<--- Last few GCs|FATAL ERROR|#\n# Fatal|terminate c
 const aboutMemory = /out of memory|\bOOM\b|bad_alloc|allocation failed|failed to reserve/i
 
 /**
- * Makes V8 collect garbage whenever the heap has grown by 60 %. By default it may wait until the heap is four times as
+ * Makes V8 collect garbage whenever the heap has grown by this percentage. By default it may wait until the heap is four times as
  * large, so the records of a file would stay in memory during the whole check.
  */
-export async function collectSooner(): Promise<void> {
+export async function collectSooner(percent: number): Promise<void> {
   const { setFlagsFromString } = await import('node:v8')
-  setFlagsFromString('--heap-growing-percent=60')
+  setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 
 /**

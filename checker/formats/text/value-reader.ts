@@ -12,8 +12,9 @@ import { exactNumber } from './exact-number.ts'
 import { closingOf, Scanner } from './scanner.ts'
 import { hasAt, sharedSlice } from './text.ts'
 
-const [blank, quote, comma, zero, nine] = [0x20, 0x22, 0x2c, 0x30, 0x39]
+const [blank, quote, comma, point, zero, nine] = [0x20, 0x22, 0x2c, 0x2e, 0x30, 0x39]
 const [colon, backslash, closingBracket, closingBrace] = [0x3a, 0x5c, 0x5d, 0x7d]
+const fraction = /\.\d+/y
 const longCount = /[1-9]\d{17,19}(?=[ ,}])/y
 /** EDN has no such numbers, but Clojure reads them. */
 const hexadecimal = /^([+-]?)(0[xX][\da-fA-F]+)N?$/
@@ -59,7 +60,7 @@ export class ValueReader extends Scanner {
   readonly #names = new Map<string, Name>()
 
   /**
-   * Fast path for most values: null, a string without escape sequences, or a whole number of up to 53 bits. Returns
+   * Fast path for most values: null, a string without escape sequences, or a plain number of up to 53 bits. Returns
    * `undefined` if anything else is at the position.
    */
   simpleValue(): string | number | null | undefined {
@@ -74,13 +75,20 @@ export class ValueReader extends Scanner {
       this.at = this.base + end + 1
       return sharedSlice(text, start + 1, end)
     }
-    let value: number | null = null
+    let value: number | null | undefined = null
     if (first >= zero && first <= nine) {
       let count = first - zero
       for (let code = text.charCodeAt(end); code >= zero && code <= nine; code = text.charCodeAt(++end))
         count = 10 * count + (code - zero)
       if (first === zero ? end - start > 1 : count > Number.MAX_SAFE_INTEGER) return undefined
       value = count
+      if (text.charCodeAt(end) === point) {
+        fraction.lastIndex = end
+        if (!fraction.test(text)) return undefined
+        end = fraction.lastIndex
+        value = exactNumber(text.slice(start, end))
+        if (value === undefined) return undefined
+      }
     } else if (hasAt(text, start, this.notation.nil)) end = start + this.notation.nil.length
     else return undefined
     const next = text.charCodeAt(end)

@@ -67,9 +67,11 @@ function unitsOf(table: Table, { columns, units }: FoundFields, wanted: readonly
     columns[role]?.cells.some(
       (time) => !Number.isInteger(time) && typeof time !== 'bigint' && pattern.test(timeText(time)),
     )
+  const hasDates = (role: Role) =>
+    !columns[role]?.areWhole && columns[role]?.cells.some((time) => typeof time === 'string' && isoDate.test(time))
   // Dates show their unit, and so do seconds since 1970 with a fraction.
-  const unclear = present.filter((role) => !units.has(role) && !has(role, isoDate) && !has(role, /^\d{10}\.\d/))
-  const isKnown = present.some((role) => units.has(role) || has(role, isoDate))
+  const unclear = present.filter((role) => !units.has(role) && !hasDates(role) && !has(role, /^\d{10}\.\d/))
+  const isKnown = present.some((role) => units.has(role) || hasDates(role))
   // A clock and a duration often have different units. Only small whole numbers are taken for steps of one counter.
   const isCounted = () =>
     [columns.begin, columns.duration].every((each) => each?.cells.every((time) => /^\d{0,9}$/.test(timeText(time))))
@@ -108,9 +110,24 @@ function nanosecondsIn(table: Table, column: Column | undefined, places: number,
       times[row] = (cell - whole) * unit - rest
       return
     }
+    // Such a number is printed without an exponent.
+    if (typeof cell === 'number' && cell >= 1e-6 && cell < 2 ** 52 && Number.isSafeInteger(whole)) {
+      times[row] = (Math.floor(cell) - whole) * unit - rest + decimalsOf(cell, places)
+      return
+    }
     const time = exactTime(cell, places)
     if (time === null) table.fail(`the time ${column.name} should be a finite number`, row)
     if (time !== undefined) times[row] = Number(time - origin)
   })
   return times
+}
+
+/** The first digits after the point, as a whole number. A multiplication would add the rounding error of the double. */
+function decimalsOf(time: number, places: number): number {
+  const text = String(time)
+  const first = text.indexOf('.') + 1
+  let digits = 0
+  for (let at = first; at < first + places; at++)
+    digits = 10 * digits + (at < text.length ? text.charCodeAt(at) - 0x30 : 0)
+  return digits
 }

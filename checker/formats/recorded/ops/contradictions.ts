@@ -79,7 +79,8 @@ export function contradictionsIn(reading: Reading): readonly string[] {
     if (count > 0 || typeof columns.answer?.cells[row] === 'string') return false
     for (let place = 0; place < sources.length; place++) {
       const cell = sources[place]?.column.cells[row] ?? ''
-      if (cell !== 'ok' && cell !== 200 && cell !== '') return false
+      const isDone = cell === true && sources[place]?.role === 'done' && !isLog && response !== false
+      if (!isDone && cell !== 'ok' && cell !== 200 && cell !== '') return false
     }
     return true
   }

@@ -1,6 +1,8 @@
 /** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
 
 import type { Json } from '../../../base/data/json.ts'
+import { remembered } from '../../events/functions.ts'
+import { exactNumber } from '../../text/exact-number.ts'
 import { FormatError } from '../../text/text.ts'
 import { Unreadable, ValueReader } from '../../text/value-reader.ts'
 import { type Role, timeRoles } from '../names/roles.ts'
@@ -18,11 +20,15 @@ interface Sheet {
 /** Replaces the text in each cell by its value. */
 export function convertCells(table: Sheet): void {
   const { columns, isPadded, fail } = table
-  const toTime = timeReader(table)
+  const mark = decimalMarkIn(table)
+  const toTime = timeReader(mark, fail)
+  const plainTime = (cell: string) => {
+    if (/^[1-9]\d{17,18}$/.test(cell)) return BigInt(cell)
+    return mark === '.' && /^(?:0|[1-9]\d*)\.\d+$/.test(cell) ? numberIn(cell) : undefined
+  }
   const areStrings = appendsStrings(table)
   if (!areStrings) refuseTwoSpellings(table)
   const valueIn = (cell: string, role: Role | undefined, row: number): Cell | bigint => {
-    if (isTimeRole(role) && /^[1-9]\d{17,18}$/.test(cell)) return BigInt(cell)
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, row)
     if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, row)
@@ -43,20 +49,28 @@ export function convertCells(table: Sheet): void {
   }
   for (const { column, role } of columns) {
     const keepsNumbers = role !== 'key' && !flagRoles.includes(role) && !(areStrings && valueRoles.includes(role))
-    column.convert((cell, row) => valueIn(String(cell), role, row), keepsNumbers)
+    let row = 0
+    // Unlike times, most other cells repeat.
+    const converted = isTimeRole(role)
+      ? (cell: string) => plainTime(cell) ?? valueIn(cell, role, row)
+      : remembered((cell: string) => valueIn(cell, role, row))
+    column.convert((cell, place) => {
+      row = place
+      return converted(cell)
+    }, keepsNumbers)
   }
 }
 
-/** The different strings that match a pattern in the columns with these roles, without blanks around them. */
+/** The strings that match a pattern in the columns with these roles, without blanks around them. */
 function textsIn({ columns }: Sheet, roles: readonly (Role | undefined)[], pattern: RegExp): readonly string[] {
-  const texts = new Set<string>()
+  const texts: string[] = []
   for (const { column } of columns.filter(({ role, column }) => roles.includes(role) && !column.areWhole)) {
     const cells = roles.includes('f') ? column.values : column.cells
     cells.forEach((cell) => {
-      if (typeof cell === 'string' && pattern.test(cell.trim())) texts.add(cell.trim())
+      if (typeof cell === 'string' && pattern.test(cell.trim())) texts.push(cell.trim())
     })
   }
-  return [...texts]
+  return texts
 }
 
 /** How programs and databases write that there is no value. */
@@ -102,26 +116,26 @@ function mayBeGrouped(text: string, { separator }: Sheet): boolean {
   return /^-?[1-9]\d{0,2},\d{3}$/.test(text) || (separator === ';' && /^-?[1-9]\d{0,2}\.\d{3}$/.test(text))
 }
 
+/** `undefined` unless some times show their decimal mark, and all of them agree. */
+function decimalMarkIn(table: Sheet): string | undefined {
+  const marks = new Set<string>()
+  for (const text of textsIn(table, timeRoles, /^-?\d+(?:[.,]\d+)+$/)) {
+    // The last mark of a number is decimal, unless the same mark comes before it.
+    if (!mayBeGrouped(text, table)) marks.add(/(?:^-?|,)\d+\.\d+$|,\d+,\d+$/.test(text) ? '.' : ',')
+  }
+  return marks.size === 1 ? [...marks][0] : undefined
+}
+
 /**
  * Returns a function that rewrites a time such as `1,5` or `1,234,567.5` as a plain number. It fails for `1,234`, unless
  * another time in the table shows what that mark means.
  */
-function timeReader(table: Sheet): (text: string, row: number) => string {
-  const { fail } = table
-  const times = textsIn(table, timeRoles, /^-?\d+(?:[.,]\d+)+$/).filter((text) => !mayBeGrouped(text, table))
-  // The last mark of a number is decimal, unless the same mark comes before it.
-  const decimalMarks = new Set(
-    times.map((text) => {
-      const marks = text.replace(/[^.,]/g, '')
-      return /,,$/.test(marks) ? '.' : /\.\.$/.test(marks) ? ',' : marks.at(-1)
-    }),
-  )
-  const [mark] = decimalMarks
+function timeReader(mark: string | undefined, fail: Fail): (text: string, row: number) => string {
   const localNumber =
     mark === ',' ? /^-?(?:\d+|\d{1,3}(?:\.\d{3})+)(?:,\d+)?$/ : /^-?(?:\d+|\d{1,3}(?:,\d{3})+)(?:\.\d+)?$/
   return (text, row) => {
     if (!/^-?\d+(?:[.,]\d+)+$/.test(text)) return text
-    if (decimalMarks.size !== 1 || !localNumber.test(text)) {
+    if (mark === undefined || !localNumber.test(text)) {
       fail(
         `it is unclear whether the time ${text} has decimals or separated thousands; save times as whole numbers without separators`,
         row,
@@ -133,8 +147,7 @@ function timeReader(table: Sheet): (text: string, row: number) => string {
 
 /** A number with too many digits for a double stays a string, which is still exact as a time or as an id. */
 function numberIn(text: string): Json {
-  const value = text.length <= 15 ? Number(text) : new ValueReader(text, 'json').valueOrUnreadable()
-  return value instanceof Unreadable ? text : value
+  return text.length <= 15 ? Number(text) : (exactNumber(text) ?? text)
 }
 
 /** A list or a map in JSON or EDN, such as the parts of a transaction. `undefined` if the cell is neither. */

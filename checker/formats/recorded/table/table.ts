@@ -5,7 +5,6 @@
 
 import type { Json } from '../../../base/data/json.ts'
 import { plural } from '../../../base/text/plural.ts'
-import { remembered } from '../../events/functions.ts'
 import { FormatError, positionIn, type Text } from '../../text/text.ts'
 import { Unreadable } from '../../text/value-reader.ts'
 import { hasParts } from '../names/shapes.ts'
@@ -81,14 +80,12 @@ export class Column {
     return this.#areWhole
   }
 
-  /** Replaces each cell. `convert` gets a cell that repeats only once, with its first row. */
-  convert(convert: (cell: Column['cells'][number], row: number) => Cell | bigint, keepsNumbers: boolean): void {
+  /** Replaces each cell, or each that is no number. */
+  convert(convert: (text: string, row: number) => Cell | bigint, keepsNumbers: boolean): void {
     if (keepsNumbers && this.areWhole) return
     const { cells } = this
-    let row = 0
-    const converted = remembered((cell: Column['cells'][number]) => convert(cell, row))
-    for (; row < cells.length; row++)
-      if (!keepsNumbers || typeof cells[row] !== 'number') cells[row] = converted(cells[row])
+    for (let row = 0; row < cells.length; row++)
+      if (!keepsNumbers || typeof cells[row] !== 'number') cells[row] = convert(String(cells[row]), row)
     this.#values = this.#areWhole = undefined
   }
 

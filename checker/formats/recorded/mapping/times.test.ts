@@ -1,0 +1,26 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { readHistory } from '../../guess.ts'
+
+test('a time with decimals is the same as a number, as a string and in a table', () => {
+  const offsets = fc.array(fc.nat(1e9), { minLength: 1, maxLength: 4 })
+  const property = fc.property(
+    fc.constantFrom(0, 1.7e9),
+    fc.constantFrom('s', 'ms', 'ns'),
+    offsets,
+    (origin, unit, all) => {
+      const times = all.map((each) => origin + (1 + each) / 7e4)
+      const record = (time: number | string) => ({
+        op: 'put',
+        value: 1,
+        [`start_${unit}`]: time,
+        [`end_${unit}`]: time,
+      })
+      const table = [Object.keys(record(0)), ...times.map((time) => Object.values(record(time)))].join('\n')
+      const { events } = readHistory(JSON.stringify(times.map(String).map(record)))
+      expect(readHistory(JSON.stringify(times.map(record))).events).toEqual(events)
+      expect(readHistory(table).events).toEqual(events)
+    },
+  )
+  fc.assert(property, { numRuns: 30 })
+})
