@@ -90,8 +90,9 @@ function lackIn({ name, model, operations }: AnyInput): string | undefined {
   return lack
 }
 
-/** An output leaves out that the expected tag matched. */
+/** An output leaves out that the expected tag matched, and the nil of a transaction's read that matches any value. */
 function responseOf({ input, output }: AnyOperation): unknown {
+  if (Array.isArray(output)) return output.map((seen) => seen ?? null)
   return fieldOf(input, 'ifMatch') !== undefined && typeof output === 'object' ? { applied: true, ...output } : output
 }
 
