@@ -24,7 +24,9 @@ export async function falseFixesTable(chosen: readonly string[], user: User): Pr
     console.error(`${bug.name} (${bug.layer}): ${project.finding}, prepared by ${project.release} in ${shown(project)}`)
     for (const each of cases) {
       const verified = await verifiedAfter(each.edit, each, user)
-      console.error(`  ${nameOf(each)} (${each.kind}): ${verified.answer} after ${shown(verified)}`)
+      console.error(
+        `  ${nameOf(each)} (${each.kind}): ${verified.answer} after ${shown(verified)} and ${verified.nearbyPlans} nearby plans`,
+      )
       results.push({ ...verified, kind: each.kind })
     }
   }

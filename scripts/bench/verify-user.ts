@@ -4,6 +4,9 @@ import { appendFileSync, cpSync, existsSync, readFileSync, realpathSync, rmSync,
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { type Bug, definition, writeProject } from '../../calibration/false-fixes/project.ts'
+import { nearbyPlansIn } from '../../controller/investigate/verify/nearby/nearby.ts'
+import { triesFile } from '../../controller/investigate/verify/tries.ts'
+import { defaultRoot } from '../../results/store/run.ts'
 import { cpuSecondsOfTree } from './cpu-time.ts'
 
 export interface User {
@@ -32,12 +35,14 @@ export interface Prepared extends Cost {
 
 export interface Verified extends Cost {
   readonly answer: Answer
+  /** The nearby plans that ran before the answer. For a false fix, this shows how many a proof must have. */
+  readonly nearbyPlans: number
 }
 
 export const answers = ['fixed', 'still failing', 'undecided'] as const
 export type Answer = (typeof answers)[number]
 
-interface Finished extends Cost {
+export interface Finished extends Cost {
   readonly exitCode: number | undefined
   readonly output: string
 }
@@ -79,14 +84,20 @@ export async function verifiedAfter(
     edit(copy)
     const limit = user.verifyFor === undefined ? [] : ['--for', user.verifyFor]
     const words = ['verify', finding, '--jobs', '1', ...limit]
-    const { exitCode = -1, output, ...cost } = await faultline(words, copy, user)
-    if (afterFailure.test(output)) return { answer: 'still failing', ...cost }
-    const answer = answers[exitCode]
-    assert(answer && output.includes(`${answer}: `), `verify gave no answer; see ${copy}.log`)
-    return { answer, ...cost }
+    const { exitCode, output, ...cost } = await faultline(words, copy, { ...user, endsAt: afterFailure })
+    const answer = afterFailure.test(output) ? 'still failing' : answerOf({ exitCode, output })
+    assert(answer, `verify gave no answer; see ${copy}.log`)
+    const file = join(copy, defaultRoot, triesFile)
+    const tries = (existsSync(file) ? readFileSync(file, 'utf8') : '').split('\n').slice(0, -1)
+    return { answer, nearbyPlans: nearbyPlansIn(tries.map((line) => JSON.parse(line))), ...cost }
   } finally {
     rmSync(copy, { recursive: true })
   }
+}
+
+export function answerOf({ exitCode = -1, output }: Pick<Finished, 'exitCode' | 'output'>): Answer | undefined {
+  const answer = answers[exitCode]
+  return output.includes(`${answer}: `) ? answer : undefined
 }
 
 function projectOf({ name }: Bug, { projects, isReal }: User): string {
@@ -108,14 +119,18 @@ async function untilFailure(bug: Bug, user: User): Promise<Finished[]> {
 }
 
 /** The argument in the latest advice to run this command. A path becomes relative, so that it also fits a copy. */
-function advised(command: string, steps: readonly Finished[], project: string): string | undefined {
+export function advised(command: string, steps: readonly Finished[], project: string): string | undefined {
   const output = steps.map((step) => step.output).join('\n')
   const argument = [...output.matchAll(new RegExp(`npx faultline ${command} (\\S+)`, 'g'))].at(-1)?.[1]
   return argument?.replace(`${realpathSync(project)}/`, '')
 }
 
 /** The cache of kept code is in the folder of the projects, so that it lasts as long as they do. */
-async function faultline(words: readonly string[], cwd: string, { release, projects }: User): Promise<Finished> {
+export async function faultline(
+  words: readonly string[],
+  cwd: string,
+  { release, projects, endsAt }: Pick<User, 'release' | 'projects'> & { readonly endsAt?: RegExp },
+): Promise<Finished> {
   const child = execa(process.execPath, [join(release, 'controller/launch.js'), ...words], {
     cwd,
     env: { XDG_CACHE_HOME: join(projects, 'cache'), NO_COLOR: '1' },
@@ -124,7 +139,7 @@ async function faultline(words: readonly string[], cwd: string, { release, proje
     reject: false,
   })
   assert(child.pid, 'Node.js did not start')
-  child.stdout.on('data', (text) => words[0] === 'verify' && afterFailure.test(String(text)) && child.kill('SIGKILL'))
+  child.stdout.on('data', (text) => endsAt?.test(String(text)) && child.kill('SIGKILL'))
   const cpuS = await cpuSecondsOfTree(child.pid, child)
   const { exitCode, all: output, durationMs } = await child
   appendFileSync(`${cwd}.log`, `$ faultline ${words.join(' ')}\n${output}\n`)
