@@ -64,7 +64,8 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
     stored === undefined
       ? drawn(names, { ...settings, ...(isSimulated && { isSimulated }) })
       : read(stored, names, { ...settings, ...(isSimulated && { isSimulated }) })
-  const plan = withLabel(given, claimLabel(root, given.system.name))
+  const without = [...new Set([...(given.without ?? []), ...(settings.without ?? [])])]
+  const plan = withLabel({ ...given, ...(without.length > 0 && { without }) }, claimLabel(root, given.system.name))
   // `simulate` has no flag for `without`.
   if (isSimulated)
     return simulated(plan, { root, failFast, repeat: (stored ?? settings.without) === undefined ? repeat : undefined })

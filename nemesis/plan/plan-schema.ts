@@ -163,6 +163,7 @@ const plan = object({
     }),
   ),
   hasDrawnFaults: v.optional(v.boolean()),
+  without: v.optional(v.array(v.string())),
   leftOut: v.optional(v.unknown()),
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),

@@ -99,6 +99,8 @@ export interface Plan {
   readonly scenarios?: Scenarios
   /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
   readonly hasDrawnFaults?: boolean
+  /** The faults that the user has ruled out with `--without`. `verify` does not add them. Default: none. */
+  readonly without?: readonly string[]
   /** The default faults that are not in the plan because the system does not support them, with the reasons. */
   readonly leftOut?: Readonly<Record<string, string>>
   /**

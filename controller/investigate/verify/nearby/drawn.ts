@@ -63,7 +63,8 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
   )
   const list = (aimed.length > 0 ? aimed : dealt).map((each, at) => ({ ...each, id: `s${at + 1}` }))
   if (drawn?.scenarios === undefined || list.length === 0) return undefined
-  const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, recoveryMs, scenarios } = originalOf(reproducer)
+  const { durationMs, hasDrawnFaults, hasOpenPace, hasOpenRecovery, recoveryMs, scenarios, without } =
+    originalOf(reproducer)
   const { calmMs, failoverMs } = scenarios ?? drawn.scenarios
   const { hasDrawnFaults: _hasDrawnFaults, ...plan } = drawn
   return {
@@ -73,6 +74,7 @@ export function drawnPlan(reproducer: Reproduced, random: Random, scope: Scope):
     ...(hasDrawnFaults && { hasDrawnFaults }),
     ...(hasOpenPace && { hasOpenPace }),
     ...(hasOpenRecovery && { hasOpenRecovery }),
+    ...(without && { without }),
     faults: [],
     scenarios: { ...drawn.scenarios, failoverMs, ...(calmMs !== undefined && { calmMs }), list },
   }
@@ -89,7 +91,7 @@ function drawWithOwnFaults(reproducer: Reproduced, random: Random, scope: Scope)
     const [without, ownFaults] = unwantedFaults(reproducer, random, scope)
     const options: Omit<PlanOptions, 'seed'> = {
       ...settingsFor(reproducer, random, scope),
-      without,
+      without: [...without, ...(originalOf(reproducer).without ?? [])],
       hasChanges: needed.some((kind) => Object.hasOwn({ ...changes, ...restartFaults }, kind)),
       hasAllScenarios: true,
       durationMs: dealtMs,
