@@ -60,7 +60,7 @@ export function verifyCommand(): Command {
     .addOption(
       new Option(
         '--for <duration>',
-        'time limit, such as 90s, 10m or 2h. Building the store and storing a simulated failure can exceed it',
+        'time limit, such as 90s, 10m or 2h. A build of the store can exceed it. Storing a simulated failure ends neither at this limit nor at the first Ctrl-C',
       )
         .argParser(duration)
         .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),

@@ -102,6 +102,11 @@ test('the passes begin with the seeds that have failed', () => {
   expect(next(evidenceOf([...tries, now('p', { seed: 'unlucky' })]), hourMs)).not.toHaveProperty('seed')
 })
 
+test('a seed with which the old code was searched for another failure is not repeated', () => {
+  const tries = [old('FFFFFF'), old('F', { seed: 'look', isExact: true, call: 'now' })]
+  expect(next(evidenceOf(tries), hourMs)).not.toHaveProperty('seed')
+})
+
 test('the runs that can go beside a try are those that would follow it', () => {
   const more = { candidates: [{ ...given, mayDelay: true }] } as const
   const tries = [old(rarely), old('F', { seed: 'a' }), old('F', { seed: 'b', isExact: true })]

@@ -14,7 +14,8 @@
  * 5. The rate includes the other forms of the bug, until one of them occurs again. From then on it has only the named
  *    failure. That is a second test of the same passes, so it gets the risk of the next count.
  * 6. A failure that is new since the edit may be the same bug in another form, such as a failed assertion. Leaving out
- *    its tries would leave only the passes, so it prevents the answer, and its call ends the count.
+ *    its tries would leave only the passes, so it prevents the answer, and its call ends the count. `newerIn` has the
+ *    exceptions, in which a failure of another bug accounts for it.
  * 7. The run that found the bug is no part of the rate: it was chosen because it failed. See `assumedRate`.
  * 8. A failing try may take longer than a pass, so a time limit could leave only the passes. An unfinished try that may
  *    have been about to fail therefore ends the count, although it is no failure.
@@ -218,12 +219,6 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
     isAmong(signature, older) || (!isAmong(alias, [named]) && isAmong(alias, older))
   const all = tries.flatMap(({ failures }) => failures)
   const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
-  // Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain.
-  const isExplained = (kind: Kind): boolean =>
-    remaining.some((other) => {
-      const [a, b] = [failureNamed(other), failureNamed(kind)]
-      return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
-    })
   // An old stale read stands for a rare one with another role, unless it may have been a form of the named failure.
   const mayBeRead = layer === undefined || isVague(failureNamed({ signature: named, layer }))
   const hadReads =
@@ -231,11 +226,35 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
     kindsIn(known, ({ isSymptom }) => !isSymptom)
       .map(failureNamed)
       .some(isStaleRead)
-  const isRare = ({ signature }: Kind): boolean =>
-    tries.filter((each) => hasKind(each, signature)).length <= rareShare * tries.length
-  const isNew = (kind: Kind): boolean =>
-    remaining.includes(kind) ? hasNewRole(kind, { known, tries }) && !(hadReads && isRare(kind)) : !isExplained(kind)
+  const rules = remaining.filter((kind) => kind.layer === 'rule')
+  // A broken rule corrupts the state, which can crash a node. An assertion of the named bug would be about as frequent as that.
+  const followsRule = (showing: readonly Try[]): boolean =>
+    showing.every((each) => rules.some(({ signature }) => hasKind(each, signature))) &&
+    isRarerThanNamed(showing.length, { known, tries })
+  const isNew = (kind: Kind): boolean => {
+    const showing = tries.filter((each) =>
+      each.failures.some((own) => !own.isAside && isAmong(own.signature, [kind.signature])),
+    )
+    const isRare = showing.length <= rareShare * tries.length
+    if (remaining.includes(kind)) return hasNewRole(kind, { known, tries }) && !(isRare && hadReads)
+    return (
+      !remaining.some((other) => standsFor(other, kind)) && !(isRare && kind.layer === 'crash' && followsRule(showing))
+    )
+  }
   return others.filter(isNew).map(({ signature }) => signature)
+}
+
+/** Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain. */
+export function standsFor(remaining: Kind, other: Kind): boolean {
+  const [a, b] = [failureNamed(remaining), failureNamed(other)]
+  return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
+}
+
+/** Whether the named failure had clearly more than so many hits, with the reproducers of these tries. */
+function isRarerThanNamed(hits: number, { known, tries }: Record<'known' | 'tries', readonly Try[]>): boolean {
+  const drawn = tries.filter(({ isExact }) => !isExact)
+  const earlier = [...new Set(drawn.map(({ reproducer }) => reproducer))].flatMap((id) => drawnFrom(known, id))
+  return isRarer({ hits, tries: drawn.length }, rateOf(earlier, isFailed))
 }
 
 /** The old code could easily pass all its tries if a failure has this rate. */

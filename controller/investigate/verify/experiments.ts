@@ -174,7 +174,7 @@ export class Experiments {
     return made
   }
 
-  /** Records that the answer was `fixed`. The next call then counts its passes from zero. */
+  /** Records that all tries of a proof have passed. The next call then counts its passes from zero. */
   storeProof(): void {
     const { call, codeFingerprint } = this.evidence
     const names = { reproducer: idOf(this.given), seed: '', call, codeFingerprint }
@@ -209,10 +209,10 @@ export class Experiments {
 
   #besideNearby(): Beside {
     const { before, count, outdated } = compare(this.evidence)
-    const signaturesIn = (tries: readonly Try[]): string[] =>
-      kindsIn(tries.filter((each) => !isNearby(each))).map(({ signature }) => signature)
+    const failuresIn = (tries: readonly Try[]): Try['failures'] =>
+      tries.flatMap((each) => (isNearby(each) ? [] : each.failures))
     const unfixed = before.filter((each) => each.seed !== '' && (isFailed(each) || each.isRelated))
-    return { before: signaturesIn(unfixed), now: signaturesIn([...outdated, ...count]) }
+    return { before: failuresIn(unfixed).map(({ signature }) => signature), now: failuresIn([...outdated, ...count]) }
   }
 
   /** The old options run today's code, so their failure also ends a count of calls without `--set`. */
@@ -244,7 +244,7 @@ export class Experiments {
     }
     const isOrdered = hasCores && runs.reason !== 'refutation'
     const isUrgent = (finished: FinishedRun): boolean =>
-      runs.reason === 'test' && judged(own, finished).result === 'failed'
+      runs.code === 'current' && runs.reason !== 'rate' && judged(own, finished).result === 'failed'
     const { interrupted, tries } = await tryPlans(this.#plans(plans), this.#trials(isFirstOfKind), {
       forMs,
       isParallel,

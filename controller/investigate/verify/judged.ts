@@ -1,7 +1,7 @@
 /** Says of one run whether the named failure occurred, and otherwise whether the run could have shown it. */
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { isAmong } from '../../../results/findings/causes.ts'
-import { crashSignature, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
+import { crashSignature, type Kind, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
 import { isVague, mayReplace } from '../../../results/findings/relation.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
@@ -12,6 +12,7 @@ import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { waitIn } from '../stalls.ts'
 import { isCutShort } from '../try-plans.ts'
 import { changedFields } from './changes.ts'
+import { standsFor } from './comparison.ts'
 import { ignoredError, layerOf, type Reproducer } from './reproducer.ts'
 import type { Judgement, TriedKind } from './tries.ts'
 
@@ -47,11 +48,11 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   }
 }
 
-/** The signatures of the other failures in the tries of the reproducer. */
+/** The other failures in the tries of the reproducer. */
 export interface Beside {
-  /** With the unfixed code. */
+  /** Their signatures with the unfixed code. */
   readonly before: readonly string[]
-  readonly now: readonly string[]
+  readonly now: readonly Kind[]
 }
 
 /**
@@ -76,7 +77,9 @@ export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, besi
     const isAlike =
       failure.layer === layerOf(reproducer) &&
       (isVague(failureNamed(failure)) || shows(failure, { ...finding, otherCauses }))
-    const isOfOtherBug = isAmong(failure.signature, [...otherCauses, ...beside.now])
+    const isOfOtherBug =
+      isAmong(failure.signature, [...otherCauses, ...beside.now.map(({ signature }) => signature)]) ||
+      (!isAlike && beside.now.some((kind) => !kind.isSymptom && standsFor(kind, failure)))
     const leadsToRule =
       layerOf(reproducer) === 'rule' && failure.explains.some((each) => isAmong(each, [finding.signature]))
     return !isFromFile && !isOfOtherBug && (isAlike || leadsToRule || isAmong(failure.signature, beside.before))

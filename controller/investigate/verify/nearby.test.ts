@@ -6,13 +6,18 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../../nemesis/plan/plan.ts'
 import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
+import { validRun } from '../../../results/store/examples.fixture.ts'
 import { type Problem, ruleProblem } from '../../../results/store/problems.ts'
+import { readWithoutHistory } from '../../../results/store/store.ts'
+import { run } from '../../library/run.ts'
 import type { PlanOptions } from '../../planning/inputs/options.ts'
 import { planOf } from '../../planning/planner/planner.ts'
+import { finishedRun } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
 import { originalOf, writeOriginal } from '../shrink/original.ts'
 import { seedsOf } from './edited-store.fixture.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
+import { judgedNearby } from './judged.ts'
 import { isNearby, nearbyPlan, nearbySeed } from './nearby/nearby.ts'
 import { withProbes } from './nearby/probes.ts'
 import type { Reproducer } from './reproducer.ts'
@@ -42,10 +47,16 @@ const reproducer: Reproducer = {
 /** Verifies a store that has this outcome in the plans for which `fails` is true, with time for so many tries. */
 async function verified(
   fails: (plan: Plan) => boolean,
-  { given = reproducer, tries = 60, outcome = 'stuck' as FakeOutcome['outcome'], problems = [] as Problem[] } = {},
+  {
+    given = reproducer,
+    tries = 60,
+    outcome = 'stuck' as FakeOutcome['outcome'],
+    problems = [] as Problem[],
+    passed = {} as FakeOutcome,
+  } = {},
 ) {
   const { plans, ...system } = fakeSystem((plan) =>
-    fails(plan) && outcome ? { outcome, ...(problems.length > 0 && { problems }) } : {},
+    fails(plan) && outcome ? { outcome, ...(problems.length > 0 && { problems }) } : passed,
   )
   const trials = { root, signal: new AbortController().signal, ...system }
   const options = { trials, refutes: true, nextSeed: seedsOf(`${fails}`), forMs: tries * 10_000 + 4_000 }
@@ -81,8 +92,14 @@ describe.each([
 
   test('meets that plan first after the next edit', async () => {
     const { failure } = await verified(fails)
-    const { now, text } = await verified(() => false)
-    expect(now.filter(({ finished }) => finished.plan.seed === failure?.plan.seed)).toHaveLength(4)
+    const { now, text } = await verified(() => false, { passed: { codeFingerprint: 'edited' } })
+    const first = now
+      .filter(isNearby)
+      .slice(0, 4)
+      .map(({ finished }) => finished.plan)
+    expect(first[0]).toEqual(failure?.plan)
+    for (const plan of first) expect(faultsOf(plan)).toEqual(failure && faultsOf(failure.plan))
+    expect(new Set(first.map(({ seed }) => seed)).size).toBe(4)
     expect(text).toContain(` in ${now.filter(isNearby).length - 3} nearby plans`)
   })
 })
@@ -165,6 +182,20 @@ describe('another failure of a nearby plan', () => {
     expect(await withRules(problems)).toMatchObject({ answer: 'undecided', newer: ['raft-kv/invariant/log-matching'] })
   })
 
+  test.each([
+    ['fixed', ['raft-kv/illegal/missing-write']],
+    ['undecided', []],
+  ])('is a stale read that the edit has removed from the reproducer: %s beside %j', (answer, remaining) => {
+    const signature = 'raft-kv/illegal/stale-read'
+    const finished = finishedRun({ id: '1', mode: 'real', group: '', plan: original }, validRun().outcome!, {
+      seconds: 1,
+    })
+    const failures = [{ signature, outcome: 'illegal', layer: 'read', symptoms: [], explains: [] }] as const
+    const beside = { before: [signature], now: remaining.map((name) => ({ signature: name, layer: 'write' }) as const) }
+    const [kind] = judgedNearby(reproducer, { ...finished, run: { ...finished.run, failures } }, beside).failures
+    expect(kind).toMatchObject(answer === 'fixed' ? { isAside: true } : { isOtherForm: true })
+  })
+
   test('belongs to another bug if it was a finding before the edit', async () => {
     const finding = { ...reproducer.finding, otherCauses: [causeOf(crash)] }
     const given = { ...withCrashes, finding, older: [crash] }
@@ -173,8 +204,10 @@ describe('another failure of a nearby plan', () => {
 })
 
 describe('the faults of nearby plans', () => {
-  function kindsNear(options: PlanOptions): Set<string> {
-    const plan = planOf({ isSimulated: true, durationMs: 8_000, ...options })
+  function kindsNear(
+    options: PlanOptions,
+    plan = planOf({ isSimulated: true, durationMs: 8_000, ...options }),
+  ): Set<string> {
     const mode = options.isSimulated === false ? 'real' : 'sim'
     const given: Reproducer = { ...reproducer, mode, plan, otherPlans: [] }
     const plans = Array.from({ length: 16 }, (_none, turn) => nearbyPlan(given, nearbySeed(turn, 'faults')))
@@ -194,6 +227,16 @@ describe('the faults of nearby plans', () => {
     expect(kinds).toContain('crash-point')
     expect(kinds).not.toContain('power')
   })
+
+  test.each([{ seed: 'v5-1' }, { seed: 'v5-plain-1', faults: ['kill'] }])(
+    'keep to `without` beside %j',
+    async (options) => {
+      const { dir } = await run({ ...options, root, isSimulated: true, durationMs: 3_000, without: ['pause'] })
+      const kinds = kindsNear(options, readWithoutHistory(dir).plan)
+      expect(kinds).toContain('partition')
+      expect(kinds).not.toContain('pause')
+    },
+  )
 
   test('keep to the exclusions of the definition', () => {
     const system = join(root, 'store.yaml')

@@ -24,7 +24,8 @@ import {
   type Standing,
   standingOf,
 } from './comparison.ts'
-import { isNearby, nearbyPlansIn } from './nearby/nearby.ts'
+import { isOfSystem } from './judged.ts'
+import { isNearby, nearbyPlansIn, redrawnSeeds } from './nearby/nearby.ts'
 import type { Try } from './tries.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
@@ -109,7 +110,9 @@ const mostMeasuring = { real: 20, sim: 100 }
 const fewTries = { real: 5, sim: 10 }
 /** A call ends after so many tries in a row that were neither failures nor passes. */
 const mostUseless = { real: 5, sim: 20 }
-/** The most tries with which the old code is searched for a new failure, and the current code is tested beside one. */
+/** The most tries that search the old code for a new failure. One bug hides another, so it may have been much rarer there. */
+const mostLooks = { real: 15, sim: 30 }
+/** The most tries of the current code beside a new failure. */
 const mostBesideNew = 30
 /** A count in the table needs so many tries. */
 export const fewestInTable = 3
@@ -118,8 +121,8 @@ const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { pass
 
 /** The new nearby plans that a fix needs, and those that it gets if the time allows. A regression test gets only the first. */
 const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16 } }
-/** A real try need not fail again, so a nearby plan that has refuted an earlier edit gets so many. */
-const repetitions = { sim: 1, real: 4 }
+/** A real try need not fail again, so a nearby plan that has refuted an earlier edit also gets so many other seeds. */
+const redraws = { sim: 0, real: 3 }
 
 /** The most runs that are chosen before the first of them has ended. */
 const mostAhead = 32
@@ -157,7 +160,26 @@ export function next(evidence: Evidence, leftMs: number): VerifyExperiment | Ans
     if (experiment) return firstOnOldCode(experiment, state) ?? experiment
   }
   if (state.now.some(isFailed)) return 'still failing'
-  return isGone(state) && state.newer.length === 0 && missingNearby(state) <= 0 ? 'fixed' : 'undecided'
+  return hasPassedAll(state) && !lacksEdit(state) ? 'fixed' : 'undecided'
+}
+
+export function hasPassedAll(state: State): boolean {
+  return isGone(state) && state.newer.length === 0 && missingNearby(state) <= 0
+}
+
+/** Whether the failure has occurred before with this code and these options. */
+export function isUnedited({ before, codeFingerprint, failedCode }: State): boolean {
+  const tested = before.filter((each) => each.code === 'current' && each.purpose === 'test' && isFailed(each))
+  const failed = [failedCode, ...tested.map((each) => each.codeFingerprint)]
+  return codeFingerprint !== undefined && failed.includes(codeFingerprint)
+}
+
+/**
+ * Whether the passes can only be luck, because this code has failed. A simulation first repeats the runs that failed. If
+ * those pass, there was an edit that the fingerprint has missed. A failure of the setup can end without an edit.
+ */
+export function lacksEdit(state: State): boolean {
+  return state.mode === 'real' && isUnedited(state) && isOfSystem(failureNamed({ signature: state.named }))
 }
 
 export function stateOf(evidence: Evidence, leftMs = 0): State {
@@ -201,8 +223,11 @@ function missing({ needed, passes }: Standing): number {
 function storedRuns({ candidates, now }: State): Runs | undefined {
   const isOpen = ({ id, storedSeed }: Candidate): boolean =>
     storedSeed !== undefined && !now.some(({ reproducer, seed }) => reproducer === id && seed === storedSeed)
-  const candidate = now.some(isFailed) ? undefined : candidates.find(isOpen)
-  return candidate && exactly(candidate, 'current')
+  return now.some(isFailed) ? undefined : sideBySide(candidates.filter(isOpen).map((each) => exactly(each, 'current')))
+}
+
+function sideBySide([first, ...following]: readonly Runs[]): Runs | undefined {
+  return first && { ...first, following }
 }
 
 function exactly({ id, storedSeed = '' }: Candidate, code: Try['code']): Runs {
@@ -261,22 +286,24 @@ function brokenSetup({ mode, now, plan }: State): Runs | 'answer' | undefined {
 /** A partial fix can close the path of one plan. The others have reached the bug on other paths. */
 function failedSeeds(state: State): Runs | undefined {
   const others = state.candidates.filter((each) => each !== state.plan && !each.isBranch)
-  const [failed] = others.flatMap(({ id }) => unrepeated(state, id).slice(0, enoughHits.sim))
-  const isEnough = state.now.filter(({ isExact }) => isExact).length >= state.candidates.length + enoughHits.sim
-  if (failed === undefined || isEnough) return undefined
-  const { reproducer, seed } = failed
-  return { reason: 'failed seed', code: 'current', reproducer, seed, isExact: true, runsToEnd: true, times: 1 }
+  const failed = others.flatMap(({ id }) => unrepeated(state, id).slice(0, enoughHits.sim))
+  const left = state.candidates.length + enoughHits.sim - state.now.filter(({ isExact }) => isExact).length
+  const runs = { reason: 'failed seed', code: 'current', isExact: true, runsToEnd: true, times: 1 } as const
+  return sideBySide(failed.slice(0, Math.max(0, left)).map(({ reproducer, seed }) => ({ ...runs, reproducer, seed })))
 }
 
 /** The simulated tries of a reproducer that have failed, and have not run since. The latest comes first. */
-function unrepeated({ before, candidates, count, mode, tries }: State, id: string): Try[] {
+function unrepeated({ before, call, candidates, count, mode, tries }: State, id: string): Try[] {
   const { storedSeed } = candidates.find((each) => each.id === id) ?? {}
   const seeds = (among: readonly Try[]): Try[] => among.filter(({ reproducer }) => reproducer === id)
   const latest = new Map(seeds(tries).map((each) => [each.seed, each]))
   const counted = new Set(seeds(count).map(({ seed }) => seed))
+  // A try that has looked for another failure may have had another plan, and its repetition would be no pass.
+  const isLook = (each: Try): boolean => each.call === call && each.isExact === true
   const isOpen = (each: Try): boolean =>
     isFailed(each) &&
     !isNearby(each) &&
+    !isLook(each) &&
     latest.get(each.seed) === each &&
     !counted.has(each.seed) &&
     ![storedSeed, ''].includes(each.seed)
@@ -341,8 +368,8 @@ function newFailures(state: State): Runs | 'answer' | undefined {
   if (signature === undefined || drawn < Math.min(needed, fewTries[mode])) return undefined
   const showing = now.filter((each) => hasKind(each, signature))
   const looks = looksSince(state, showing[0])
-  const most = Math.min(mostBesideNew, fewTries[mode] / 2 + (3 * now.length) / showing.length)
-  if (old === undefined || looks >= most) return drawn >= Math.min(needed, mostBesideNew) ? 'answer' : undefined
+  if (old === undefined || looks >= mostLooks[mode])
+    return drawn >= Math.min(needed, mostBesideNew) ? 'answer' : undefined
   const runs = { ...onOldCode(state), reason: 'other failure', isExact: true, other: { signature } } as const
   const same = looks < 3 ? showing[looks] : undefined
   if (same && mode === 'sim') return { ...runs, reproducer: same.reproducer, seed: same.seed }
@@ -374,10 +401,7 @@ function passes(state: State): Runs | undefined {
     if (earlier) return { ...runs, seed: earlier.seed, isExact: earlier.isExact ?? false, times: 1 }
     return { ...runs, ...(mayDelay && (now.length + at) % 3 === 0 && { isDelayed: true, isExact: true }), times: 1 }
   }
-  return {
-    ...runAt(0),
-    following: Array.from({ length: Math.min(times, mostAhead) - 1 }, (_none, at) => runAt(at + 1)),
-  }
+  return sideBySide(Array.from({ length: Math.min(times, mostAhead) }, (_none, at) => runAt(at)))
 }
 
 /** Completes the table, if an old failure remains and too few tries of the old code have lasted long enough to count it. */
@@ -399,12 +423,17 @@ function refutation(state: State): Runs | undefined {
   if (state.refutation === undefined || !isGone(state)) return undefined
   const runs = { reason: 'refutation', code: 'current', reproducer: plan.id, isExact: true, runsToEnd: true } as const
   const tried = count.filter(isNearby)
-  const refuting = tries.flatMap((each) => (isNearby(each) && (isFailed(each) || mayRefute(each)) ? each.seed : []))
-  for (const seed of refuting) {
-    const times = repetitions[mode] - tried.filter((each) => each.seed === seed).length
-    if (times > 0) return { ...runs, seed, times }
-  }
-  const firstTurn = tried.filter(({ seed }) => !refuting.includes(seed)).length
+  const refuting = tries.filter((each) => isNearby(each) && (isFailed(each) || mayRefute(each)))
+  // Beside another reproducer, the same seed gives only a plan of the same kind.
+  const seeds = new Set(
+    refuting.flatMap(({ reproducer, seed }) => [
+      seed,
+      ...redrawnSeeds(seed, reproducer === plan.id ? redraws[mode] : 0),
+    ]),
+  )
+  const open = [...seeds].filter((seed) => !tried.some((each) => each.seed === seed))
+  if (open.length > 0) return sideBySide(open.map((seed) => ({ ...runs, seed, times: 1 })))
+  const firstTurn = tried.filter(({ seed }) => !seeds.has(seed)).length
   const times = Math.max(missingNearby(state), leftMs > state.refutation.reserveMs ? skippedNearby(state) : 0)
   return times > 0 ? { ...runs, firstTurn, times } : undefined
 }

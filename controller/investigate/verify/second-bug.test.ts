@@ -110,7 +110,9 @@ test.each([
 
 test('the table has each failure before and after the fix', async () => {
   expect(await verified([both], { rate: { hits: 0, tries: 0 } })).toMatch(/^still failing: /)
-  expect(await verified([lostWrite], { rate: { hits: 0, tries: 0 } })).toMatchInlineSnapshot(`
+  expect(
+    await verified([{ ...lostWrite, codeFingerprint: 'edited' }], { rate: { hits: 0, tries: 0 } }),
+  ).toMatchInlineSnapshot(`
     "fixed: raft-kv/invariant/election-safety
       Excludes a failure rate above 46 % in 5 tries of the reproducer. Faults: kill in 5.
                              before     now
@@ -118,8 +120,6 @@ test('the table has each failure before and after the fix', async () => {
       lost write             4 of 4     5 of 5     remains: raft-kv/illegal/missing-write
 
       passes       5 in a row; 5 are needed
-      code         the same as in the failure, and so are the options
-    No edit was detected. Unless your fix is elsewhere, these passes were luck.
     The old code had this failure too: Anomaly. Every answer fits into one order of all ops that respects real time."
   `)
 })
@@ -131,6 +131,22 @@ test.each<[string, string, FakeOutcome[]]>([
   ['the other failure ends each try early', 'undecided', [{ ...rule('log-matching'), mainMs: 100 }]],
 ])('beside an older rule, nothing is fixed if %s', async (_title, answer, tries) => {
   expect(await verified(tries, { older: [logMatching] })).toMatch(new RegExp(`^${answer}: `))
+})
+
+const crash = failing({ outcome: 'node-crash', type: 'crash', name: 'TypeError', timesUs: [2e6] })
+const crashAfterRule = { ...crash, problems: [crash, rule('log-matching')].flatMap((each) => each.problems ?? []) }
+
+test.each([
+  ['is rare, and follows an older broken rule', 'fixed', crashAfterRule, 40, 10],
+  ['is rare, and occurs alone', 'undecided', crash, 40, 10],
+  ['is frequent', 'undecided', crashAfterRule, 2, 10],
+  ['is as rare as the named failure was', 'undecided', crashAfterRule, 12, 40],
+])('beside a new crash that %s, the answer is %s', async (_title, answer, crashed, passes, tries) => {
+  const outcomes = [rule('log-matching'), ...Array<FakeOutcome>(passes).fill({})].with(2, crashed)
+  const text = await verified(outcomes, { older: [logMatching], rate: { hits: 4, tries } }, 1e6)
+  expect(text).toMatch(
+    new RegExp(`^${answer}: .* ${answer === 'fixed' ? 'fits an old failure' : 'new'}: raft-kv/node-crash`, 's'),
+  )
 })
 
 test('the named failure also counts as a symptom, and the answer points to the failure before it', async () => {

@@ -4,9 +4,8 @@ import type { Rate } from '../../../results/findings/finding.ts'
 import { isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
-import { isUnedited } from './code-text.ts'
 import { drawnFrom, hasKind, isFailed, isOnlyAside, isRarer, kindsIn, ratedTries, rateOf } from './comparison.ts'
-import { fewestInTable, type State, triesBefore } from './next.ts'
+import { fewestInTable, isUnedited, type State, triesBefore } from './next.ts'
 import { ignoredError } from './reproducer.ts'
 import type { Try } from './tries.ts'
 
@@ -34,7 +33,8 @@ export function tableOf(state: State): string[] {
       wholeIn(tries).hits >= fewestInTable ? wholeIn(tries) : rateOf(tries, has)
     const isAlone = kindsIn(now, (kind) => isAmong(kind.signature, [signature]) && !kind.isSymptom).length > 0
     const trend = wholeIn(old).hits > 0 && isRarer(wholeIn(old), wholeIn(later)) ? ', and is more frequent' : ''
-    const known = isOnlyAside(now, signature) ? 'in a nearby plan' : `remains${trend}`
+    const ofOtherBug = before.some(has) || isUnedited(state) ? `remains${trend}` : 'fits an old failure'
+    const known = isOnlyAside(now, signature) ? 'in a nearby plan' : ofOtherBug
     const suspected = before.some(has) ? 'may be this bug' : 'new'
     const status = isAmong(signature, newer) && !isUnedited(state) ? suspected : known
     const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''

@@ -8,13 +8,15 @@ import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { changedFields, hidingFields } from './changes.ts'
-import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
-import { compare, drawnFrom, isFailed, isRarer, mayRefute, rateOf, standingOf } from './comparison.ts'
+import { codeText, codeWarning, returnedText } from './code-text.ts'
+import { compare, drawnFrom, hasKind, isFailed, isRarer, mayRefute, rateOf, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem, remainingGrowth } from './judged.ts'
-import { isNearby, nearbyPlansIn } from './nearby/nearby.ts'
+import { isNearby, nearbyPlansIn, planSeedOf } from './nearby/nearby.ts'
 import {
   type Evidence,
+  isUnedited,
+  lacksEdit,
   missingNearby,
   refutingTry,
   type State,
@@ -63,9 +65,9 @@ function estimateOf(state: State): string {
 
 type Progress = Pick<State, 'needed' | 'passes' | 'plan' | 'rate'>
 
-/** Whether the rate is so poorly known that no user would run the passes that it needs. */
+/** Whether a user should measure the rate, instead of running the hundreds of passes that an unknown one needs. */
 function isOutOfReach({ needed, passes, plan, rate }: Progress): boolean {
-  return rate.hits < 2 && (needed - passes) * plan.passMs > longestProofMs
+  return rate.hits < 2 && (needed - passes) * plan.passMs > (rate.hits === 0 ? 0 : longestProofMs)
 }
 
 function roughly(ms: number): string {
@@ -93,7 +95,7 @@ export function experimentText(experiment: VerifyExperiment): string {
 export function tryText(made: Made, standing: State): string {
   const { code, finished, reason, result } = made
   const { outcome, plan, run } = finished
-  const isRepeated = standing.tries.filter(({ seed }) => seed === made.seed).length > 1
+  const isRepeated = standing.tries.filter(({ seed }) => planSeedOf(seed) === planSeedOf(made.seed)).length > 1
   const progress = isNearby(made)
     ? `a nearby plan${isRepeated ? ' that has failed before' : ''}`
     : code === 'current' && standing.passes > 0
@@ -192,12 +194,15 @@ function standingText(verification: Verification): string {
   const { failure, needed, newer, now, partialFix, passes, plan } = verification
   if (failure || newer.length > 0) {
     const afterwards = { ...standingOf(compare({ ...verification, call: '' }), plan.id), plan }
-    const isUnknown = isOutOfReach(afterwards) || (afterwards.rate.hits === 0 && verification.old === 'kept code')
-    return isUnknown
+    const why = !failure && afterwards.needed > needed ? ', as each further attempt needs more' : ''
+    return isOutOfReach(afterwards)
       ? 'their number depends on a failure rate, which is not known yet'
-      : `a fix needs ${count(afterwards.needed)} in a row`
+      : `a fix needs ${count(afterwards.needed)} in a row${why}`
   }
-  if (isOutOfReach(verification)) return `${count(passes)} in a row, which proves nothing without a failure rate`
+  if (isOutOfReach(verification)) {
+    const excluded = passes > 0 ? `, which excludes a failure rate above ${excludedRate(passes)}` : ''
+    return `${count(passes)} in a row${excluded}; the rate of the unfixed code is not known`
+  }
   const before = passes - drawnFrom(now, plan.id).filter(({ result }) => result === 'passed').length
   const why = partialFix ? `, as the last unfixed code failed in only ${partialFix.hits} of ${partialFix.tries}` : ''
   return `${count(passes)} in a row${before > 0 ? `, ${count(before)} of them in earlier calls` : ''}; ${count(needed)} are needed${why}`
@@ -236,6 +241,7 @@ function adviceFor(reproducer: Reproducer, verification: Verification): string[]
       : []),
     ...(differences.length > 0 ? ['Check that you intended these changes, because they can also hide a bug.'] : []),
     ...others
+      .filter(({ failure, isAside }) => isAside || verification.before.some((each) => hasKind(each, failure.signature)))
       .slice(0, 1)
       .map(
         (other) =>
@@ -336,6 +342,12 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
+  if (verification.isGone && lacksEdit(verification))
+    return [
+      'Fix the bug, or check that the nodes run your fix.',
+      'This code has failed before, so its passes prove no fix.',
+      'If your fix is outside the files that faultline compares, edit one of those too. See "Edits" in docs/verify.md.',
+    ]
   if (verification.isGone)
     return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate
@@ -344,7 +356,7 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       ? 'has no failure rate yet'
       : `has failed in only ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`
   return [
-    ...(isOutOfReach(verification) && !isFromFile
+    ...(isOutOfReach(verification) && !isFromFile && old === undefined
       ? ['Measure how often the unfixed code fails.']
       : [isFromFile ? 'It needs more time.' : `${again}${addsUp ? ' The passes add up.' : ''}`]),
     ...(searches.some(({ code }) => code === 'current') ? ['A search found no plan that fails with this code.'] : []),

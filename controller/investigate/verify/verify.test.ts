@@ -24,6 +24,7 @@ const unmeasured: Reproducer = {
 }
 const measured: Reproducer = { ...unmeasured, rate: { hits: 4, tries: 5 } }
 const stuck: FakeOutcome = { outcome: 'stuck' }
+const edited: FakeOutcome = { codeFingerprint: 'edited' }
 const withBug = ({ system }: Plan): FakeOutcome => (system.bug === undefined ? {} : stuck)
 
 /** Verifies with time for so many tries. */
@@ -243,7 +244,7 @@ test('an older bug that stops most operations gives no pass', async () => {
 
 test('a failure that a call has seen beside the bug is older than the fix', async () => {
   expect((await verified(inTurn(crash, stuck))).answer).toBe('still failing')
-  expect((await verified(() => crash)).answer).toBe('fixed')
+  expect((await verified(() => ({ ...crash, ...edited }))).answer).toBe('fixed')
 })
 
 test('a handler that ignores the error of a crash gives no pass', async () => {
@@ -304,9 +305,19 @@ test('the run that found a bug is no measure of its rate', async () => {
   expect(text).toContain('on the code that has the bug')
 })
 
+test('without a rate, the answer has the rate that its passes exclude, and asks for no number of them', async () => {
+  const reproducer: Reproducer = { ...unmeasured, mode: 'sim', rate: { hits: 0, tries: 20 } }
+  const { needed, text } = await verified(() => ({}), { reproducer, tries: 10 })
+  expect(needed).toBe(1_270)
+  expect(text).toMatch(
+    /^undecided: \S+\n {2}Measure how often .*10 in a row, which excludes a failure rate above 26 %/s,
+  )
+  expect(text).not.toContain('1,270')
+})
+
 test('a call on the unfixed code measures the rate for the next one', async () => {
   expect(await verified(() => stuck, { reproducer: unmeasured })).toMatchObject({ now: { length: 4 } })
-  expect(await verified(() => ({}), { reproducer: unmeasured })).toMatchObject({ answer: 'fixed', passes: 5 })
+  expect(await verified(() => edited, { reproducer: unmeasured })).toMatchObject({ answer: 'fixed', passes: 5 })
 })
 
 test('with a fix by option, the old options measure an unknown rate', async () => {

@@ -15,6 +15,7 @@ import { enlarged, varied, withOtherKinds } from './variations.ts'
 /** A plan that refutes a fix becomes a reproducer, whose own seed must not look like that of a nearby try. */
 const prefix = 'nearby '
 const prefixInPlan = 'varied '
+const redrawn = ' redrawn '
 
 /** The seed of the nth try, from 0. The seed alone gives the plan, so a later call can repeat a try that has failed. */
 export function nearbySeed(turn: number, seed: string): string {
@@ -30,9 +31,19 @@ export function isNearby({ seed }: { readonly seed: string }): boolean {
   return seed.startsWith(prefix)
 }
 
-/** The number of nearby plans in these tries. A real plan that has refuted an earlier edit runs several times. */
+/** So many seeds for the faults of this try, with other operations and timings. */
+export function redrawnSeeds(seed: string, length: number): string[] {
+  return Array.from({ length }, (_none, at) => `${planSeedOf(seed)}${redrawn}${at + 1}`)
+}
+
+/** The part of a seed that chooses the plan. */
+export function planSeedOf(seed: string): string {
+  return seed.split(redrawn)[0] ?? seed
+}
+
+/** The number of different nearby plans in these tries. */
 export function nearbyPlansIn(tries: readonly { readonly seed: string }[]): number {
-  return new Set(tries.filter(isNearby).map(({ seed }) => seed)).size
+  return new Set(tries.filter(isNearby).map(({ seed }) => planSeedOf(seed))).size
 }
 
 /** Returns `undefined` if the system allows no such plan. */
@@ -67,7 +78,7 @@ const turns = ['aimed', 'exchanged', 'aimed', 'longer', 'open', 'varied', 'aimed
 export function nearbyPlan(reproducer: Reproduced, seed: string): Plan {
   const { mode, otherPlans = [], plan } = reproducer
   const turn = Number.parseInt(seed.slice(prefix.length), 10)
-  const chosen = otherPlans[turn] ?? newPlan(reproducer, turn - otherPlans.length, seededRandom(seed))
+  const chosen = otherPlans[turn] ?? newPlan(reproducer, turn - otherPlans.length, seededRandom(planSeedOf(seed)))
   return withSeed(canRun({ plan: chosen }, mode) ? chosen : plan, prefixInPlan + seed.slice(prefix.length))
 }
 
