@@ -96,6 +96,16 @@ test.for<[string, string[], Files, Files]>([
     { 'start.sh': '#!/bin/sh\nmkdir -p data\nexec "$(dirname "$0")/bin/kv" "$@" # ssh', 'bin/kv': binary },
     {},
   ],
+  [
+    'a script with quoted commands',
+    ['./start.sh'],
+    {
+      'start.sh': '#!/bin/sh\necho "local; ssh is off"\nARGS="-f kv.toml"\nsu kv -c "cd bin && ./kv $ARGS"',
+      'bin/kv': binary,
+      'kv.toml': '',
+    },
+    {},
+  ],
 ])(
   'the fingerprint of %s changes with its code, and with nothing else',
   { tags: ['slow'] },

@@ -4,6 +4,7 @@ import { basename } from 'node:path'
 import { writtenOf } from '../clients/advice.ts'
 import type { CommandLine, DefinedNode, SystemDefinition } from '../definition.ts'
 import { hostTable } from '../host-names.ts'
+import { commandsIn } from '../shell-text.ts'
 import { refuseEscapes } from './own-data/advice.ts'
 import { type Escape, escapesInArguments, escapesInVariables, type Guard, readEnvFile } from './own-data/guard.ts'
 import { definedIn, envFilesOf, type InProject, projectFilesOf } from './project-files.ts'
@@ -123,7 +124,9 @@ function withoutShell(command: readonly string[]): readonly string[] {
   const [shell = '', flag, line = '', ...rest] = withoutVariables(command).words
   const isPlain =
     /^(ba|da)?sh$/.test(basename(shell)) && flag === '-c' && rest.length === 0 && /^[\w .,:=/@+-]*$/.test(line)
-  const inner = line.split(' ').filter((word) => word !== '' && word !== 'exec')
+  const inner = commandsIn(line)
+    .flatMap(({ words }) => words)
+    .filter((word) => word !== 'exec')
   return isPlain && scriptInShell.test(line)
     ? ['env', ...command.slice(command[0] === 'env' ? 1 : 0, -3), ...inner]
     : command

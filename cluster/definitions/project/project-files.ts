@@ -6,6 +6,7 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, statSync, symlinkSync } 
 import { basename, dirname, isAbsolute, join, normalize } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import type { SystemDefinition } from '../definition.ts'
+import { possiblePaths } from '../shell-text.ts'
 import { nodeProgram } from './project-paths.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 
@@ -87,7 +88,7 @@ export function isFile(path: string): boolean {
 /** Also splits the line of a shell. */
 function wordsOf(commands: Commands): string[] {
   return commands.flatMap((command) =>
-    command.flatMap((word, at) => (command[at - 1] === '-c' ? word.split(/[\s'"();&|<>]+/) : word)),
+    command.flatMap((word, at) => (command[at - 1] === '-c' ? (word.match(possiblePaths) ?? []) : word)),
   )
 }
 

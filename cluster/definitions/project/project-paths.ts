@@ -1,6 +1,7 @@
 /** Makes a command that was written for the project's directory work in the directory of a node. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
+import { possiblePaths } from '../shell-text.ts'
 import { directoryWith } from './scripts/package-manager.ts'
 import type { Invocation, Variables } from './scripts/recorder.ts'
 import { flagWithPath } from './scripts/watchers.ts'
@@ -65,7 +66,7 @@ function withPaths(command: readonly string[], { directory, written }: Place): s
     const before: string[] = []
     // A search path may or may not be within quotes, so it can take only a directory that needs none.
     const isPlain = !/[\s'"`$\\();&|<>]/.test(directory)
-    return line.replace(/[^\s'"();&|<>]+/g, (word) => {
+    return line.replace(possiblePaths, (word) => {
       const replaced = isPlain ? withSearchPath(full(word), before, directory) : full(word)
       before.push(word)
       return replaced

@@ -17,6 +17,7 @@ import { exchangeLine } from '../clients/line.ts'
 import { noteContact, noteRequest, noteResponse } from '../clients/raw-responses.ts'
 import { words } from '../command-words.ts'
 import { type DefinedNode, SurelyFailed } from '../definition.ts'
+import { possiblePaths } from '../shell-text.ts'
 import type { Client } from './client.ts'
 import { checkedMethod } from './grpc-methods.ts'
 import { headersOf } from './http-access.ts'
@@ -244,7 +245,7 @@ function contactOfExit(file: string, code: number | undefined): Contact | undefi
  */
 function directoryFor(command: readonly string[], { client, context }: Call): string {
   const names = command
-    .flatMap((word) => [word, ...word.split(/[\s'"();&|<>=@]+/)])
+    .flatMap((word) => [word, ...word.split(/[=@]/).flatMap((part) => part.match(possiblePaths) ?? [])])
     .map((name) => name.replace(/\{(options|env)\.[\w-]+\}/g, (placeholder) => fill(placeholder, context)))
     .filter((name) => !isAbsolute(name))
   // A bare word such as `get` is more likely a subcommand than a folder.

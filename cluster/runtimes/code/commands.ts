@@ -19,15 +19,18 @@ import { findProgram } from '../../definitions/programs.ts'
 import { type NodeStart, startOf } from '../../definitions/project/node-start.ts'
 import type { InProject } from '../../definitions/project/project-files.ts'
 import { withoutVariables } from '../../definitions/project/project-paths.ts'
+import { commandsIn } from '../../definitions/shell-text.ts'
 import { simulatedNodes } from '../nodejs/views.ts'
 import { CodeFiles, headOf, UnknownCode } from './code-files.ts'
 import { addJavaScript, addPython, javaScript, type Python } from './imports.ts'
 
 const remote = /^(docker(-compose)?|podman|nerdctl|kubectl|ssh|vagrant|lxc|incus)$/
-const prefix = /^(env|exec|then|else|do|\w+=.*|[-{].*)$/s
+const prefix = /^(env|exec|\w+=.*|-.*)$/s
 /** These programs only run another one. */
 const wrapper = /^(nice|nohup|numactl|prlimit|runuser|setpriv|setsid|stdbuf|strace|su|sudo|taskset|time(out)?|unshare)$/
 const shell = /^(ba|da|z|k)?sh$/
+/** The next word is a line for the shell. */
+const lineFlag = /^-\w*c$/
 const python = /^(python|pypy)[\d.]*$/
 const buildTool =
   /^(go|cargo|mvnw?|gradlew?|sbt|lein|cl(j|ojure)|mix|rebar3|dotnet|make|just|zig|stack|cabal|p?npm|yarn)$/
@@ -110,7 +113,8 @@ function addCommand(command: readonly string[], outer: Place, { isMain }: { isMa
   const place = { ...outer, env: { ...outer.env, ...withoutVariables(command).env } }
   const name = basename(program)
   if (remote.test(name)) throw new UnknownCode()
-  const lineAt = shell.test(name) ? args.findIndex((word) => /^-\w*c$/.test(word)) : -1
+  const startsShell = shell.test(name) || name === 'su' || (name === 'runuser' && !args.includes('-u'))
+  const lineAt = startsShell ? args.findIndex((word) => lineFlag.test(word)) : -1
   const [line = '', , ...parameters] = args.slice(lineAt + 1)
   if (lineAt >= 0)
     return addShellText(
@@ -138,15 +142,11 @@ function isProgram(word: string): boolean {
   return shell.test(basename(word)) || (!word.includes('/') && findProgram(word) !== undefined)
 }
 
-/** Splits a line or a script into commands, roughly. A variable before a slash is taken for the script's directory. */
 function addShellText(text: string, outer: Place): boolean {
-  const plain = text
-    .replace(/\\\n|(?<!\S)#.*|\d?>>?&?\s*[^\s;&|]+/g, ' ')
-    .replace(/['"]/g, '')
-    .replace(/\$\(dirname [^)]*\)|\$(\w+|\{[^}]*\})(?=\/)/g, '.')
-  const commands = plain
-    .split(/[;&|\n()]/)
-    .map((command) => command.split(/\s+/).filter(Boolean))
+  const commands = commandsIn(text)
+    .map(({ words }) =>
+      words.flatMap((word, at) => (lineFlag.test(words[at - 1] ?? '') ? expanded(word) : fieldsOf(word))),
+    )
     .filter((words) => words.length > 0 && !utility.test(words[0] ?? ''))
   let [place, isFound] = [outer, false]
   for (const words of commands) {
@@ -157,6 +157,16 @@ function addShellText(text: string, outer: Place): boolean {
     else if (addCommand(words, place, { isMain: words.includes('exec') || words === commands.at(-1) })) isFound = true
   }
   return isFound
+}
+
+/** A variable before a slash is taken for the script's directory. */
+function expanded(word: string): string {
+  return word.replace(/\$\(dirname\)|\$(\w+|\{[^}]*\})(?=\/)/g, '.')
+}
+
+/** A quoted word may become several arguments later, as in `ARGS="-jar kv.jar"`. */
+function fieldsOf(word: string): string[] {
+  return expanded(word).match(/\S+/g) ?? []
 }
 
 /** The paths that a word may name, as in `--config=store.toml` or `a.jar:lib/*`. */

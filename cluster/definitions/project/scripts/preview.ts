@@ -6,12 +6,10 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { quote } from 'shlex'
 import { remembered } from '../../../base/scratch.ts'
+import { commandsIn, leadingWords } from '../../shell-text.ts'
 import { type Given, invocationOf, manifestAbove, type Script } from './package-manager.ts'
 import { type Invocation, record, recorderPath } from './recorder.ts'
 import { isBuild, stepsOf } from './steps.ts'
-
-/** The words of a step up to its first pipe, redirection or command substitution. */
-const firstWords = /^(?:"(?:[^"`$\\]|\$(?!\())*"|'[^']*'|\$(?!\()|[^\n;|&<>()"'`$\\#])*/
 
 const lastStepVariable = 'FAULTLINE_LAST_STEP'
 const interpreter = /^(node|tsx|ts-node|sh|bash|python3?)$/
@@ -24,7 +22,7 @@ export function previewOf(script: Script, given: Given): Invocation[] {
     const isLast = at === steps.length - 1
     const separator = /^(&&|\|\|)$/.test(step.separator) ? step.separator : '\n'
     if (step.command !== undefined && !isBuild(step) && !isLast) return `{ ${step.text}\n}${separator}`
-    return `${lastStepVariable}=${isLast} ${quote(recorderPath())} ${firstWords.exec(step.text)?.[0]}${separator}`
+    return `${lastStepVariable}=${isLast} ${quote(recorderPath())} ${leadingWords(step.text)}${separator}`
   })
   const args = script.yarn ? given.args.map(quote) : []
   const text = args.length > 0 ? [lines.join(' ').trimEnd(), ...args].join(' ') : lines.join(' ')
@@ -44,11 +42,12 @@ export function namesReadBy(words: readonly string[], directory: string, depth =
   )
   if (/^(npm|pnpm|yarn)$/.test(program) && depth < 5) {
     const { scripts = {} } = manifestAbove(directory)
-    const text = [`pre${args[0]}`, args[0] ?? ''].map((name) => scripts[name] ?? '').join(';')
-    const steps = text.split(/[;&|\n]+/).filter((step) => !/^\s*(mkdir |echo [^>]*$)/.test(step))
-    return steps.flatMap((step) => [
-      ...(step.match(/(?<=\$\{?)\w+/g) ?? []),
-      ...namesReadBy(step.trim().split(/\s+/), directory, depth + 1),
+    const commands = [`pre${args[0]}`, args[0] ?? '']
+      .flatMap((name) => commandsIn(String(scripts[name] ?? '')))
+      .filter(({ redirections, words: [first] }) => first !== 'mkdir' && (first !== 'echo' || redirections.length > 0))
+    return commands.flatMap((command) => [
+      ...[...command.words, ...command.redirections].flatMap((word) => word.match(/(?<=\$\{?)\w+/g) ?? []),
+      ...namesReadBy(command.words, directory, depth + 1),
     ])
   }
   const path = resolve(directory, (interpreter.test(basename(program)) ? args[0] : program) ?? '')

@@ -1,10 +1,11 @@
 /**
- * Splits a script into its steps, at `&&`, `||`, `;` and line breaks. The shell decides where a step or a word ends: it is
- * asked with `-n`, which only checks the syntax. For example, the `;` in `echo "a;b"; node x.js` ends a step if another
- * command may follow it, and `{ echo "a; (:); }` is a syntax error.
+ * Groups the tokens of a script into steps, which end at `&&`, `||`, `;`, `&` and line breaks. The steps are run, so the shell
+ * confirms each end with `-n`, which only checks the syntax. For example, the first `;` in `if a; then b; fi` ends no step,
+ * because `{ if a; (:); }` is a syntax error.
  */
 import { spawnSync } from 'node:child_process'
 import { remembered } from '../../../base/scratch.ts'
+import { tokensOf } from '../../shell-text.ts'
 
 export interface Step {
   readonly text: string
@@ -38,6 +39,8 @@ export function isBuild({ command, text }: Step): boolean {
   return command.words.length > 0 && !builtIn.test(command.words[0] ?? '')
 }
 
+const separators = ['&&', '||', ';', '&', '\n']
+
 function split(script: string, shell: string): Step[] {
   const parses = (text: string): boolean => spawnSync(shell, ['-n', '-c', text], { stdio: 'ignore' }).status === 0
   const steps: Step[] = []
@@ -47,11 +50,12 @@ function split(script: string, shell: string): Step[] {
     if (!isBlank) steps.push({ text: text.trim(), separator, ...(command && { command }) })
   }
   let from = 0
-  for (const { 0: separator, index } of script.matchAll(/&&|\|\||[;&\n]/g)) {
-    if (!parses(`{ ${script.slice(from, index)}${separator} (:); }`) || /\|\s*$/.test(script.slice(from, index)))
-      continue
-    add(script.slice(from, index), separator)
-    from = index + separator.length
+  for (const { from: end, to, type, value: separator } of tokensOf(script)) {
+    if (type !== 'operator' || !separators.includes(separator)) continue
+    const text = script.slice(from, end)
+    if (/\|\s*$/.test(text) || !parses(`{ ${text}${separator} (:); }`)) continue
+    add(text, separator)
+    from = to
   }
   add(script.slice(from), '')
   return steps
@@ -59,19 +63,13 @@ function split(script: string, shell: string): Step[] {
 
 const keyword = /^(if|for|while|until|case|function|time|!|\{|\[\[)$/
 
-/** The list of a `for` loop accepts only words. A space ends a word if the loop may end there. */
+/** The list of a `for` loop accepts only words. */
 function simpleCommandOf(text: string, parses: (text: string) => boolean): SimpleCommand | undefined {
   const isPlain = /^[\w\s=./:,@+-]*$/.test(text)
   if (!isPlain && !parses(`for _ in ${text}\ndo :; done`)) return undefined
-  const words: string[] = []
-  let word = ''
-  for (const part of text.split(/(\s)/)) {
-    if (word === '' && part.startsWith('#')) break
-    const isEnd = /^\s$/.test(part) && (!/['"`\\({]/.test(word) || parses(`for _ in ${word}; do :; done`))
-    if (isEnd && word !== '') words.push(word)
-    word = isEnd ? '' : `${word}${part}`.replace(/^\\\n$/, '')
-  }
-  if (word !== '') words.push(word)
+  const tokens = tokensOf(text).filter(({ type, value }) => type !== 'operator' || value !== '\n')
+  if (tokens.some(({ type }) => type !== 'word')) return undefined
+  const words = tokens.map(({ from, to }) => text.slice(from, to))
   const first = words.findIndex((each) => !/^[A-Za-z_]\w*=/.test(each))
   const assignments = words.splice(0, first < 0 ? words.length : first)
   return keyword.test(words[0] ?? '') ? undefined : { assignments, words }
