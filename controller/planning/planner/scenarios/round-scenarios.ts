@@ -21,7 +21,7 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
       const chain = new Chain(s)
       const leaders = [s.choose('leader', 1)]
       for (let left = s.random.between(2, 6); left > 0; left--) {
-        const isBare = s.has('power') && s.mixes('bare quorums', 0.4) && s.random.chance(0.25)
+        const isBare = s.has('power') && mixes(s, 'bare quorums') && s.random.chance(0.25)
         const isOutdated = s.version >= 5 && s.random.chance(0.12)
         leaders.unshift(isBare ? bareQuorum(chain) : isOutdated ? outdatedCandidate(chain) : shortReign(chain, leaders))
       }
@@ -32,17 +32,31 @@ export const roundScenarios: Readonly<Record<string, Scenario>> = {
   'long-reign': {
     ...common,
     write(s) {
-      if (s.mixes('silent clients', 0.7)) s.silence()
+      if (mixes(s, 'silent clients')) s.silence()
       const chain = new Chain(s)
       const leader = s.choose('leader', 1)
       const followers = s.choose('follower', s.random.pick([1, s.minority]), [leader])
       for (let left = s.random.between(1, 4); left > 0; left--) {
-        const isUnheard = s.has('partition:one-way') && s.mixes('lossy heals', 0.5) && s.random.chance(0.5)
+        const isUnheard = s.has('partition:one-way') && mixes(s, 'lossy heals') && s.random.chance(0.5)
         if (isUnheard) loseAcknowledgements(chain, leader, followers)
         else missWrites(chain, leader, followers)
       }
     },
   },
+}
+
+/** The share of runs whose rounds may have each ingredient. */
+const ingredientShares = {
+  'bare quorums': 0.4,
+  'silent clients': 0.7,
+  'lossy heals': 0.5,
+  'split votes': 0.4,
+  snapshots: 0.5,
+  returns: 0.5,
+} as const
+
+function mixes(s: Script, ingredient: keyof typeof ingredientShares): boolean {
+  return s.mixes(ingredient, ingredientShares[ingredient])
 }
 
 /** The messages at which a candidate is cut off. With `none`, it becomes an ordinary leader. */
@@ -61,21 +75,53 @@ interface Legacy {
   readonly behind?: Label
 }
 
+/** The probabilities of a short reign, each given that the round allows it. The plans of released seeds depend on them. */
+const reignChances = {
+  /** After a legacy, the successor is elected and commits without further faults. */
+  orderlySuccessor: 0.75,
+  /** The old leader is deposed by a restart. */
+  leaderRestarts: 0.3,
+  /** The heir has led in an earlier round. */
+  formerLeaderWins: 0.5,
+  /** The restarted leader is its own heir. */
+  restartedLeaderWins: 0.4,
+  /** The rivals are stopped only at their vote requests. */
+  rivalsPassPreVote: 0.6,
+  /** A hold keeps the rivals of the heir from winning. */
+  rivalsBarred: 0.8,
+  /** Another fault begins before the election. */
+  faultInElection: 0.4,
+  /** A snapshot replaces the entries for which clients still wait. */
+  waitingEntriesCompacted: 0.7,
+  /** The successor writes enough for a snapshot. */
+  successorCompacts: 0.4,
+  /** The absent nodes return, and fail as they catch up. */
+  returnInterrupted: 0.6,
+  /** Otherwise, another fault ends the round. */
+  faultAfterElection: 0.4,
+} as const
+
 /** Deposes the first of the leaders, and returns its successor. */
 function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[]): Label {
   const { s } = chain
   const { random } = s
   const { behind, hasLongTail = false, hasWaitingClients = false } = endReign(chain, old)
   // Such a legacy matters only under a successor that commits.
-  const isOrderly = (hasLongTail || hasWaitingClients || behind !== undefined) && random.chance(0.75)
-  const restarts = !isOrderly && s.has('kill') && random.chance(0.3)
-  const known = !isOrderly && random.chance(0.5) ? [...earlier, ...earlier.slice(0, 1)] : []
+  const isOrderly =
+    (hasLongTail || hasWaitingClients || behind !== undefined) && random.chance(reignChances.orderlySuccessor)
+  const restarts = !isOrderly && s.has('kill') && random.chance(reignChances.leaderRestarts)
+  const known = !isOrderly && random.chance(reignChances.formerLeaderWins) ? [...earlier, ...earlier.slice(0, 1)] : []
   const anyFollower = (): Label => s.choose('follower', 1, isOrderly && behind ? [old, behind] : [old])
-  const heir = known.length > 0 ? random.pick(known) : restarts && random.chance(0.4) ? old : anyFollower()
+  const heir =
+    known.length > 0
+      ? random.pick(known)
+      : restarts && random.chance(reignChances.restartedLeaderWins)
+        ? old
+        : anyFollower()
   const rivals = s.choose('follower', s.nodes, [heir])
   // Rivals that get through the pre-vote split the votes, and their requests arrive when the term has a leader.
-  const bar = s.mixes('split votes', 0.4) && random.chance(0.6) ? 'vote' : 'candidacy'
-  const barred = s.has('hold') && random.chance(0.8) ? s.hold('each', bar, rivals) : undefined
+  const bar = mixes(s, 'split votes') && random.chance(reignChances.rivalsPassPreVote) ? 'vote' : 'candidacy'
+  const barred = s.has('hold') && random.chance(reignChances.rivalsBarred) ? s.hold('each', bar, rivals) : undefined
   const count = isOrderly ? 1 : random.pick([s.minority, s.minority, restarts ? 0 : 1])
   const absent =
     count === 0 ? [] : [restarts ? s.choose('follower', count, [heir, old]) : s.choose('leader', count, [heir])]
@@ -84,7 +130,7 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
   // The absent nodes of the last round return only now.
   chain.endRound()
   for (const outage of outages) chain.keep(outage)
-  if (!isOrderly && random.chance(0.4)) chain.addFault(anyOf(s, [heir, old]))
+  if (!isOrderly && random.chance(reignChances.faultInElection)) chain.addFault(anyOf(s, [heir, old]))
 
   const stop = s.has('hold') && !isOrderly ? random.pick(stops) : 'none'
   if (stop === 'none') s.election(barred ? [rivals] : absent, 2)
@@ -97,8 +143,10 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
   if (barred) s.end(barred)
 
   const leader = stop === 'none' ? s.choose('leader', 1, absent) : heir
-  const replacesTail = isOrderly && (hasLongTail || (hasWaitingClients && random.chance(0.7)))
-  const compacts = replacesTail || (stop === 'none' && s.mixes('snapshots', 0.5) && random.chance(0.4))
+  const replacesTail =
+    isOrderly && (hasLongTail || (hasWaitingClients && random.chance(reignChances.waitingEntriesCompacted)))
+  const compacts =
+    replacesTail || (stop === 'none' && mixes(s, 'snapshots') && random.chance(reignChances.successorCompacts))
   // The first read may come before the leader has committed anything, and the second one comes before any new write.
   s.read(leader)
   s.read(leader)
@@ -106,9 +154,10 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
   else chain.propose(leader)
   s.read(old)
   const [returning] = absent
-  const returns = replacesTail || (stop === 'none' && s.mixes('returns', 0.5) && random.chance(0.6))
+  const returns =
+    replacesTail || (stop === 'none' && mixes(s, 'returns') && random.chance(reignChances.returnInterrupted))
   if (returning && returns) chain.interruptReturn(returning, leader, { compacted: compacts })
-  else if (random.chance(0.4)) chain.addFault(anyOf(s, [leader, old]))
+  else if (random.chance(reignChances.faultAfterElection)) chain.addFault(anyOf(s, [leader, old]))
   return leader
 }
 
@@ -116,9 +165,9 @@ function shortReign(chain: Chain, [old = chain.all, ...earlier]: readonly Label[
 function endReign(chain: Chain, leader: Label): Legacy {
   const { s } = chain
   // The leader may then still be writing a snapshot when it is deposed.
-  if (s.version >= 5 && s.mixes('snapshots', 0.5) && s.random.chance(0.4)) s.manyWrites([], 1)
+  if (s.version >= 5 && mixes(s, 'snapshots') && s.random.chance(0.4)) s.manyWrites([], 1)
   if (s.version >= 5 && s.has('partition:one-way') && s.random.chance(0.15)) {
-    chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: s.mixes('lossy heals', 0.5) }))
+    chain.keep(s.mute(s.choose('follower', s.nodes, [leader]), leader, { isLossy: mixes(s, 'lossy heals') }))
     s.write(leader, s.random.pick([1, 3]), longTimeoutMs)
     s.wait(0.03, 0.1)
     return { hasWaitingClients: true }
@@ -126,7 +175,7 @@ function endReign(chain: Chain, leader: Label): Legacy {
   const ending = s.random.pick(['uncommitted', 'uncommitted', 'uncommitted', 'unannounced', 'settled', 'settled'])
   if (ending === 'uncommitted') {
     chain.keep(chain.cut(leader, s.choose('follower', s.random.between(s.nodes - s.minority, s.nodes - 1), [leader])))
-    const hasLongTail = s.mixes('snapshots', 0.5) && s.random.chance(0.35)
+    const hasLongTail = mixes(s, 'snapshots') && s.random.chance(0.35)
     if (hasLongTail) s.longTail(leader)
     else chain.propose(leader)
     return { hasLongTail }
@@ -134,7 +183,7 @@ function endReign(chain: Chain, leader: Label): Legacy {
   if (ending === 'settled' || !s.has('partition:one-way')) return {}
   // A follower that forwards writes gets no response. Its write takes effect, and is then overwritten.
   const behind = s.choose('follower', 1, [leader])
-  chain.keep(s.mute(leader, behind, { isLossy: s.mixes('lossy heals', 0.5) }))
+  chain.keep(s.mute(leader, behind, { isLossy: mixes(s, 'lossy heals') }))
   for (const node of [behind, leader]) {
     s.write(node, 1)
     s.wait(0.03, 0.05)
@@ -197,7 +246,7 @@ function outdatedCandidate(chain: Chain): Label {
 
 function missWrites(chain: Chain, leader: Label, followers: Label): void {
   const { s } = chain
-  const compacts = s.random.chance(s.mixes('snapshots', 0.5) ? 0.7 : 0.1)
+  const compacts = s.random.chance(mixes(s, 'snapshots') ? 0.7 : 0.1)
   const isOneWay = s.has('partition:one-way') && s.random.chance(0.2)
   chain.keep(isOneWay ? chain.cut(followers, undefined, 'partition:one-way') : chain.remove(followers))
   s.wait(0.01, 0.1)
