@@ -112,7 +112,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
       clientsBeganAt,
       phasesMs,
       lagMs,
-      logged: logErrorsOf(logs.lines(), result.evidence),
+      logged: logErrorsOf(logs.lines(), result),
       logLines: () => logs.lines(),
       mayKeepNodes,
       clearHistory: () => session.history?.clear(),

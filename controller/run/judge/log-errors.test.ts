@@ -6,7 +6,7 @@ import { Scheduler } from '../../../cluster/runtimes/sim/scheduler.ts'
 import { LogGrowth } from '../log-growth.ts'
 import { logErrorsOf, simulatedLines } from './log-errors.ts'
 
-const faults = [{ beganUs: 1e6 }]
+const faults = { events: [], evidence: [{ beganUs: 1e6 }] }
 
 test.each([
   ["TypeError: Cannot read properties of undefined (reading 'electionTimeout')", true],
@@ -34,6 +34,26 @@ test('an error that any node logged before the first fault is usual', () => {
     logErrors: [{ node: 'n2', timeUs: 2.5e6, text: 'ERROR gap at 12', pattern: 'ERROR gap at #', count: 2 }],
     usualLogErrors: ['ERROR no file #'],
   })
+})
+
+test.each([
+  ['eio', 'n1', [4], false],
+  ['enospc', 'n1', [3, 5.1], false],
+  ['flip', 'n1', [4], false],
+  ['eio', 'n1', [9], false],
+  ['slow', 'n1', [4], true],
+  ['eio', 'n2', [4], true],
+  ['eio', 'n1', [2], true],
+  ['eio', 'n1', [4, 12], true],
+] as const)('with %s on the disk of n1, an error of %s at %j s is a hint: %s', (how, node, seconds, isHint) => {
+  const events = [
+    { type: 'disk-broken', node: 'n1', timeUs: 3e6, how },
+    { type: 'disk-healed', node: 'n1', timeUs: 5e6, slowed: 0, failed: 1 },
+    { type: 'node-dead', node: 'n1', timeUs: 9e6, wanted: true, cause: 'disk', how: 'exit code 1' },
+  ] as const
+  const lines = seconds.map((second) => ({ node, timeUs: second * 1e6, text: 'ERROR cannot save' }))
+  const { occurrences, summary } = logErrorsOf(lines, { ...faults, events })
+  expect(['logErrors' in summary, occurrences.length]).toEqual([isHint, lines.length])
 })
 
 test('causes also get an error that is repeated, or that another node logged first', () => {

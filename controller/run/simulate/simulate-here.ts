@@ -199,7 +199,7 @@ export async function simulateHere(plan: Plan, options: HereOptions = {}): Promi
     const ended = uncaught === undefined ? result : { ...result, harness: [...result.harness, uncaught] }
     const { startUs } = session
     const logs = simulation.logs?.(startUs ?? 0)
-    const logged = logErrorsOf(simulatedLines(logs), ended.evidence)
+    const logged = logErrorsOf(simulatedLines(logs), ended)
     const outcome = judge(plan, workload, withResponders(ended), {
       kind,
       logErrors: logged.occurrences,
