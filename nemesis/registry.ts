@@ -2,6 +2,7 @@
 
 import { lookUp, setting, UsageError } from '../cluster/base/usage.ts'
 import {
+  type Control,
   controlsOf,
   type Fault,
   type FaultTraits,
@@ -53,6 +54,26 @@ export const changes = { membership, 'move-leader': moveLeader, wipe }
 /** What the fault of this name declares. An own fault declares nothing, also if it has replaced a built-in one. */
 export function traitsOf(name: string, isOwn = false): FaultTraits {
   return (!isOwn && Object.hasOwn(builtInFaults, name) && builtInFaults[name]) || {}
+}
+
+/** Whether the built-in fault of this name uses this control. */
+export function usesControl(name: string, control: Control): boolean {
+  return Object.values(builtInFaults).some((fault) => fault.name === name && controlsOf(fault).includes(control))
+}
+
+/** What a planned fault does to disks: it slows them down, fails their operations, or corrupts their files. */
+export function diskHarmOf({
+  fault: name,
+  target,
+}: {
+  readonly fault: string
+  readonly target: Target
+}): 'delay' | 'errors' | 'corruption' | undefined {
+  const fault = usesControl(name, 'disk') ? builtInFaults[name] : undefined
+  const action = fault && 'action' in fault ? fault.action(target) : undefined
+  if (action?.control !== 'disk') return undefined
+  if (typeof action.damage === 'string') return 'corruption'
+  return 'fails' in action.damage ? 'errors' : 'delay'
 }
 
 /** Returns why a runtime cannot inject a built-in fault, given as `NAME` or `NAME:TARGET`, or `undefined` if it can. */

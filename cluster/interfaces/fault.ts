@@ -105,6 +105,12 @@ export interface FaultTraits {
   readonly isOutage?: boolean
   /** The states of nodes and links in the timeline show all that it does. Otherwise no stall counts while it lasts. */
   readonly isInTimeline?: boolean
+  /** It strikes when a node uses its disk, and not when it begins, so it disturbs the steps of other scenarios. */
+  readonly followsDiskWork?: boolean
+  /** It kills and restarts its nodes again and again while it lasts. */
+  readonly killsRepeatedly?: boolean
+  /** It only stops nodes and starts them again with all their data, so an outage after it is due to that restart. */
+  readonly isRestart?: boolean
   /** The name of a fault that does only a part of what this one does. `shrink` tries it instead. */
   readonly milder?: string
 }

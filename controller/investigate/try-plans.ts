@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan/plan.ts'
+import { diskHarmOf } from '../../nemesis/registry.ts'
 import { kindsOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { Layer } from '../../results/findings/relation.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
@@ -241,5 +242,5 @@ export function keepingOthers(
 }
 
 function hasDiskErrors(plan: Plan): boolean {
-  return faultsOf(plan).some(({ fault, target }) => fault === 'disk' && ['full', 'error'].includes(target.pick))
+  return faultsOf(plan).some((fault) => diskHarmOf(fault) === 'errors')
 }

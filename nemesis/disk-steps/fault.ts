@@ -17,6 +17,8 @@ export const diskStep = defineFault({
   noun: 'a crash at a disk step',
   title: 'crashes in disk I/O',
   harm: 'death',
+  followsDiskWork: true,
+  killsRepeatedly: true,
   picks,
   places: ['all'],
   takesNodes: true,

@@ -18,6 +18,7 @@ export const kill = defineFault({
   isOutage: true,
   isInTimeline: true,
   // A pause keeps the memory that a kill removes.
+  isRestart: true,
   milder: 'pause',
   picks: { leader: 50, one: 15, minority: 10, majority: 10, all: 15, follower: 0 },
   takesNodes: true,
@@ -132,6 +133,7 @@ export const crashPoint = defineFault({
   noun: 'a crash point',
   title: 'crashes at a write',
   harm: 'death',
+  followsDiskWork: true,
   isInTimeline: true,
   picks: crashPoints,
   // Nodes take few snapshots and rename few files, so the fault often ends before the next time.
@@ -212,6 +214,7 @@ export const disk = defineFault({
   pickTitles: { full: 'full disks', error: 'disk errors', flip: 'corrupt files' },
   // `verify` adds only slow disks to its search.
   harm: 'delay',
+  followsDiskWork: true,
   picks: diskPicks,
   places: diskPlaces,
   takesNodes: true,

@@ -43,9 +43,21 @@ const rollingUpgrade = defineFault({
   },
 })
 
-export const restart: Fault = { ...rollingRestart, needs: 'stop', noun: 'a restart', title: 'graceful restarts' }
+export const restart: Fault = {
+  ...rollingRestart,
+  needs: 'stop',
+  noun: 'a restart',
+  title: 'graceful restarts',
+  isRestart: true,
+}
 
-export const upgrade: Fault = { ...rollingUpgrade, needs: 'upgrade', noun: 'an upgrade', title: 'rolling upgrades' }
+export const upgrade: Fault = {
+  ...rollingUpgrade,
+  needs: 'upgrade',
+  noun: 'an upgrade',
+  title: 'rolling upgrades',
+  isRestart: true,
+}
 
 /** The node stays down until the fault ends. If another fault cuts the shutdown short, it is repeated. */
 async function stopOne({ node, ready, release, stop }: FaultContext): Promise<Evidence> {

@@ -5,7 +5,7 @@ import { whyUnmet } from '../../../cluster/interfaces/runtime.ts'
 import { runningCluster } from '../../../cluster/runtimes/already-running/cluster.ts'
 import { maelstromSystem } from '../../../cluster/runtimes/maelstrom/system.ts'
 import { systems } from '../../../cluster/systems/index.ts'
-import { basicFaults, builtInFaults, faultsWith, traitsOf } from '../../../nemesis/registry.ts'
+import { basicFaults, builtInFaults, diskHarmOf, faultsWith, traitsOf } from '../../../nemesis/registry.ts'
 import { setupOf } from '../../../nemesis/setup.ts'
 import { workloads } from '../../../workloads/index.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -52,4 +52,16 @@ test('an own fault keeps every name but those of the eight basic faults, and inh
     expect(faultsWith(systems.etcd, [own])[name]).toBe(own)
     expect(traitsOf(name, true)).toEqual({})
   }
+})
+
+test.each([
+  ['disk', 'slow', 'delay'],
+  ['disk', 'full', 'errors'],
+  ['disk', 'error', 'errors'],
+  ['disk', 'flip', 'corruption'],
+  ['disk', 'truncate', 'corruption'],
+  ['clock', 'slow', undefined],
+  ['my-fault', 'full', undefined],
+])('the action of %s:%s says what it does to disks: %s', (fault, pick, harm) => {
+  expect(diskHarmOf({ fault, target: { pick, draw: 0 } })).toBe(harm)
 })

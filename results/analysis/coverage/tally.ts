@@ -6,7 +6,7 @@ import { parseFaultId, scenarioOf } from '../../../nemesis/plan/fault-id.ts'
 import { isOfLivenessCheck } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../../nemesis/plan/plan.ts'
 import type { BeginStep, PlannedScenario } from '../../../nemesis/plan/scenario.ts'
-import { linkFaults, nameIn } from '../../../nemesis/registry.ts'
+import { linkFaults, nameIn, usesControl } from '../../../nemesis/registry.ts'
 import { type Amounts, amountsOf, faultCounts } from '../../store/counts.ts'
 import { type AuditCoverage, type Outcome, outcomes } from '../../store/outcome.ts'
 
@@ -226,7 +226,7 @@ function ownSteps(needs: readonly string[], begins: readonly BeginStep[]): reado
   // The only fault of `single` comes after any slow links and syncs.
   return own.length > 0
     ? own
-    : begins.filter(({ fault, target }) => fault !== 'weather' && !target.isOfSyncs).slice(0, 1)
+    : begins.filter(({ fault, target }) => !usesControl(fault, 'weather') && !target.isOfSyncs).slice(0, 1)
 }
 
 /** Whether a scenario reaches its aim even if this fault, which it does not wait for, has no effect. */
@@ -237,8 +237,8 @@ function mayBeIdle({ as, on }: BeginStep, { beganUs, planned }: FaultEvidence): 
   // The hold bars messages that the nodes may never send.
   if (isHold(planned)) return beganUs !== undefined
   // A transfer may go to a node that is away, or be interrupted.
-  if (planned.fault === 'move-leader' && planned.composite === 'transfer') return beganUs !== undefined
-  if (planned.fault !== 'membership') return false
+  if (usesControl(planned.fault, 'leadership') && planned.composite === 'transfer') return beganUs !== undefined
+  if (!usesControl(planned.fault, 'members')) return false
   // A chosen node may have no majority, and must then refuse the change.
   if (on !== undefined) return beganUs !== undefined
   // The first change only brings the cluster to a size that it may have already.

@@ -7,7 +7,7 @@ import { UsageError } from '../../../../cluster/base/usage.ts'
 import type { Mode } from '../../../../cluster/interfaces/runtime.ts'
 import { faultsOf, type Plan } from '../../../../nemesis/plan/plan.ts'
 import type { PlannedScenario } from '../../../../nemesis/plan/scenario.ts'
-import { builtInFaults, changes, restartFaults, traitsOf } from '../../../../nemesis/registry.ts'
+import { builtInFaults, changes, diskHarmOf, restartFaults, traitsOf } from '../../../../nemesis/registry.ts'
 import type { Layer } from '../../../../results/findings/relation.ts'
 import { withoutKind } from '../../../planning/inputs/fewer-faults.ts'
 import type { PlanOptions } from '../../../planning/inputs/options.ts'
@@ -165,7 +165,8 @@ function unwantedFaults(reproducer: Reproduced, random: Random, scope: Scope): [
   const isOpen = isOwnCluster && originalOf(reproducer).hasDrawnFaults === true
   const isWorse = (kind: string): boolean => !isOpen && ![...used, ...milder].includes(kind)
   // These faults overlap the steps of other scenarios, which then rarely reach their aim.
-  const noisy = hasDeaths(plan) ? (random.chance(0.5) ? ['disk-step'] : []) : ['disk-step', 'crash-point', 'disk']
+  const noisyTrait = hasDeaths(plan) ? random.chance(0.5) && 'killsRepeatedly' : 'followsDiskWork'
+  const noisy = Object.keys(known).filter((kind) => noisyTrait && traitsOf(kind, !isBuiltIn(kind))[noisyTrait])
   const isNoise = (kind: string): boolean =>
     scope === 'aimed' && noisy.includes(kind) && !kindsIn([plan]).includes(kind)
   const unwanted = Object.keys(known).filter((kind) => isWorse(kind) || isNoise(kind))
@@ -185,7 +186,7 @@ function scenariosFor({ layer, plan }: Reproduced): string[] {
  * the paths that change it, and the next scenario would save it again.
  */
 function inOrder(names: readonly string[], reproducer: Plan, random: Random): string[] {
-  const restart = kindsIn([reproducer]).includes('power') ? 'blackout' : 'reboot'
+  const restart = kindsIn([reproducer]).some((kind) => traitsOf(kind).harm === 'power loss') ? 'blackout' : 'reboot'
   const restarts = hasDeaths(reproducer) && random.chance(0.7)
   return random.shuffle(names).flatMap((name) => (restarts && name !== restart ? [name, restart] : name))
 }
@@ -205,5 +206,8 @@ function isDeath(kind: string): boolean {
 
 /** Many correct systems need an operator after a disk error. Only the variations repeat such a fault. */
 function damagesDisk({ steps }: PlannedScenario): boolean {
-  return steps.some((step) => step.step === 'begin' && step.fault === 'disk' && step.target.pick !== 'slow')
+  return steps
+    .filter((step) => step.step === 'begin')
+    .map(diskHarmOf)
+    .some((harm) => harm === 'errors' || harm === 'corruption')
 }
