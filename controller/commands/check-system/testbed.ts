@@ -7,7 +7,7 @@ import { type Connection, type NodeId, type System, servingNodesOf } from '../..
 import type { SystemEvent } from '../../../cluster/interfaces/system-event.ts'
 import type { SystemKind } from '../../../cluster/interfaces/system-kind.ts'
 import { tailOf } from '../../../cluster/machine/processes/children.ts'
-import { nameIn } from '../../../nemesis/registry.ts'
+import { nameIn, traitsOf } from '../../../nemesis/registry.ts'
 import type { OutcomeName } from '../../../results/store/outcome.ts'
 import { isExcluded } from '../../planning/planner/ranges/candidates.ts'
 import { absenceReasons } from '../../run/judge/reasons.ts'
@@ -114,7 +114,7 @@ export class Testbed {
     const log = system.logs()[nodes[0] ?? '']
     const logEnd = log === undefined ? '' : `\n  The log of ${nodes[0]} ends with:\n${tailOf(log)}`
     const recovery = { absent: { nodes, isByCommand: false }, behind: [], boundMs: Math.round(limits.restartMs) }
-    for (const { cause, outcome } of absenceReasons({ crashes: [], events, recovery }))
+    for (const { cause, outcome } of absenceReasons({ crashes: [], events, evidence: [{ beganUs: 0 }], recovery }))
       this.reportBroken(fault, `${cause}. That fault was ${fault}${repeatedErrors(system)}${logEnd}`, outcome)
     return false
   }
@@ -124,7 +124,7 @@ export class Testbed {
     const { limits, system } = this
     if (!(await this.comesBack(fault))) return false
     const restarted = this.restartedNodes().join(', ')
-    const isRestart = ['kill', 'restart', 'upgrade'].includes(fault) && restarted !== ''
+    const isRestart = traitsOf(fault).isRestart === true && restarted !== ''
     const cause = isRestart ? `restarted ${restarted}` : `tried the fault ${fault}`
     const isFailure = this.#isDefault(fault)
     const limitMs = isFailure ? limits.failureMs : limits.adviceMs

@@ -246,6 +246,14 @@ describe('a node that never came back is not valid', () => {
 })
 
 test.each([
+  ['no service', notServed],
+  ['an absent node', { ...back, absent: { nodes: ['n2'], isByCommand: false } }],
+])('a run without faults and with %s names no last fault', (_title, recovery) => {
+  for (const evidence of [[], [{ planned: effective.planned }]])
+    expect(judge(plan, workloads.register, left({ evidence, recovery })).cause).toContain('15 s after the main phase')
+})
+
+test.each([
   ['drawn', 3, 'valid'],
   ['drawn', 2, 'vacuous'],
   ['named', 21, 'vacuous'],

@@ -72,11 +72,12 @@ export function withStoreErrors(result: SessionResult, errors: readonly string[]
 export function absenceReasons({
   crashes,
   events,
+  evidence,
   recovery,
-}: Pick<SessionResult, 'crashes' | 'events' | 'recovery'>): Reason[] {
+}: Pick<SessionResult, 'crashes' | 'events' | 'recovery'> & { readonly evidence: Beginnings }): Reason[] {
   if (recovery?.absent === undefined) return []
   const { absent, behind, boundMs, servedMs } = recovery
-  const notBack = `${boundMs / 1000} s after the last fault, ${absent.nodes.join(', ')} had not come back`
+  const notBack = `${boundMs / 1000} s after ${recoveryStartText(evidence)}, ${absent.nodes.join(', ')} had not come back`
   if (!absent.isByCommand) {
     if (behind.length > 0 || crashes.length > 0) return [] // These are problems already.
     return absent.nodes.every((node) => hasDamagedFiles(node, events))
@@ -104,6 +105,14 @@ export function absenceReasons({
       title,
     },
   ]
+}
+
+type Beginnings = readonly Pick<FaultEvidence, 'beganUs'>[]
+
+/** The moment from which the time for the recovery counts. */
+function recoveryStartText(evidence: Beginnings): string {
+  const hadFault = evidence.some(({ beganUs }) => beganUs !== undefined)
+  return hadFault ? 'the last fault' : 'the main phase, in which no fault began'
 }
 
 /** A correct node may refuse to work with damaged files. */
@@ -157,8 +166,7 @@ function exemptionFor(
 
 function serviceProblems({ evidence, recovery, unread }: SessionResult): Problem[] {
   if (!recovery) return []
-  const isUntouched = evidence.length > 0 && evidence.every(({ beganUs }) => beganUs === undefined)
-  const since = isUntouched ? 'the main phase, in which no fault began' : 'the last fault'
+  const since = recoveryStartText(evidence)
   if (unread.length > 0 && recovery.servedMs !== undefined) {
     const some = unread.slice(0, 3).join(', ')
     return [
