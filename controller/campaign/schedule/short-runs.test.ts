@@ -91,8 +91,8 @@ test('only every fifth run keeps its long checks, and spreads its requests', { t
   const runs = firstRuns(systemWith('protocol: raft'), 30)
   const whole = runs.filter((_run, at) => at % 5 === 4)
   for (const run of runs) {
-    const { examination = [], prefersLeader, scenarios, sweep } = run.plan
-    const opening = examination.map(({ task }) => task)
+    const { examination: tasks = [], prefersLeader, scenarios, sweep } = run.plan
+    const opening = tasks.map(({ task }) => task)
     if (whole.includes(run)) expect([opening.includes('followers-away'), prefersLeader]).toEqual([true, undefined])
     else {
       expect([opening, prefersLeader, sweep]).toEqual([['leader-away'], true, undefined])

@@ -25,8 +25,8 @@ export const longChecks = 'long-checks'
  * Leaves the time of a run to its faults. It has no sweep, the calm cluster only shows how long a failover takes, and the
  * other liveness checks only let all members catch up. A run still waits out each stall that its faults cause.
  */
-export function withoutLongChecks({ examination = [], sweep: _sweep, ...plan }: Plan): Plan {
-  const failover = examination.filter(({ task }) => task === 'leader-away')
+export function withoutLongChecks({ examination: opening = [], sweep: _sweep, ...plan }: Plan): Plan {
+  const failover = opening.filter(({ task }) => task === 'leader-away')
   return {
     ...withTasks(plan, (tasks) => tasks.filter(({ task }) => task === 'catch-up').slice(-1)),
     ...(failover.length > 0 && { examination: failover }),
