@@ -45,7 +45,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
   'Set up your system': {
     init: {
       summary: 'create a system definition from a template',
-      examples: ['my-store.yaml'],
+      examples: ['my-store.yaml', '--host'],
       load: async () => (await import('./setup/init.ts')).initCommand(),
     },
     'check-system': {

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
@@ -59,4 +59,31 @@ test('a definition in YAML points editors to the JSON Schema of the clone, or of
   expect(await schemaNamedIn(join(directory, 'project/tests/store.yaml'))).toBe(
     '../node_modules/faultline/docs/definition.schema.json',
   )
+})
+
+function initHost(file: string) {
+  vi.spyOn(console, 'log').mockImplementation(() => undefined)
+  return initCommand().parseAsync(['--host', join(directory, file)], { from: 'user' })
+}
+
+test('definitions share a host, which starts with tsx if the project has it', async () => {
+  await initHost('library/one.yaml')
+  mkdirSync(join(directory, 'library/node_modules/.bin'), { recursive: true })
+  writeFileSync(join(directory, 'library/node_modules/.bin/tsx'), '')
+  await initHost('library/two.yml')
+  expect(readFileSync(join(directory, 'library/one.yaml'), 'utf8')).toContain('\nstart: node one.mts ')
+  expect(readFileSync(join(directory, 'library/two.yml'), 'utf8')).toContain('\nstart: npx tsx two.mts ')
+  expect(systemNamed(join(directory, 'library/one.yaml')).operations).toContain('cas')
+})
+
+test.each(['raft.yaml', 'raft.mts', 'raft-host.mts'])('--host writes nothing if %s exists', async (name) => {
+  const folder = join(directory, `has-${name}`)
+  mkdirSync(folder)
+  writeFileSync(join(folder, name), 'mine')
+  await expect(initHost(`has-${name}/raft.yaml`)).rejects.toThrow(`${name}, which already exists`)
+  expect(readdirSync(folder)).toEqual([name])
+})
+
+test.each(['raft.ts', 'my raft.yaml', 'raft-host.yaml'])('--host refuses the name %s', async (name) => {
+  await expect(initHost(name)).rejects.toThrow('with --host')
 })

@@ -1,5 +1,5 @@
 /** `faultline init`: writes a commented system definition to start from. */
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
@@ -8,6 +8,7 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import { quoted } from '../../../results/format/shell.ts'
 import { asUsage } from '../../planning/inputs/parts.ts'
 import { grpcRequests } from './init-grpc.ts'
+import { hostFiles } from './init-host.ts'
 
 export function initCommand(): Command {
   return new Command('init')
@@ -17,24 +18,54 @@ export function initCommand(): Command {
       'file to create: .ts, .js, .yaml or .yml. For gRPC, name your NAME.proto to create NAME.yaml',
       'my-store.ts',
     )
-    .action((given: string) => {
-      const isProto = extname(given) === '.proto'
-      const file = isProto ? `${basename(given, '.proto')}.yaml` : given
-      const template = isProto ? yamlWith(asUsage(given, () => grpcRequests(given))) : templates[extname(file)]
-      if (template === undefined || existsSync(file)) {
-        throw new UsageError({
-          given: template === undefined ? `the file ${file}` : `${file}, which already exists`,
-          expected: 'a new file that ends in .ts, .js, .yaml or .yml',
-          type: 'npx faultline init my-other-store.ts',
-        })
-      }
-      writeFileSync(
-        file,
-        template !== code ? `# yaml-language-server: $schema=${schemaFor(file)}\n${template}` : template,
-      )
-      const path = quoted(isAbsolute(file) ? file : `./${file}`)
-      console.log(`Created ${file}. Adapt it to your system, then run:\n  npx faultline check-system ${path}`)
+    .option('--host', 'for a Raft library without a server: create my-raft.yaml, and a program that hosts the library')
+    .action((given: string, { host }: { readonly host?: boolean }, { args }: Command) =>
+      host ? initHost(args[0] ?? 'my-raft.yaml') : initDefinition(given),
+    )
+}
+
+function initDefinition(given: string): void {
+  const isProto = extname(given) === '.proto'
+  const file = isProto ? `${basename(given, '.proto')}.yaml` : given
+  const template = isProto ? yamlWith(asUsage(given, () => grpcRequests(given))) : templates[extname(file)]
+  if (template === undefined || existsSync(file)) {
+    throw new UsageError({
+      given: template === undefined ? `the file ${file}` : `${file}, which already exists`,
+      expected: 'a new file that ends in .ts, .js, .yaml or .yml',
+      type: 'npx faultline init my-other-store.ts',
     })
+  }
+  writeFileSync(file, template === code ? template : schemaLine(file) + template)
+  console.log(`Created ${file}. Adapt it to your system, then run:\n  ${checkCommand(file)}`)
+}
+
+function initHost(file: string): void {
+  const { adapter, definition, programs } = hostFiles(file)
+  const files = new Map([[file, schemaLine(file) + definition], ...programs])
+  const paths = [...files.keys()]
+  const existing = paths.find(existsSync)
+  if (existing !== undefined) {
+    throw new UsageError({
+      given: `${existing}, which already exists`,
+      expected: 'a place for the new files of the host',
+      type: 'npx faultline init --host other-folder/my-raft.yaml',
+    })
+  }
+  mkdirSync(dirname(file), { recursive: true })
+  for (const [path, text] of files) writeFileSync(path, text)
+  console.log(
+    `Created ${paths.join(', ')}.\n` +
+      `No fault ends a node until you delete the last lines of ${file}. Do so if your library stores its state.\n` +
+      `Connect the library in ${adapter} (docs/raft-library.md), then run:\n  ${checkCommand(file)}`,
+  )
+}
+
+function checkCommand(file: string): string {
+  return `npx faultline check-system ${quoted(isAbsolute(file) ? file : `./${file}`)}`
+}
+
+function schemaLine(file: string): string {
+  return `# yaml-language-server: $schema=${schemaFor(file)}\n`
 }
 
 /** The path from a definition to the JSON Schema. A relative one also works in other checkouts of the user's project. */
