@@ -1,4 +1,4 @@
-/** Hints for a start that has failed, on real processes and in the simulation: a missing file, or too little time. */
+/** Hints for a start that has failed, on real processes and in the simulation: a missing file, no port, or too little time. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
@@ -17,6 +17,11 @@ export function startLimitMs({ defaults, startTimeoutMs }: Timed): number {
 
 export function timeAdvice(definition: Timed): string {
   return `Hint from faultline: if the start is only slow, write \`startTimeoutMs: ${2 * startLimitMs(definition)}\` in the definition.`
+}
+
+/** For a program that may be no server at all. `seen` says what the runtime has observed. */
+export function serverAdvice(seen: string): string {
+  return `Hint from faultline: ${seen}. If the program is a Raft library without a server, \`npx faultline init --host\` writes one (docs/raft-library.md).`
 }
 
 /** For a start whose time has run out after all nodes were ready. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { isListening, listeningPorts, usedPorts } from './socket-table.ts'
+import { isListening, listeningPorts, ownsListener, usedPorts } from './socket-table.ts'
 
 const host = '127.0.0.1'
 
@@ -32,6 +32,16 @@ test('a listener that replaces another one is seen, although the number of socke
   first.server.close()
   const { port } = await listening()
   await vi.waitFor(() => expect(listeningPorts(process.pid)).toContain(port), 10_000)
+})
+
+test('a listener belongs only to the process that has opened it', async () => {
+  const child = spawn('sleep', ['60'], { stdio: 'ignore' })
+  const { pid = 0 } = child
+  await listening()
+  const whileRunning = [ownsListener(process.pid), ownsListener(pid)]
+  child.kill()
+  await once(child, 'exit')
+  expect([...whileRunning, ownsListener(pid)]).toEqual([true, false, undefined])
 })
 
 test('a process may exit while its listeners are read', { tags: ['slow'] }, async () => {

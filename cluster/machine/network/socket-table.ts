@@ -2,7 +2,7 @@
  * Reads the kernel's tables of TCP sockets. To list the connections of any network, the kernel walks through a hash table
  * of the whole machine, which takes milliseconds. Checks that poll must therefore read as little as possible.
  */
-import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
 import type { Address } from './messages.ts'
 
 type Pid = number | 'self'
@@ -12,6 +12,7 @@ interface Socket {
   readonly address: string
   readonly port: number
   readonly isListening: boolean
+  readonly inode: string
 }
 
 /** Whether a server accepts connections at this IPv4 address or at `::1`, in the network of the process `pid`. */
@@ -33,6 +34,18 @@ function hexOf(host: string): string {
 /** The ports on which servers listen in the network of a process. */
 export function listeningPorts(pid: number): readonly number[] {
   return [...new Set(listenersOf(pid).map(({ port }) => port))]
+}
+
+/** Whether the process itself listens on a TCP port. `undefined` if it has exited, or belongs to another user. */
+export function ownsListener(pid: number): boolean | undefined {
+  try {
+    const directory = `/proc/${pid}/fd`
+    const files = readdirSync(directory).map((fd) => unlessMissing(() => readlinkSync(`${directory}/${fd}`)))
+    const listeners = tables.flatMap(({ table }) => readListeners(`/proc/${pid}/net/${table}`))
+    return listeners.some(({ inode }) => files.includes(`socket:[${inode}]`))
+  } catch {
+    return undefined
+  }
 }
 
 /** The local ports of all sockets in the network of this process. */
@@ -88,11 +101,12 @@ function readListeners(path: string): Socket[] {
 }
 
 function socketsIn(text: string): Socket[] {
-  const rows = text.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:[0-9A-F]{4} (..) /gm)
-  return Array.from(rows, ([, address = '', port = '', state]) => ({
+  const rows = text.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:[0-9A-F]{4} (..)(?: +\S+){5} +(\d+) /gm)
+  return Array.from(rows, ([, address = '', port = '', state, inode = '']) => ({
     address,
     port: Number.parseInt(port, 16),
     isListening: state === '0A',
+    inode,
   }))
 }
 

@@ -74,8 +74,8 @@ export interface NodeRunner extends Changes {
   open?(): Promise<void>
   /** Starts a node. `incarnation` counts its starts from 1. Throws an error if its log cannot be opened. */
   start(node: NodeId, incarnation: number, events: ProcessEvents): NodeProcess
-  /** A hint for a node that does not start, given the end of its log. */
-  startAdvice?(logEnd: string, node: NodeId): string | undefined
+  /** A hint for a node that does not start, given the end of its log, and its exit code if it has one. */
+  startAdvice?(logEnd: string, node: NodeId, exitCode?: number): string | undefined
   /** Exists if the system has a second version. Called once for a dead node, before its first start with that version. */
   upgrade?(node: NodeId): Versions
   /** Only called while the node can receive requests. */

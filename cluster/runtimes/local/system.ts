@@ -332,7 +332,7 @@ class ProcessSystem implements System {
       return this.#failStart(new CrashAtStart(what))
     }
     const advice = event.exitCode === 0 ? ', but its command must stay in the foreground' : ''
-    this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`))
+    this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`, event.exitCode))
   }
 
   #whyLate(beganUs: number, limitMs: number): Error {
@@ -343,10 +343,10 @@ class ProcessSystem implements System {
     return new Error(`${why}\n${this.#options.timeAdvice ?? ''}`.trimEnd())
   }
 
-  #whyNotReady(node: NodeId, what: string): Error {
+  #whyNotReady(node: NodeId, what: string, exitCode?: number): Error {
     const log = this.#log(node)
     const logEnd = tailOf(log)
-    const startAdvice = this.#runner?.startAdvice?.(logEnd, node) ?? ''
+    const startAdvice = this.#runner?.startAdvice?.(logEnd, node, exitCode) ?? ''
     return new Error(`${node} ${what}. Its log ${log} ends with:\n${logEnd}\n\n${startAdvice}`.trimEnd())
   }
 

@@ -8,7 +8,7 @@ import { CrashAtStart, type Death, isCrashAtStart } from '../../interfaces/crash
 import type { SimulatedSetup } from '../../interfaces/runtime.ts'
 import type { NodeId, System } from '../../interfaces/system.ts'
 import { readable } from '../../machine/processes/program-output.ts'
-import { lateAfterReady, missingFileAdvice, startLimitMs, timeAdvice } from '../failed-start.ts'
+import { lateAfterReady, missingFileAdvice, serverAdvice, startLimitMs, timeAdvice } from '../failed-start.ts'
 import { outside } from './guest/replace.ts'
 import type { Log } from './log.ts'
 import type { Programs, SimulatedNode } from './node.ts'
@@ -49,7 +49,7 @@ export function startNodes(options: StartupOptions, done: (error?: Error) => voi
     }
     if (event.type === 'harness') end(new Error(event.what))
     if (event.type === 'node-dead' && !event.wanted)
-      end(withFileAdvice(deathAtStart(event, ready), event.node, options))
+      end(withFileAdvice(deathAtStart(event, ready, options), event.node, options))
   })
   const limitUs = startLimitMs(definition) * 1000 * (definition.startsInOrder ? nodes.length : 1)
   const giveUp = (): void => end(whyLate(readyMs, options))
@@ -79,7 +79,13 @@ function whyLate(readyMs: number, options: StartupOptions): Error {
   if (node === undefined) return new Error(lateAfterReady({ limitMs, readyMs }) + advice)
   const tail = readable(log(node.id).since(0, 30).join('\n'), 10_000)
   const what = `${node.id} was not ready in time (${limitMs / 1000} s): ${node.problem}. Its log ends with:\n${tail}`
-  return new Error(withFileAdvice(new Error(what), node.id, options).message + advice)
+  return new Error(withFileAdvice(new Error(what), node.id, options).message + noPortAdvice(node.id, options) + advice)
+}
+
+/** A program for Maelstrom needs no port. */
+function noPortAdvice(id: NodeId, { nodes, programs }: StartupOptions): string {
+  if (programs.router || nodes.some(({ network }) => network.hasEverListened(id))) return ''
+  return `\n${serverAdvice(`${id} has opened no port at all`)}`
 }
 
 function withFileAdvice(error: Error, id: NodeId, { programs, views }: StartupOptions): Error {
@@ -87,7 +93,8 @@ function withFileAdvice(error: Error, id: NodeId, { programs, views }: StartupOp
   return advice === undefined || error instanceof CrashAtStart ? error : new Error(`${error.message}\n\n${advice}`)
 }
 
-function deathAtStart(death: Death, readyNodes: ReadonlySet<NodeId>): Error {
+function deathAtStart(death: Death, readyNodes: ReadonlySet<NodeId>, options: StartupOptions): Error {
   const what = `${death.node} exited during startup (${death.how}). Its log ends with:\n${death.logEnd ?? ''}`
-  return isCrashAtStart(death, readyNodes) ? new CrashAtStart(what) : new Error(what)
+  if (isCrashAtStart(death, readyNodes)) return new CrashAtStart(what)
+  return new Error(death.exitCode === 0 ? what + noPortAdvice(death.node, options) : what)
 }

@@ -38,6 +38,7 @@ export class Network {
   readonly #weatherMemory = new DecoderMemory()
   readonly #listeners = new Listeners<Binding & { readonly accept: Accept }>()
   readonly #declaredPorts = new Set<Address['port']>()
+  readonly #servers = new Set<Endpoint>()
   #ports = 0
 
   constructor(options: NetworkOptions) {
@@ -59,7 +60,12 @@ export class Network {
   /** Returns a function that stops listening, or `undefined` if the port is in use. */
   listen(machine: Endpoint, binding: Binding, accept: Accept): (() => void) | undefined {
     this.#own(machine, binding.port)
+    this.#servers.add(machine)
     return this.#listeners.add(machine, { ...binding, accept })
+  }
+
+  hasEverListened(machine: Endpoint): boolean {
+    return this.#servers.has(machine)
   }
 
   isListening(machine: Endpoint, port: Address['port']): boolean {
