@@ -11,5 +11,5 @@ test('a library without a server passes in the host, and fails with a bug', asyn
     if (command.endsWith('init --host')) await user.write('my-raft.mts', page.blocks('ts')[0] ?? '')
   }
   expect(user.read('my-raft.yaml')).not.toContain('faults')
-  expect(outputs.at(-1)).toContain('acknowledged-entry-forgotten')
+  expect(outputs.at(-1)).toMatch(/Stale read.*committed-entry-replaced/s)
 })
