@@ -52,8 +52,8 @@ test.for([
   const outcome = await simulate(hosted(parts), { workload, faults: [fault] })
   expect(outcome.outcome, outcome.cause).toBe('valid')
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
-  expect(outcome.audited).toBeDefined()
-  expect(outcome.audited?.uncheckedRules ?? []).toEqual([])
+  expect(outcome.audited?.uncheckedRules).toEqual([])
+  expect(outcome.audited?.blindSpots).toEqual([])
 })
 
 test.for([
