@@ -171,24 +171,12 @@ test('verify says first that the code and the options are those of a failure', a
   const same = /^The code and the options are the same as in the failure\./
   expect(await verified(reproducer, 5)).toMatchObject({
     opening: expect.stringMatching(same),
-    answer: 'undecided',
-    text: expect.stringContaining('This code has failed before'),
+    text: expect.stringContaining('No edit was detected'),
   })
   expect((await verified(reproducer, 0, undefined, { leaseMs: 50 })).opening).not.toMatch(same)
   edit('falseFix()')
   expect((await verified(reproducer, 1, () => stuck)).opening).not.toMatch(same)
   expect((await verified(reproducer, 0)).opening).toMatch(same)
-})
-
-test('a partial fix that has failed once is not called fixed until it is edited', async () => {
-  const reproducer = reproducerOf()
-  edit('partialFix()')
-  await verified(reproducer, 1, () => stuck)
-  for (let call = 0; call < 2; call++)
-    expect(await verified(reproducer, 30)).toMatchObject({ answer: 'undecided', tries: 6 })
-  expect((await verified(reproducer, 1, () => stuck)).text).not.toContain('An earlier call')
-  edit('fix()')
-  expect((await verified(reproducer, 30)).text).toMatch(/^fixed: \S+\n {2}Excludes a failure rate above \d+ %/)
 })
 
 test.each([

@@ -1,7 +1,7 @@
 /** Words what the fingerprints of the code say about a call of `verify`. */
 import { plural } from '../../../results/format/figures.ts'
 import { drawnFrom, isFailed } from './comparison.ts'
-import { isUnedited, lacksEdit, type State } from './next.ts'
+import type { State } from './next.ts'
 
 const unknown = 'only the passes of this call count'
 
@@ -24,20 +24,25 @@ export function codeText(state: State): string {
   return `${why} after ${plural(lost.length, 'pass', 'passes')}, so the count has begun again`
 }
 
+/** Whether the failure has occurred before with this code and these options. */
+export function isUnedited({ before, codeFingerprint, failedCode }: State): boolean {
+  const tested = before.filter((each) => each.code === 'current' && each.purpose === 'test' && isFailed(each))
+  const failed = [failedCode, ...tested.map((each) => each.codeFingerprint)]
+  return codeFingerprint !== undefined && failed.includes(codeFingerprint)
+}
+
 /** A saved reproducer never uses the passes of other calls. */
 function isUnknown({ codeFingerprint, isFromFile }: State): boolean {
   return codeFingerprint === undefined && !isFromFile
 }
 
 /** Present if this call has seen the failure, and the last answer before it was `fixed`. */
-export function returnedText(state: State): string | undefined {
-  const { call, now, tries } = state
+export function returnedText({ call, now, tries }: State): string | undefined {
   const earlier = tries.filter((each) => each.code === 'current' && each.purpose === 'test' && each.call !== call)
   const last = earlier.findLast((each) => each.isProof || isFailed(each))
   const failed = now.find(isFailed)
   if (failed === undefined || !last?.isProof) return undefined
   const [proved, present] = [last.codeFingerprint, failed.codeFingerprint]
-  if (lacksEdit({ ...state, codeFingerprint: proved })) return undefined
   if (proved === undefined || present === undefined)
     return 'An earlier call answered `fixed`. Its proof was wrong, or an edit has brought the failure back.'
   return proved === present

@@ -174,7 +174,7 @@ export class Experiments {
     return made
   }
 
-  /** Records that all tries of a proof have passed. The next call then counts its passes from zero. */
+  /** Records that the answer was `fixed`. The next call then counts its passes from zero. */
   storeProof(): void {
     const { call, codeFingerprint } = this.evidence
     const names = { reproducer: idOf(this.given), seed: '', call, codeFingerprint }

@@ -21,8 +21,6 @@ interface World {
   readonly before: Chances
   /** Default: as before. An edit that fixes nothing still gives each seed another run. */
   readonly after?: Chances
-  /** Default: each `still failing` is followed by an edit that fixes nothing. */
-  readonly staysUnedited?: boolean
   /** The time of each call, in tries. */
   readonly calls: readonly number[]
 }
@@ -33,7 +31,6 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
   // A search and a branch give plans that fail more often, or by bad luck less often.
   const factors = new Map([['given', 1]])
   let seeds = 0
-  let codeFingerprint = 'edited'
   const drawn = (code: Try['code'], reproducer: string, more: Partial<Try>): Try => {
     const chances = Object.entries(code === 'old' ? before : after)
     const found = chances.flatMap(([name, chance]) =>
@@ -49,7 +46,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
       result: hasFailed ? 'failed' : 'passed',
       failures: found.map((signature) => ({ signature })),
       ...(!hasFailed && found.includes(related) && { isRelated: true }),
-      codeFingerprint,
+      codeFingerprint: 'edited',
       ...more,
     }
   }
@@ -80,7 +77,7 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
       named,
       runsPerFailure: 1,
       call,
-      codeFingerprint,
+      codeFingerprint: 'edited',
       candidates,
       tries,
       ...(world.maySearch && { searches }),
@@ -99,7 +96,6 @@ function played(world: World, random: Random): { answers: Answer[]; reasons: Set
     }
     answers.push(step)
     if (step === 'fixed') break
-    if (step === 'still failing' && !world.staysUnedited) codeFingerprint = `edited after ${call}`
   }
   return { answers, reasons }
 }
@@ -233,20 +229,7 @@ test('a partial fix that one call has seen is not called fixed by the later ones
   expect(seen.filter((answers) => answers.includes('fixed')).length / seen.length).toBeLessThanOrEqual(0.05)
 })
 
-test('real code that has failed is never called fixed', { tags: ['slow'] }, () => {
-  const random = seededRandom('unedited')
-  const rates = { before: { [named]: 0.9 }, after: { [named]: 0.15 } }
-  const world: World = { ...rates, mode: 'real', measured: 7, calls: [3, 100, 100], staysUnedited: true }
-  const all = Array.from({ length: 200 }, () => played(world, random).answers)
-  const seen = all.filter((answers) => answers.includes('still failing'))
-  expect(seen.length).toBeGreaterThan(50)
-  expect(seen.flat()).not.toContain('fixed')
-})
-
-/**
- * The bound of 5 % covers only an unchanged rate. Three real tries often cannot tell a partial fix from none, so a further
- * edit that fixes nothing can pass. The answer then states the rate that it excludes.
- */
+/** The bound of 5 % covers only an unchanged rate. Three real tries often cannot tell a partial fix from none. */
 test.for([
   ['real', 0.9, 0.9, 0.05],
   ['real', 0.5, 0.5, 0.05],

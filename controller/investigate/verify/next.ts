@@ -24,7 +24,6 @@ import {
   type Standing,
   standingOf,
 } from './comparison.ts'
-import { isOfSystem } from './judged.ts'
 import { isNearby, nearbyPlansIn, redrawnSeeds } from './nearby/nearby.ts'
 import type { Try } from './tries.ts'
 
@@ -160,26 +159,7 @@ export function next(evidence: Evidence, leftMs: number): VerifyExperiment | Ans
     if (experiment) return firstOnOldCode(experiment, state) ?? experiment
   }
   if (state.now.some(isFailed)) return 'still failing'
-  return hasPassedAll(state) && !lacksEdit(state) ? 'fixed' : 'undecided'
-}
-
-export function hasPassedAll(state: State): boolean {
-  return isGone(state) && state.newer.length === 0 && missingNearby(state) <= 0
-}
-
-/** Whether the failure has occurred before with this code and these options. */
-export function isUnedited({ before, codeFingerprint, failedCode }: State): boolean {
-  const tested = before.filter((each) => each.code === 'current' && each.purpose === 'test' && isFailed(each))
-  const failed = [failedCode, ...tested.map((each) => each.codeFingerprint)]
-  return codeFingerprint !== undefined && failed.includes(codeFingerprint)
-}
-
-/**
- * Whether the passes can only be luck, because this code has failed. A simulation first repeats the runs that failed. If
- * those pass, there was an edit that the fingerprint has missed. A failure of the setup can end without an edit.
- */
-export function lacksEdit(state: State): boolean {
-  return state.mode === 'real' && isUnedited(state) && isOfSystem(failureNamed({ signature: state.named }))
+  return isGone(state) && state.newer.length === 0 && missingNearby(state) <= 0 ? 'fixed' : 'undecided'
 }
 
 export function stateOf(evidence: Evidence, leftMs = 0): State {

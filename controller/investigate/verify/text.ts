@@ -8,15 +8,13 @@ import { quoted } from '../../../results/format/shell.ts'
 import { explanationOf, headlineOf } from '../../../results/headline/headline.ts'
 import { systemNamed } from '../../planning/inputs/parts.ts'
 import { changedFields, hidingFields } from './changes.ts'
-import { codeText, codeWarning, returnedText } from './code-text.ts'
+import { codeText, codeWarning, isUnedited, returnedText } from './code-text.ts'
 import { compare, drawnFrom, hasKind, isFailed, isRarer, mayRefute, rateOf, standingOf } from './comparison.ts'
 import type { Made } from './experiments.ts'
 import { isOfSystem, remainingGrowth } from './judged.ts'
 import { isNearby, nearbyPlansIn, planSeedOf } from './nearby/nearby.ts'
 import {
   type Evidence,
-  isUnedited,
-  lacksEdit,
   missingNearby,
   refutingTry,
   type State,
@@ -342,12 +340,6 @@ function undecidedAdvice(reproducer: Reproducer, verification: Verification): st
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
-  if (verification.isGone && lacksEdit(verification))
-    return [
-      'Fix the bug, or check that the nodes run your fix.',
-      'This code has failed before, so its passes prove no fix.',
-      'If your fix is outside the files that faultline compares, edit one of those too. See "Edits" in docs/verify.md.',
-    ]
   if (verification.isGone)
     return [again, `The reproducer passes, but ${plural(missingNearby(verification), 'nearby plan')} must pass too.`]
   const way = old ? `allow more time to measure the old code, or ${wayToRate}` : wayToRate

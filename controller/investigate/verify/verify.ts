@@ -15,7 +15,6 @@ import { type ExperimentOptions, Experiments, type Made } from './experiments.ts
 import {
   type Answer,
   type Evidence,
-  hasPassedAll,
   isGone,
   next,
   refutingTry,
@@ -101,8 +100,8 @@ async function resultOf(
   { root, signal }: VerifyOptions['trials'],
 ): Promise<Verification> {
   const { changes, evidence, given, hasDiverged, made } = experiments
+  if (answer === 'fixed') experiments.storeProof()
   const state = stateOf(evidence)
-  if (hasPassedAll(state)) experiments.storeProof()
   const used = experiments.reproducer(state.plan.id)
   const now = made.filter(({ code }) => code === 'current')
   const isOfUsed = ({ isExact, reproducer }: Made): boolean => reproducer === state.plan.id && !isExact
