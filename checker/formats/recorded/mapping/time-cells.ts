@@ -40,5 +40,7 @@ function toWhole(whole: string, fraction: string, places: number): bigint {
 
 export function timeText(value: Cell | bigint | undefined): string {
   if (value instanceof Unreadable) return value.text
+  // The readers accept 17 digits if a double has exactly these, but `String` prints 36028797018964008 as 36028797018964010.
+  if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < 1e17) return value.toFixed(0)
   return typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint' ? String(value) : ''
 }

@@ -24,3 +24,14 @@ test('a time with decimals is the same as a number, as a string and in a table',
   )
   fc.assert(property, { numRuns: 30 })
 })
+
+test.each([2n ** 53n - 20n, 2n ** 55n, 10n ** 17n - 70n])('times from %s ns on keep their last digit', (origin) => {
+  const offsets = Array.from({ length: 100 }, (_, offset) => offset)
+  const times = offsets.map((offset) => origin + BigInt(offset))
+  const table = ['op,value,start,end', ...times.map((time) => `put,1,${time},${time}`)]
+  const lines = times.map((time) => `{"op":"put","value":1,"start":${time},"end":${time}}`)
+  for (const file of [table, lines]) {
+    const calls = readHistory(file.join('\n')).events.filter(({ type }) => type === 'invoke')
+    expect(calls.map(({ timeUs }) => Math.round(timeUs * 1000))).toEqual(offsets)
+  }
+})
