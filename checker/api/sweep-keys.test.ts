@@ -7,8 +7,10 @@ import { isPending } from '../base/operation.ts'
 import { checkHistory } from '../cli/check-history.ts'
 import { type Draft, inOrderOfTime } from '../formats/events/order.ts'
 import { readHistory } from '../formats/guess.ts'
+import { writeJsonl } from '../formats/write.ts'
 import { casRegister } from '../models/kv.ts'
 import { check } from './check.ts'
+import { examine } from './examine.ts'
 import { sweepKeys } from './sweep-keys.ts'
 
 const operation = fc.record({
@@ -76,6 +78,27 @@ test.each([
   ['the same client misses it', '0,put,x,1,1,2 0,get,x,,2,3', false],
 ])('%s', (_, rows, isSettled) => {
   expect(sweepKeys(casRegister, historyOf(rows).events) !== undefined).toBe(isSettled)
+})
+
+test.each([
+  ['valid', '0,put,y,1,1,4'],
+  ['illegal', '0,put,y,1,3,4'],
+  ['illegal', '0,put,y,1,2,2'],
+])('a client that misses its own write in a tie is %s beside %s, also if the keys are split', (verdict, row) => {
+  // This format does not say which clients wait for their responses.
+  const history = readHistory(writeJsonl(historyOf(`0,put,x,1,1,2 0,get,x,,2,3 ${row}`)))
+  const { rest = [] } = sweepKeys(casRegister, history.events) ?? {}
+  expect(examine(history).verdict).toBe(verdict)
+  expect(examine({ ...history, events: rest }).verdict).toBe(verdict)
+  expect(examine(history, { batchSize: 2 }).verdict).toBe(verdict)
+})
+
+test('a coarse clock has its note if the tie is between a swept key and another one', () => {
+  const burst = Array.from({ length: 40 }, (_, id) => `${id},put,y,${id},1,2`).join(' ')
+  expect(sweepKeys(casRegister, historyOf(`${burst} 0,put,x,1,5,5 0,put,y,1,5,5`).events)).toMatchObject({
+    partitions: [{ key: 'x' }],
+    notes: [expect.stringContaining('the clock is too coarse')],
+  })
 })
 
 test.each([

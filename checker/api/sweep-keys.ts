@@ -14,6 +14,7 @@ import {
 import type { PartitionResult } from '../base/result.ts'
 import { aboutInstants } from '../engines/check/ties.ts'
 import { Sweep } from '../engines/register/sweep.ts'
+import { withPipelinedClients } from '../formats/events/batches.ts'
 import { hasUsualOutput } from './unchecked-outputs.ts'
 
 export interface Swept {
@@ -45,7 +46,8 @@ export function sweepKeys(model: KvModel, events: readonly HistoryEvent[]): Swep
     if (!(error instanceof HistoryError)) throw error
   }
   const isValid = (key: Key | undefined) => key?.hasResponse && key.sweep.isProven
-  const valid = [...(keys ?? [])].filter(([, key]) => isValid(key))
+  const all = [...(keys ?? [])]
+  const valid = all.filter(([, key]) => isValid(key))
   if (valid.length === 0) return undefined
   const proven = {
     verdict: 'valid',
@@ -55,13 +57,14 @@ export function sweepKeys(model: KvModel, events: readonly HistoryEvent[]): Swep
     linearization: [],
     blocked: [],
   } as const
+  const marked = valid.length === all.length ? [] : withPipelinedClients(events, completionPlaces(events))
   return {
     partitions: valid.map(([key, { size }]) => ({ ...proven, key, size })),
     notes: aboutInstants(
       model,
-      valid.map(([, { instants }]) => instants),
+      all.map(([, { instants }]) => instants),
     ),
-    rest: valid.length === keys?.size ? [] : events.filter((_, place) => !isValid(keyAt[place])),
+    rest: marked.filter((_, place) => !isValid(keyAt[place])),
     placeOf: (key) => keys?.get(key)?.first ?? 0,
   }
 }
@@ -92,7 +95,9 @@ function sweepAll(model: KvModel, events: readonly HistoryEvent[], keyAt: (Key |
     keyAt[place] = key
     if (end > 0) keyAt[end] = key
     if (key.size === 0) key.first = place
-    if (key.sweep.isProven) call(key, event, end > 0 ? events[end] : undefined)
+    const completion = end > 0 ? events[end] : undefined
+    if (completion?.type === 'ok' && completion.timeUs === latestUs) key.instants.push(toOperation(event, completion))
+    if (key.sweep.isProven) call(key, event, completion)
   }
   return keys
 }
@@ -103,7 +108,6 @@ function call(key: Key, invocation: HistoryEvent, completion: HistoryEvent | und
     key.hasResponse = true
     // Versions have their own engine, and other fields need a note.
     if (!hasUsualOutput(completion)) key.sweep.giveUp()
-    if (operation.call === operation.return) key.instants.push(operation)
   } else if (completion?.type === 'fail' || invocation.f === 'read') return
   key.size++
   key.sweep.call(operation)

@@ -3,7 +3,7 @@
  * Keys are independent, so a history is linearizable exactly if the history of each group of keys is.
  */
 import type { HistoryEvent } from '../../base/history/history.ts'
-import { completionPlaces, type Matched } from '../../base/history/pairs.ts'
+import { completionPlaces, inRealTime, type Matched } from '../../base/history/pairs.ts'
 
 /** A shorter history is checked as a whole. */
 export const opsPerBatch = 100_000
@@ -29,10 +29,41 @@ export function eventBatchesOf(
     Array.from(keys.values(), ({ count }) => count),
     size,
   )
-  events.forEach((event, place) => {
+  withPipelinedClients(events, ends).forEach((event, place) => {
     batchOf[numbers[place] ?? 0]?.push(event)
   })
   return [...new Set(batchOf)]
+}
+
+/**
+ * Marks the invocations of each client whose operations overlap. The check of only some keys could miss the overlap, and
+ * would then demand the order of a client that waits. The events are in the order of their times.
+ */
+export function withPipelinedClients(given: readonly HistoryEvent[], ends: Int32Array): readonly HistoryEvent[] {
+  // The operations of one process never overlap.
+  if (given.every(({ client, process }) => client === undefined || client === process)) return given
+  const events = inRealTime(given)
+  const clientAt = (place: number) => {
+    const { client, process } = events[place] as HistoryEvent
+    return client ?? events[ends[place] ?? -1]?.client ?? process
+  }
+  const latest = new Map<number, { readonly callUs: number; readonly returnUs: number }>()
+  const pipelined = new Set<number>()
+  events.forEach(({ type, f, timeUs: callUs, isPipelined }, place) => {
+    if (type !== 'invoke' || isPipelined) return
+    const completion = events[ends[place] ?? -1]
+    // The check leaves these operations out.
+    if (completion?.type === 'fail' || (completion?.type !== 'ok' && f === 'read')) return
+    const returnUs = completion?.type === 'ok' ? completion.timeUs : callUs
+    const client = clientAt(place)
+    const other = latest.get(client)
+    if (other !== undefined && callUs < other.returnUs && other.callUs < returnUs) pipelined.add(client)
+    else if (callUs < returnUs) latest.set(client, { callUs, returnUs })
+  })
+  if (pipelined.size === 0) return given
+  return given.map((event, place) =>
+    event.type === 'invoke' && pipelined.has(clientAt(place)) ? { ...event, isPipelined: true } : event,
+  )
 }
 
 /** Like `eventBatchesOf`, for operations. There is at least one batch. */
