@@ -1,9 +1,10 @@
 import { rmSync } from 'node:fs'
 import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { freshRoot } from '../../../results/catalog/runs.fixture.ts'
+import { freshRoot, makeRun } from '../../../results/catalog/runs.fixture.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
 import { examplePlan, stuckRun } from '../../../results/store/examples.fixture.ts'
-import { idOf, needsOf, reproducerOfRun } from './reproducer.ts'
+import { idOf, needsOf, reproducerOfFinding, reproducerOfRun } from './reproducer.ts'
 
 const root = freshRoot()
 afterAll(() => rmSync(root, { recursive: true }))
@@ -28,6 +29,20 @@ test('a pass needs only the faults that began before the failure showed', () => 
   const outcome = { ...run.outcome!, explained: { ...run.outcome!.explained!, timeUs: second!.beganUs! - 1 } }
   expect(needsOf(run).faults.length).toBeGreaterThan(1)
   expect(needsOf({ evidence: run.evidence, outcome }).faults).toEqual([first!.planned.fault])
+})
+
+test.each([
+  [{ hits: 2, tries: 3 }, ['a', 'b']],
+  [{ hits: 4, tries: 4 }, ['', '', '', '']],
+  [{ hits: 1, tries: 20 }, ['']],
+])('a finding with the rate %j has as many failed tries, although its run lists 2 of 3', (rate, seeds) => {
+  const [name, signature] = [`measured-${rate.tries}`, 'raft-kv/stuck']
+  const failedTries = ['a', 'b'].map((seed) => ({ seed, failures: [{ signature }], isHit: true as const }))
+  const reproducer = { hits: 2, tries: 3, failedTries, experiments: [] }
+  makeRun(root, { name, outcome: 'stuck' }).writeOutcome({ ...run.outcome!, reproducer })
+  const example = { mode: 'sim', plan: examplePlan, run: name, rate, repeat: '', cause: '', isShrunk: true } as const
+  const finding = { signature, outcome: 'stuck', sightings: [], example } as unknown as Finding
+  expect(reproducerOfFinding(root, finding)?.failedTries?.map(({ seed }) => seed)).toEqual(seeds)
 })
 
 const plan: Plan = { ...examplePlan, rotation: 0 }

@@ -296,12 +296,15 @@ function measuredAs(
     mode,
     rate,
   }: Pick<Example, 'branch' | 'mode' | 'rate'> & Pick<Reproducer, 'finding'>,
-  { counted, failedSeeds, failedTries, keepsSeed = false }: Partial<ReproducerFacts> = {},
+  { counted, failedSeeds, failedTries, hits, keepsSeed = false, tries }: Partial<ReproducerFacts> = {},
 ): Pick<Reproducer, 'branch' | 'failedTries' | 'keepsSeed' | 'rate'> {
   // Releases up to 0.4.0 did not store which hit had which name.
   const name = counted?.every((each) => isAmong(each, [signature])) ? signature : undefined
   const branched = branch && { branch: { ...branch, failedTries: triesOfRate(branch.rate, name) } }
   if (!rate?.tries) return { keepsSeed: mode === 'real', ...branched }
+  // A campaign can measure a finding again. The tries that its run lists then belong to the earlier rate.
+  if (hits !== rate.hits || tries !== rate.tries)
+    return { keepsSeed, rate, failedTries: triesOfRate(rate), ...branched }
   return { keepsSeed, rate, failedTries: failedTries ?? triesOfRate(rate, name, failedSeeds), ...branched }
 }
 
