@@ -541,6 +541,13 @@ test("a conversion says if it loses the order of a client's operations that touc
   expect((await run('--convert', 'jepsen', `${apart}`)).err).toBe('')
 })
 
+test('a conversion says if it orders operations without a client that touch', async () => {
+  const noteAt = async (start: number) =>
+    (await run('--convert', 'faultline', file('clientless.csv', `op,value,start,end\nput,1,1,2\nget,,${start},4\n`)))
+      .err
+  expect([await noteAt(2), await noteAt(3)]).toEqual([expect.stringContaining('may have become ordered'), ''])
+})
+
 test('the report ends with the mapping, which --fields takes back', async () => {
   const table = file('mapped.csv', 'op,value,start,end\nstore,1,1,2\nload,1,3,4\n')
   const mapping = 'f=op,value=value,begin_ns=start,end_ns=end,f:store=write,f:load=read'

@@ -192,6 +192,11 @@ async function convert({ files, format, reading }: Arguments, convertTo: WriterN
       const loss = 'operations of one client that touch in time became concurrent, which can hide an anomaly'
       output.err(`note: ${loss}; check the original history, or pass --convert faultline\n`)
     }
+    const losesMark = convertTo === 'faultline' && history.events.some(({ isPipelined }) => isPipelined)
+    if (losesMark && hasTies(reread().events)) {
+      const loss = 'concurrent operations that touch in time may have become ordered, which can give a false anomaly'
+      output.err(`note: ${loss}; check the original history\n`)
+    }
     output.out(text)
     return 0
   } catch (error) {
