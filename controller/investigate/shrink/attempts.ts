@@ -317,8 +317,8 @@ const shortestMeanMs = { sim: 250, real: 3_000 }
 
 /**
  * The loop with a main phase that is long enough for most tries to fail: `times` the mean time to the violation. An
- * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %. If all tries failed at about the
- * same time, the loop ends at twice the latest one.
+ * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %. If all real tries failed at about
+ * the same time, the loop ends at twice the latest one. A simulated loop has so few requests that it would become vacuous.
  */
 export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3): Loop {
   const { earlyHits, hits, hitsMs, mainMs, tries } = tally
@@ -328,7 +328,8 @@ export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 
   if (hits === 0 || !isRepeating || (hits === tries && !endsEarly)) return loop
   // A few hits often underestimate the mean.
   const meanMs = mainMs / (hits - 0.5)
-  const enoughMs = hits >= 2 && earlyHits === tries ? 2 * Math.max(...hitsMs, mainMs / hits) : Infinity
+  const isRegular = mode === 'real' && hits >= 2 && earlyHits === tries
+  const enoughMs = isRegular ? 2 * Math.max(...hitsMs, mainMs / hits) : Infinity
   // A failure that shows only after the main phase has no time, so its rate decides.
   const wantedMs = endsEarly ? Math.min(times * meanMs, enoughMs) : (plan.durationMs * tries) / hits
   const shortestMs = Math.max(times * shortestMeanMs[mode], roundMs)
