@@ -1,5 +1,5 @@
 /**
- * Candidates that keep what came before a failure. Suppose that a store takes its first snapshot after 20 s, and loses
+ * Candidates that keep the start of a failed run. Suppose that a store takes its first snapshot after 20 s, and loses
  * data in one of three kills from then on. A loop of kills that lasts 10 s never fails, and the original plan has only one
  * kill after the snapshot. These candidates first let the 20 s pass, and then repeat the kill.
  *
