@@ -110,9 +110,7 @@ test.each([
 
 test('the table has each failure before and after the fix', async () => {
   expect(await verified([both], { rate: { hits: 0, tries: 0 } })).toMatch(/^still failing: /)
-  expect(
-    await verified([{ ...lostWrite, codeFingerprint: 'edited' }], { rate: { hits: 0, tries: 0 } }),
-  ).toMatchInlineSnapshot(`
+  expect(await verified([lostWrite], { rate: { hits: 0, tries: 0 } })).toMatchInlineSnapshot(`
     "fixed: raft-kv/invariant/election-safety
       Excludes a failure rate above 46 % in 5 tries of the reproducer. Faults: kill in 5.
                              before     now
@@ -120,6 +118,8 @@ test('the table has each failure before and after the fix', async () => {
       lost write             4 of 4     5 of 5     remains: raft-kv/illegal/missing-write
 
       passes       5 in a row; 5 are needed
+      code         the same as in the failure, and so are the options
+    No edit was detected. Unless your fix is elsewhere, these passes were luck.
     The old code had this failure too: Anomaly. Every answer fits into one order of all ops that respects real time."
   `)
 })

@@ -24,7 +24,6 @@ const unmeasured: Reproducer = {
 }
 const measured: Reproducer = { ...unmeasured, rate: { hits: 4, tries: 5 } }
 const stuck: FakeOutcome = { outcome: 'stuck' }
-const edited: FakeOutcome = { codeFingerprint: 'edited' }
 const withBug = ({ system }: Plan): FakeOutcome => (system.bug === undefined ? {} : stuck)
 
 /** Verifies with time for so many tries. */
@@ -244,7 +243,7 @@ test('an older bug that stops most operations gives no pass', async () => {
 
 test('a failure that a call has seen beside the bug is older than the fix', async () => {
   expect((await verified(inTurn(crash, stuck))).answer).toBe('still failing')
-  expect((await verified(() => ({ ...crash, ...edited }))).answer).toBe('fixed')
+  expect((await verified(() => crash)).answer).toBe('fixed')
 })
 
 test('a handler that ignores the error of a crash gives no pass', async () => {
@@ -317,7 +316,7 @@ test('without a rate, the answer has the rate that its passes exclude, and asks 
 
 test('a call on the unfixed code measures the rate for the next one', async () => {
   expect(await verified(() => stuck, { reproducer: unmeasured })).toMatchObject({ now: { length: 4 } })
-  expect(await verified(() => edited, { reproducer: unmeasured })).toMatchObject({ answer: 'fixed', passes: 5 })
+  expect(await verified(() => ({}), { reproducer: unmeasured })).toMatchObject({ answer: 'fixed', passes: 5 })
 })
 
 test('with a fix by option, the old options measure an unknown rate', async () => {
