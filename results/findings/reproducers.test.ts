@@ -22,6 +22,7 @@ test.each<[string, Example, Example]>([
   ['is much quicker than one that explains the cause', failing(5, 7), { ...failing(5, 30), experiments }],
   ['has a rate', failing(1, 60), { mode: 'real', cause: '' }],
   ['is slower, but fails often', failing(5, 60), { ...failing(1, 5), rate: { hits: 1, tries: 34 } }],
+  ['is much slower, but has more than two hits', failing(5, 60), failing(2, 5)],
   ['is simulated', { ...failing(5, 60), mode: 'sim' }, failing(5, 7)],
   ['was shrunk by a search that had no time for a rate', unmeasured(2, true), unmeasured(31, false)],
   ['was shrunk further', unmeasured(7, true), unmeasured(11, true)],

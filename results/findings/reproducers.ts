@@ -3,12 +3,19 @@ import type { Example, Finding, Rate } from './finding.ts'
 
 /** A reproducer that fails less often needs dozens of passes to prove a fix. */
 const least = { hits: 2, share: 0.2 }
+/** A search that ran out of time may leave fewer hits. Even 2 of 2 fit a rate of 35 %, so later campaigns measure again. */
+const firmHits = 3
 /** A reproducer may be this much slower if it has fewer faults, and again if its experiments explain the cause. */
 const slack = 1.5
 
 /** Whether a campaign that sees the finding should search for another reproducer. A branch is only a stopgap. */
 export function isPoor(example: Example): boolean {
-  return example.isShrunk === false || !failsOftenWithNewSeeds(example)
+  return example.isShrunk === false || !hasFirmRate(example)
+}
+
+/** Whether the reproducer fails often with new seeds, and enough tries have shown that. */
+export function hasFirmRate({ rate }: Measured): boolean {
+  return rate !== undefined && !isRare(rate) && rate.hits >= firmHits
 }
 
 /** Whether the reproducer has failed in the tries that measured it. */
@@ -42,6 +49,7 @@ const merits: readonly ((example: Example) => boolean)[] = [
   (example) => example.mode === 'sim' && hasRecurred(example),
   failsOften,
   failsOftenWithNewSeeds,
+  hasFirmRate,
   hasRecurred,
   ({ isShrunk }) => isShrunk === true,
 ]

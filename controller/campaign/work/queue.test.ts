@@ -79,6 +79,12 @@ test('a later campaign replaces a reproducer that rarely fails', { tags: ['slow'
   expect(isPoor(stored().example)).toBe(false)
 })
 
+test('a later campaign completes a rate for which a short one had only two tries', { tags: ['slow'] }, async () => {
+  await storeWith({ rate: { hits: 2, tries: 2 }, secondsPerFailure: 0.1 })
+  await simulate(600_000)
+  expect(stored().example.rate?.hits).toBeGreaterThan(5)
+})
+
 test('a reproducer is measured although its search was interrupted', { tags: ['slow'] }, async () => {
   let calls = 0
   await simulate(600_000, (runs) => (calls++ === 0 ? Promise.reject(new Interrupted()) : doRunsHere(runs)))

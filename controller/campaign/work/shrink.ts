@@ -6,7 +6,7 @@ import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { isNamedAfter } from '../../../results/findings/grouping.ts'
-import { failsOften, isPoor } from '../../../results/findings/reproducers.ts'
+import { hasFirmRate, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { realExample, simulatedExample } from '../../investigate/shrink/example.ts'
@@ -40,7 +40,7 @@ export const measure: Task = {
   isDue(finding, { mode, isQuick }) {
     const { example } = finding
     const isMeasured =
-      (example.rate?.tries ?? 0) >= measuringTries || failsOften(example) || example.branch !== undefined
+      (example.rate?.tries ?? 0) >= measuringTries || hasFirmRate(example) || example.branch !== undefined
     return mode === 'sim' && example.mode === 'sim' && !isQuick && isSeen(finding) && !isMeasured
   },
   async run(finding, turn) {

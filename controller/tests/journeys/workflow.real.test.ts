@@ -49,14 +49,16 @@ test('nights pass, find a new bug, accept its known issue, and see that it is go
 
   /** Each night must pass. On a slow machine, it leaves work on the finding to the next one, which gets more time. */
   async function nightsUntil(goal: string, isReached: (finding: FindingRow) => boolean): Promise<void> {
+    const seen: FindingRow[] = []
     for (const duration of ['1m', '2m', '4m', '8m']) {
       await commit(developer, duration)
       const night = await github.run(workflow)
       const { findings = [] } = summaryOf(night)
       expect([night.failedSteps, findings]).toMatchObject([[], [{ signature }]])
       if (isReached(findings[0]!)) return
+      seen.push(...findings)
     }
-    expect.unreachable(goal)
+    expect.unreachable(`${goal}: ${JSON.stringify(seen.map(({ dir, rate, status }) => ({ dir, rate, status })))}`)
   }
 })
 
