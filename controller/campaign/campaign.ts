@@ -202,6 +202,7 @@ export class Campaign {
             }
           )
         },
+        isAnswered: () => isOver,
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
         onProgress: (run, seconds) => longRuns.update(run, seconds),
         onCutShort: (finished) => (mode === 'real' ? this.#addOpenWait(finished) : longRuns.cutShort(finished)),
@@ -245,7 +246,7 @@ export class Campaign {
         },
       })
       const isFirst = this.results.finished === 0 && timeUp.signal.aborted
-      for (const line of longRuns.stoppedLines({ isFirst })) print(line)
+      if (signal.aborted) for (const line of longRuns.stoppedLines({ isFirst })) print(line)
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
     } catch (error) {
       this.fail(error)

@@ -14,6 +14,8 @@ import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop
 
 /** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer, or a try without one. */
 const mostTries = 12
+/** So many failures answer a simulated experiment. */
+const enoughHits = 4
 
 export interface Experiments {
   readonly experiments: readonly Experiment[]
@@ -33,7 +35,11 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     tally: untried,
   }))
   if (attempts.mode === 'sim') {
-    for (const each of all) await attempts.addSideBySide(each, ({ tries }, running) => tries + running >= mostTries)
+    for (const each of all)
+      await attempts.addSideBySide(
+        each,
+        ({ hits, tries }, running) => hits >= enoughHits || tries + running >= mostTries,
+      )
   } else {
     const left = [...all]
     await attempts.sideBySide(loop, () => {

@@ -3,7 +3,7 @@ import { isRare } from '../../../results/findings/reproducers.ts'
 import { withSeed } from '../try-plans.ts'
 import { type Attempts, costOf, fitted, isFaithful, type Measured, type Tally, untried } from './attempts.ts'
 import { canRun, type Loop } from './loop.ts'
-import { finePasses, mainPasses, type Pass, shorter } from './smaller.ts'
+import { finePasses, loadPasses, mainPasses, type Pass, shorter } from './smaller.ts'
 
 export interface ReduceOptions {
   /** When the phase must end, if this is its result. */
@@ -17,9 +17,17 @@ export interface ReduceOptions {
 const enoughHits = { sim: 6, real: 2 }
 /** A smaller loop may take this many times the seconds per failure of the quickest one. Few tries measure no finer. */
 const slack = 1.35
+/** The passes that remove no fault and no node may together delay the failure so much. Each pass of a proof pays for it. */
+const delay = { factor: 2, freeMs: 3_000 }
+
+interface TrialLimits {
+  readonly untilMs: number
+  /** The most time that the main phases may take for each hit. */
+  readonly msPerHit: number
+}
 
 /** Returns the tally of a smaller loop if that can replace the present one. */
-type Trial = (loop: Loop, untilMs: number) => Promise<Tally | undefined>
+type Trial = (loop: Loop, limits: TrialLimits) => Promise<Tally | undefined>
 
 export async function reduce(found: Measured, attempts: Attempts, options: ReduceOptions): Promise<Measured> {
   const { mode } = attempts
@@ -37,10 +45,16 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
   // A simulated proposal needs several hits, so its own tries keep the cores busy.
   const proposalsAtOnce = (): number => (mode === 'sim' && !keepsSeed ? 1 : attempts.jobs(smallest.loop))
   let { fineMs } = options
+  let undelayed = found.tally
   for (let before: Measured | undefined; before !== smallest; ) {
     before = smallest
-    for (const pass of [inTime, ...mainPasses, ...(mode === 'sim' ? finePasses : [])]) {
+    for (const pass of [inTime, ...mainPasses, ...loadPasses, ...(mode === 'sim' ? finePasses : [])]) {
       const isFine = finePasses.includes(pass)
+      const isMinor = isFine || loadPasses.includes(pass)
+      const msPerHit =
+        isMinor && mode === 'sim'
+          ? Math.max(delay.freeMs, (delay.factor * undelayed.mainMs) / undelayed.hits)
+          : Infinity
       // After a success the list is shorter, and the next proposal is at the same place.
       for (let at = 0, proposals = pass(proposing()); at < proposals.length; ) {
         const untilMs = options.untilMs(result())
@@ -48,7 +62,9 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
         if (isFine && fineMs <= 0) break
         const beganMs = attempts.nowMs
         const loops = proposals.slice(at, at + proposalsAtOnce())
-        const tallies = await Promise.all(loops.map((loop) => (isNew(loop) ? trial(loop, untilMs) : undefined)))
+        const tallies = await Promise.all(
+          loops.map((loop) => (isNew(loop) ? trial(loop, { untilMs, msPerHit }) : undefined)),
+        )
         if (isFine) fineMs -= attempts.nowMs - beganMs
         const first = tallies.findIndex((tally) => tally !== undefined)
         const [loop, tally] = [loops[first], tallies[first]]
@@ -56,6 +72,7 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
         else {
           at += first
           smallest = { loop, tally }
+          if (!isMinor) undelayed = tally
           options.onSmaller(smallest)
           proposals = pass(proposing())
         }
@@ -71,11 +88,12 @@ function withNewSeeds({ tally: first }: Measured, attempts: Attempts): Trial {
   const wanted = enoughHits[mode]
   const allowedMisses = Math.round((wanted * (first.tries - first.hits)) / first.hits)
   let quickest = costOf(first, mode) / first.hits
-  const isHopeless = (tally: Tally): boolean =>
-    tally.tries - tally.hits > allowedMisses ||
-    costOf(tally, mode) + quickest * (wanted - tally.hits) > slack * quickest * wanted
-  const isDecided = (tally: Tally, running = 0): boolean => tally.hits + running >= wanted || isHopeless(tally)
-  return async (loop, untilMs) => {
+  return async (loop, { msPerHit, untilMs }) => {
+    const isHopeless = (tally: Tally): boolean =>
+      tally.tries - tally.hits > allowedMisses ||
+      tally.mainMs > msPerHit * wanted ||
+      costOf(tally, mode) + quickest * (wanted - tally.hits) > slack * quickest * wanted
+    const isDecided = (tally: Tally, running = 0): boolean => tally.hits + running >= wanted || isHopeless(tally)
     const counting = { loop, tally: untried }
     if (mode === 'sim') await attempts.addSideBySide(counting, isDecided, { untilMs })
     else await attempts.addUntil(counting, isDecided, { untilMs })
@@ -92,7 +110,7 @@ function withFailingSeed(found: Measured, attempts: Attempts): Trial {
     ...(world?.seed !== undefined && { seed: world.seed }),
     ...(world?.branches && { branches: world.branches }),
   }
-  return async (loop, untilMs) => {
+  return async (loop, { untilMs }) => {
     const plan = withSeed(loop.plan, seed)
     const seeded = Object.keys(timing).length === 0 ? plan : { ...plan, world: { ...plan.world, ...timing } }
     const counting = { loop: { ...loop, plan: seeded }, tally: untried }

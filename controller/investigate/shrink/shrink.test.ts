@@ -63,7 +63,7 @@ test.each<[string, (plan: Plan) => boolean, object]>([
   expect(plan.faults.length).toBeGreaterThan(5)
   const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })
   expect(hit?.plan).toMatchObject(smallest)
-  expect(rate).toEqual({ hits: 20, tries: 20 })
+  expect(rate).toEqual({ hits: 10, tries: 10 })
 })
 
 test('a plan that fails with one of fifty seeds does not replace one that always fails', async () => {
@@ -226,7 +226,7 @@ test('if the time ends with the first hit, the tries of the other loops count ag
 })
 
 test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
-  ['no fault', () => 'stuck', [{ type: 'no-faults', hits: 20, tries: 20 }]],
+  ['no fault', () => 'stuck', [{ type: 'no-faults', hits: 10, tries: 10 }]],
   [
     'a kill',
     (tried) => (has(tried, 'kill') ? 'stuck' : 'valid'),
@@ -254,7 +254,7 @@ test('tries stop ending early if another failure keeps ending them', async () =>
   const hidden = trialsWith(({ endsAtViolation }) => (endsAtViolation ? 'node-crash' : 'stuck'))
   const trials = changing(hidden, (finished) => (finished.plan.endsAtViolation ? { ...finished, mainMs: 1 } : finished))
   const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials })
-  expect([hit?.plan.endsAtViolation, rate]).toEqual([undefined, { hits: 20, tries: 20 }])
+  expect([hit?.plan.endsAtViolation, rate]).toEqual([undefined, { hits: 10, tries: 10 }])
 })
 
 test('only the reproducer and the runs of other findings keep their files', async () => {
@@ -364,7 +364,7 @@ test('a simulated try reports another failure, whose cause then never counts as 
   const { rate, signatures } = await shrink({ plan }, soughtOf(write), { forMs, trials: { ...trials, isKept } })
   expect(reported).toEqual(['try-1'])
   expect([rate, signatures]).toEqual([
-    { hits: 15, tries: 20 },
+    { hits: 9, tries: 12 },
     { counted: [write.signature], others: [read.signature] },
   ])
 })
@@ -420,6 +420,6 @@ test('a slow simulation removes the faults and measures its rate, but leaves the
     },
   )
   const { hit, rate } = await shrink({ plan }, stuck, { forMs: 150_000, trials: { ...trials, nowMs: () => nowMs } })
-  expect([hit?.plan.faults.length, rate]).toEqual([1, { hits: 20, tries: 20 }])
+  expect([hit?.plan.faults.length, rate]).toEqual([1, { hits: 10, tries: 10 }])
   expect(hit?.plan.workload.options.rate).toBe(plan.workload.options.rate)
 })

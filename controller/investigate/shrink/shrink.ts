@@ -78,8 +78,8 @@ const phases = {
 const locateShares = { sim: { better: 0.2, any: 0.35 }, real: { better: 0.4, any: 0.75 } }
 /** The share of the time that is set aside for real experiments at most, and for the last phases of a simulation at least. */
 const lateShares = { experiments: 0.25, simulated: 0.3 }
-/** The time for the passes that remove no fault and no node. */
-const fine = { share: 0.1, leastMs: 10_000 }
+/** The time for the fine passes. */
+const fine = { share: 0.05, leastMs: 5_000 }
 /** A slow simulation sets aside the time of so many tries, because a proof needs a rate more than a smaller plan. */
 const lateTries = { frequent: 12, rare: 30 }
 /** The share of the remaining time after which a low rate leads to a branch. */
@@ -90,13 +90,18 @@ const affordablePasses = 20
 const afterHit = { factor: 1.5, ms: 1_500 }
 /** A rate without hits could never show that a finding is gone, so a rare simulated failure gets more tries. */
 const rare = { hits: 3, tries: 500 }
+/** A simulated rate ends after so many tries if more could not shorten its proof. */
+const frequentTries = 10
 
 /** Whether the tries so far, with those in progress, are enough for a rate. */
 type IsKnown = (rate: Rate) => boolean
 
 const isKnownRate: Readonly<Record<Trials['mode'], IsKnown>> = {
   real: ({ tries }) => tries >= rateTries.real,
-  sim: ({ hits, tries }) => tries >= rateTries.sim && (hits >= rare.hits || tries >= rare.tries),
+  sim: (rate) =>
+    rate.tries < rateTries.sim
+      ? rate.tries >= frequentTries && isShortestProof(rate)
+      : rate.hits >= rare.hits || rate.tries >= rare.tries,
 }
 const isKnownForProof: IsKnown = (rate) => rate.hits >= proofHits || isShortestProof(rate) || rate.tries >= rare.tries
 

@@ -27,9 +27,10 @@ export const mainPasses: readonly Pass[] = [
   inEachScenario(fewerFaults),
   (loop) => (faultsOf(loop.plan).length === 1 ? [withoutFaults(loop)] : []),
   fewerNodes,
-  (loop) => fewerClients(loop, [3]),
-  (loop) => fewerOps(loop, 'keys', [2]),
 ]
+
+/** A lighter load makes the history easier to read, but its clients may notice the failure later. */
+export const loadPasses: readonly Pass[] = [(loop) => fewerClients(loop, [3]), (loop) => fewerOps(loop, 'keys', [2])]
 
 /** These gain little, and each may lower the rate unnoticed. Only a simulation has enough tries to tell. */
 export const finePasses: readonly Pass[] = [

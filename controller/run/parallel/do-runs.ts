@@ -22,6 +22,8 @@ export interface RunsOptions extends RealOptions {
   readonly next: () => PlannedRun | undefined
   /** Runs that another machine has not begun by then are dropped. Default: never. */
   readonly isTimeOver?: () => boolean
+  /** Once this is true, simulations of the user's programs are dropped if no later run has ended. Default: never. */
+  readonly isAnswered?: () => boolean
   /** `doRunsHere` also simulates the user's programs side by side. Default: false. */
   readonly isParallel?: boolean | undefined
   /** May return a promise, for which the next run waits. */
@@ -76,7 +78,7 @@ export class Threads {
 }
 
 /**
- * Does runs side by side. Resolves when all runs have ended that were begun, so that the failure with the lowest seed is
+ * Does runs side by side. Waits for all runs that began before one that has ended, so that the failure with the lowest seed is
  * always found, even if another one ended first. The signal ends real runs and simulations of the user's programs.
  */
 export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
@@ -111,10 +113,11 @@ export function doPlanned(planned: PlannedRuns, options: PlannedOptions, run = d
 }
 
 async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
-  const { next, onFinished, onProgress, onCutShort, jobs } = options
+  const { next, onFinished, onProgress, onCutShort, isAnswered, jobs } = options
   const threads = given ?? new Threads()
-  const broken = new AbortController()
-  const signal = AbortSignal.any([options.signal, broken.signal])
+  const dropped = new AbortController()
+  const signal = AbortSignal.any([options.signal, dropped.signal])
+  let [begun, ended, lastEnded] = [0, 0, 0]
   // A child process needs no thread that waits for it.
   const doOne = (at: number, planned: PlannedRun): Promise<FinishedRun> =>
     isIsolated(planned.plan.system.name)
@@ -126,11 +129,15 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
       : threads.simulate(at, planned)
   const doOneByOne = async (at: number): Promise<void> => {
     try {
-      for (let planned = next(); planned !== undefined; planned = broken.signal.aborted ? undefined : next()) {
+      for (let planned = next(); planned !== undefined; planned = dropped.signal.aborted ? undefined : next()) {
+        const place = ++begun
         const finished = await doOne(at, planned)
+        ended++
+        lastEnded = Math.max(lastEnded, place)
         const isCutShort = finished.recorded?.isUnrepeated && outcomes[finished.run.outcome].exitCode !== 1
         if (isCutShort) onCutShort?.(finished)
-        else if (!broken.signal.aborted) await onFinished(finished)
+        else if (!dropped.signal.aborted) await onFinished(finished)
+        if (ended === lastEnded && isIsolated(planned.plan.system.name) && isAnswered?.()) dropped.abort()
       }
     } catch (error) {
       if (!(error instanceof Interrupted)) throw error
@@ -140,7 +147,7 @@ async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate
     const length = typeof jobs === 'number' ? jobs : availableParallelism()
     await Promise.all(Array.from({ length }, (_none, at) => doOneByOne(at)))
   } catch (error) {
-    broken.abort()
+    dropped.abort()
     await threads.stop() // The others are still simulating.
     throw error
   } finally {
