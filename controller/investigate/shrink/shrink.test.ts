@@ -250,6 +250,17 @@ test.each([
   expect(isBeyondChance(passes, { hits, tries })).toBe(isBeyond)
 })
 
+test.each([
+  [3_000, 1],
+  [5_000, plan.clients],
+])('if fewer clients delay a failure from 2,000 ms to %i ms, the reproducer has %i', async (lateMs, clients) => {
+  const trials = changing(
+    stuckIf(() => true),
+    (finished) => ({ ...finished, mainMs: finished.plan.clients < plan.clients ? lateMs : 2_000 }),
+  )
+  expect((await shrink({ plan }, stuck, { forMs, trials })).hit?.plan.clients).toBe(clients)
+})
+
 test('tries stop ending early if another failure keeps ending them', async () => {
   const hidden = trialsWith(({ endsAtViolation }) => (endsAtViolation ? 'node-crash' : 'stuck'))
   const trials = changing(hidden, (finished) => (finished.plan.endsAtViolation ? { ...finished, mainMs: 1 } : finished))

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { simulatedRuns } from '../../campaign/schedule/planned-runs.ts'
 import { planOf } from '../../planning/planner/planner.ts'
@@ -68,3 +69,34 @@ test('if a simulation crashes, the error contains its seed, its cause and the co
   })
   expect(seen).toEqual([])
 })
+
+test.for([
+  { durationsMs: [1_000, 3_600_000], ended: ['1'] },
+  { durationsMs: [60_000, 1_000], ended: ['1', '2'] },
+])(
+  'once the answer is known, only earlier simulations of a program finish: $durationsMs',
+  { tags: ['slow'] },
+  async ({ durationsMs, ended }) => {
+    const system = join(import.meta.dirname, '../../tests/journeys/fixtures/nights/my-store.yaml')
+    const plan = planOf({
+      system,
+      seed: 'v5-plain-1',
+      isSimulated: true,
+      faults: [],
+      clients: 1,
+      workloadOptions: { rate: 20 },
+    })
+    const runs = durationsMs.map(
+      (durationMs, at): PlannedRun => ({ id: String(at + 1), mode: 'sim', group: '', plan: { ...plan, durationMs } }),
+    )
+    const shortId = String(durationsMs.indexOf(1_000) + 1)
+    const seen: string[] = []
+    await doRuns({
+      ...options,
+      next: each(runs),
+      isAnswered: () => seen.includes(shortId),
+      onFinished: ({ run }) => seen.push(run.id),
+    })
+    expect(seen.toSorted()).toEqual(ended)
+  },
+)
