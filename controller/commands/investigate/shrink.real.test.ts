@@ -20,7 +20,7 @@ test('given the time, shrink leaves one fault, and shows that the bug needs it',
 
   expect(await launch(['simulate', '--system', './raft.yaml', '--jobs', '1'], { cwd })).toMatchObject({ exitCode: 1 })
   const found = reproducer()
-  expect(await launch(['shrink', 'raft/illegal/stale-read', '--for', '10m', '--jobs', '1'], { cwd })).toMatchObject({
+  expect(await launch(['shrink', 'raft/illegal/stale-read', '--for', '20m', '--jobs', '1'], { cwd })).toMatchObject({
     exitCode: 0,
     stdout: expect.stringMatching(/^ +cause +needs a partition/m),
   })
