@@ -9,7 +9,7 @@ import { builtin } from './internals.ts'
 import { Process, type Program } from './process.ts'
 import { refuse } from './refusals.ts'
 import { type Original, perProgram, replace } from './replace.ts'
-import { compileTypeScript } from './typescript.ts'
+import { compileTypeScript, resolveByLauncher } from './typescript.ts'
 
 interface EsmLoader {
   readonly loadCache: { readonly constructor: new () => object; keys(): Iterable<string> }
@@ -87,11 +87,14 @@ function shareCompiledCode(): void {
 
 /**
  * Node.js remembers the file of each `require`, for all programs. If that file's module is not loaded yet, it assumes a
- * cycle. But `import` creates such modules in advance, for `module.exports = require(…)`. A call without a parent checks.
+ * cycle. But `import` creates such modules in advance, for each imported file and for `module.exports = require(…)`.
+ * A call without a parent checks.
  */
 function bypassResolveCache(): void {
   const files = new Map<string, string>()
   const fileOf = (name: string, parent: Module): string => {
+    const source = parent.filename && resolveByLauncher(name, pathToFileURL(parent.filename).href)
+    if (source) return source
     try {
       return Reflect.get(Module, '_resolveFilename')(name, parent)
     } catch {
@@ -100,7 +103,7 @@ function bypassResolveCache(): void {
   }
   const load: Original = replace(Module, '_load', (_self, name: string, parent?: Module, ...more: unknown[]) => {
     if (!parent || !isProgram()) return load(name, parent, ...more)
-    const key = `${parent.path}\0${name}`
+    const key = `${Process.current?.options.program?.launcher}\0${parent.path}\0${name}`
     const file = files.get(key) ?? fileOf(name, parent)
     files.set(key, file)
     const isWaiting = Reflect.get(Module, '_cache')[file]?.loaded === false

@@ -244,6 +244,26 @@ describe('TypeScript', () => {
       expect(started.output).toBe('1 {}\n')
     },
   )
+
+  test.runIf(existsSync(tsx)).each(['./log', './log.js', '@/log'])(
+    'each process runs a file once that is both imported and required as %s (needs tsx)',
+    { tags: ['slow'] },
+    async (name) => {
+      const directory = projectWith({
+        'package.json': '{}',
+        'tsconfig.json': '{ "compilerOptions": { "paths": { "@/*": ["./*"] } } }',
+        'node_modules/.keep': '',
+        'main.mts': "import './raft.ts'\nimport './log.ts'",
+        'raft.ts': `import { first } from '${name}'\nconsole.log(first)`,
+        'log.ts': "import './raft'\nconsole.log('log')\nexport const first = 1",
+      })
+      symlinkSync(tsx, join(directory, 'node_modules/tsx'))
+      const machines = new Machines()
+      const started = [1, 2].map(() => machines.start(join(directory, 'main.mts'), { launcher: 'tsx' }))
+      await machines.run()
+      expect(started.map(({ output }) => output)).toEqual(['log\n1\n', 'log\n1\n'])
+    },
+  )
 })
 
 test('a process that is killed with an open HTTP connection leaves the memory', async () => {

@@ -34,8 +34,7 @@ export function compileTypeScript(): void {
     process.setSourceMapsEnabled(true)
     registerHooks({
       resolve(name, context, next) {
-        const compiler = currentCompiler()
-        const path = compiler && outside(() => sourceOf(name, context.parentURL, compiler))
+        const path = resolveByLauncher(name, context.parentURL)
         return path === undefined ? next(name, context) : { url: pathToFileURL(path).href, shortCircuit: true }
       },
       load(url, context, next) {
@@ -57,6 +56,12 @@ export function compileTypeScript(): void {
 /** The code that runs in the place of a file, if a launcher has compiled it. */
 export function compiledCode(path: string): string | undefined {
   return compiled.get(path)?.source
+}
+
+/** The file that an import means to the launcher of the current program. `undefined` leaves the name to Node.js. */
+export function resolveByLauncher(name: string, parentUrl: string | undefined): string | undefined {
+  const compiler = currentCompiler()
+  return compiler && outside(() => sourceOf(name, parentUrl, compiler))
 }
 
 function currentCompiler(): Compiler | undefined {
