@@ -11,6 +11,7 @@ type Dialect = (message: Body) => unknown
 
 class Posts extends Script {
   receipt: unknown
+  status = 200
   readonly #dialect: Dialect
   readonly #batches = new Batches()
 
@@ -28,7 +29,7 @@ class Posts extends Script {
   override deliver(message: WireMessage): WireMessage {
     const { from, request = message, to } = message
     super.deliver(request)
-    super.deliver(super.send(to, from, this.receipt, { request, status: 200 }))
+    super.deliver(super.send(to, from, this.receipt, { request, status: this.status }))
     return message
   }
 
@@ -125,6 +126,17 @@ test.each([{}, 'ok', { ok: true }, { success: true }, { received: true }])('%j i
     stories['commit-without-majority']?.(s, true)
     expect([s.broken, s.notes]).toEqual([['commit-without-majority'], []])
   }
+})
+
+test.each([paper, etcd])('receipts without content do not count as unread messages (%#)', (dialect) => {
+  const s = Object.assign(new Posts(dialect), { status: 204 }).begin()
+  const unread = ({ messages, understood } = s.audit.result()) => messages - understood
+  stories['commit-without-majority']?.(s, true)
+  expect([unread(), s.broken, s.notes]).toEqual([0, ['commit-without-majority'], []])
+  // This response may have had a body that could not be decoded.
+  s.status = 200
+  s.append('n1', 'n2', after12)
+  expect(unread()).toBe(1)
 })
 
 test('a refusal without an index proves nothing if it may respond to a duplicate from before the restart', () => {

@@ -261,6 +261,8 @@ export class RaftReader {
   }
 
   #count({ kind, fields, wire, isOpaque }: RaftMessage): void {
+    // A receipt with the status "No Content" has nothing to read, so it does not count as an unread message.
+    if (kind === 'other' && !isOpaque && wire.status === 204 && wire.request) return
     const seen = this.#seen.get(kind) ?? { count: 0, example: wire, paths: new Set(), hasNumbers: false }
     if (seen.count++ === 0) this.#seen.set(kind, seen)
     // The most telling example has the most fields, or may matter although it was not understood.

@@ -54,6 +54,7 @@ test.for([
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
   expect(outcome.audited?.uncheckedRules).toEqual([])
   expect(outcome.audited?.blindSpots).toEqual([])
+  expect(outcome.audited?.understood).toBe(outcome.audited?.messages)
 })
 
 test.for([
