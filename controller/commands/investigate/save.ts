@@ -11,7 +11,7 @@ import { plural } from '../../../results/format/figures.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
 import { wrapStoreError } from '../../../results/store/disk.ts'
 import { defaultRoot } from '../../../results/store/run.ts'
-import { passesOfGoodCommit } from '../../investigate/bisect/judge-commit.ts'
+import { passesOfGoodCommit, withoutOtherForms } from '../../investigate/bisect/judge-commit.ts'
 import { savedPassesNeeded } from '../../investigate/shrink/chance.ts'
 import { compare, standingOf } from '../../investigate/verify/comparison.ts'
 import { Experiments } from '../../investigate/verify/experiments.ts'
@@ -60,7 +60,8 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     trials: { root, signal: AbortSignal.abort() },
     set: storedOptions(set),
   })
-  const { rate } = standingOf(compare(evidence), evidence.candidates[0].id)
+  const tries = isScript ? withoutOtherForms(evidence.tries) : evidence.tries
+  const { rate } = standingOf(compare({ ...evidence, tries }), evidence.candidates[0].id)
   if (rate.hits === 0) {
     throw new UsageError({
       given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
