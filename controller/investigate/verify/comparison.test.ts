@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { passesNeeded } from '../shrink/chance.ts'
 import { type Evidence, next, type Runs, stateOf } from './next.ts'
+import { tableOf } from './table.ts'
 import type { Try } from './tries.ts'
 
 const named = 'kv/illegal/missing-write'
@@ -33,6 +34,18 @@ function evidenceOf(tries: readonly Try[][], more: Partial<Evidence> = {}): Evid
 
 const rarely = `FF${'p'.repeat(58)}`
 const tenPasses = 'p'.repeat(10)
+
+test('each row of the table counts the earlier calls with the same code', () => {
+  const fixed = { codeFingerprint: 'fixed' }
+  const tries = [
+    old('FFFF', { failures: [{ signature: named }, other] }),
+    now('pppp', { call: 'first', codeFingerprint: 'another edit' }),
+    now('pp', { call: 'second', ...fixed }),
+    now('ppp', fixed),
+  ]
+  const [, ...rows] = tableOf(stateOf(evidenceOf(tries, fixed), hourMs))
+  expect(rows.map((row) => row.split(/ {2,}/).at(-1))).toEqual(['0 of 5', '0 of 5'])
+})
 
 describe('with several reproducers', () => {
   test('the passes of one that rarely fails do not complete the count of one that always fails', () => {

@@ -15,10 +15,11 @@ const longestLabel = 36
 /** The named failure comes first. The others follow if they occur now, or did in the tries of this reproducer. */
 export function tableOf(state: State): string[] {
   const { before, count: open, isFromFile, mode, named, newer, now, plan } = state
-  const [earlier, later] = [ratedTries(before, plan.id, mode), drawnFrom(now, plan.id)]
+  const earlier = ratedTries(before, plan.id, mode)
   const old = triesBefore(state)
-  // Earlier calls add to the passes. They may have had other code, so their other failures are left out.
-  const tested = drawnFrom(now.some(isFailed) ? now : open, plan.id).filter(({ result }) => result !== 'neither')
+  // Earlier calls with the same code add to the passes, and so to each row.
+  const later = drawnFrom(now.some(isFailed) ? now : open, plan.id)
+  const tested = later.filter(({ result }) => result !== 'neither')
   const isNamed = (each: Try): boolean => hasKind(each, named)
   const isOfBug = (each: Try): boolean => isFailed(each) || each.isRelated === true
   // A failure may occur only in a stored run, or with another plan.
