@@ -25,8 +25,8 @@ const guests = '**/*.guest.test.ts'
 /** These follow the manual as a user does. */
 const journeys = 'controller/tests/journeys/*.test.ts'
 
-/** These journeys keep all cores busy for minutes, which would starve the nodes of the others. */
-const loops = 'controller/tests/journeys/{readme-loop,guide}.real.test.ts'
+/** The commands of these journeys search within time limits, so they need all cores, and would starve other nodes. */
+const loops = 'controller/tests/journeys/{readme-loop,guide,workflow,real-processes}.real.test.ts'
 
 /** These need no other program, so CI runs them while it installs packages. */
 const checker = 'checker/**/!(*.real).test.ts'

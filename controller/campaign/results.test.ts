@@ -48,10 +48,18 @@ function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'si
 
 test('a failed retest is a run of the campaign, but takes the place of no seed', () => {
   const results = resultsOf({ modes: ['sim'] })
+  results.begin(simulatedRuns({ seed: '2', isVaried: true }, 3))
   const { seedNumber: _number, ...retest } = finished('retest 1', 'illegal', 'sim')
   for (const run of [retest, finished('seed 2', 'illegal', 'sim')]) results.add(run)
-  expect([results.finished, results.ended]).toEqual([2, 1])
+  expect([results.finished, results.left, results.firstOpenIndex]).toEqual([2, 2, 1])
   expect(results.runs().map(({ id }) => id)).toEqual(['seed 2', 'retest 1'])
+})
+
+test('a seed that was cut short stays open, although a later one has ended', () => {
+  const results = resultsOf({ modes: ['sim'] })
+  results.begin(simulatedRuns({ seed: '1', isVaried: true }, 5))
+  for (const id of ['seed 1', 'seed 3']) results.add(finished(id, 'valid', 'sim'))
+  expect([results.firstOpenIndex, results.firstOpenId]).toEqual([1, 'seed 2'])
 })
 
 describe('a campaign on real processes', () => {

@@ -240,9 +240,12 @@ export class CampaignResults implements Results {
     return this.#runs.size + this.#onlyCounted
   }
 
-  /** How many planned runs of this part have a result. Unlike `finished`, this leaves out the failed tries of findings. */
-  get ended(): number {
-    return this.#ended
+  /** The index of the first planned run of this part that has no result. Later runs may have overtaken it. */
+  get firstOpenIndex(): number {
+    const planned = this.#planned
+    let index = 0
+    while (planned && index < planned.count && this.#tries.has(planned.idAt(index))) index++
+    return index
   }
 
   /** How many planned runs of this part have no result. */
@@ -252,11 +255,7 @@ export class CampaignResults implements Results {
 
   /** The first planned run of this part that has no result, or the last one if all have. */
   get firstOpenId(): string | undefined {
-    const planned = this.#planned
-    if (planned === undefined) return undefined
-    let index = 0
-    while (index + 1 < planned.count && this.#tries.has(planned.idAt(index))) index++
-    return planned.idAt(index)
+    return this.#planned?.idAt(Math.min(this.firstOpenIndex, Math.max(0, this.#planned.count - 1)))
   }
 
   soFar(): CampaignRuns {

@@ -60,7 +60,9 @@ export const measure: Task = {
 
 function unshrunkText({ signature }: Finding, { forMs, leftMs }: Turn): string {
   const more = Number.isFinite(leftMs) ? 'A longer --for gives it more' : 'With --for, it gets more'
-  return `${signature} is not shrunk: no smaller plan was found in its ${Math.round(forMs / 1000)} s. ${more}`
+  const seconds = Math.round(forMs / 1000)
+  const reason = seconds === 0 ? 'no time was left' : `no smaller plan was found in its ${seconds} s`
+  return `${signature} is not shrunk: ${reason}. ${more}`
 }
 
 /** Whether this campaign had searched for the finding before it was resumed. */

@@ -22,7 +22,7 @@ test('given the time, shrink leaves one fault, and shows that the bug needs it',
   const found = reproducer()
   expect(await launch(['shrink', 'raft/illegal/stale-read', '--for', '20m', '--jobs', '1'], { cwd })).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/^ +cause +needs a partition/m),
+    stdout: expect.stringMatching(/^ +cause +needs a partition.*^ +npx faultline verify raft\/illegal\/stale-read/ms),
   })
   expect(reproducer()).toMatchObject({ isShrunk: true, size: { faults: 1 } })
   expect(reproducer()?.size?.operations).toBeLessThan(found?.size?.operations ?? 0)

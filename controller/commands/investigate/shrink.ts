@@ -111,9 +111,12 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign })
   noteShrunk(run.dir, sought.finding, example)
   await others.store(campaign)
+  if (trials.signal.aborted) console.log('Interrupted. This is the best plan so far.')
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
+  else if (hasRecurred(kept))
+    console.log(`After your fix, prove that it is gone:\n  ${commandOn('verify', sought.finding.signature, root)}`)
 }
 
 /** Says what may have changed a simulated run. */

@@ -117,6 +117,7 @@ export async function shrink(failed: FailedRun, sought: Sought, search: ShrinkSe
     onProgress?.({ phase, tries: attempts.count, loop: smallest.loop, faults: outcome && amountsOf(outcome).faults })
   }
   const enter = (next: Progress['phase']): void => {
+    if (trials.signal.aborted) return
     phase = next
     report()
   }
