@@ -119,7 +119,7 @@ export const fewestInTable = 3
 const searching = { old: { passes: 40, ms: 45_000, share: 0.8 }, current: { passes: 100, ms: 0, share: 0.5 } }
 
 /** The new nearby plans that a fix needs, and those that it gets if the time allows. A regression test gets only the first. */
-const variations = { sim: { least: 6, wanted: 60 }, real: { least: 2, wanted: 16 } }
+const variations = { sim: { least: 6, wanted: 30 }, real: { least: 2, wanted: 16 } }
 /** A real try need not fail again, so a nearby plan that has refuted an earlier edit also gets so many other seeds. */
 const redraws = { sim: 0, real: 3 }
 

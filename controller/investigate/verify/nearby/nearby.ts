@@ -72,7 +72,9 @@ const sources = {
 } satisfies Record<string, Source>
 
 /** Real processes have time for only the first few. */
-const turns = ['aimed', 'exchanged', 'aimed', 'longer', 'open', 'varied', 'aimed', 'otherRun'] as const
+const round = ['aimed', 'exchanged', 'aimed', 'longer', 'open', 'varied', 'aimed', 'otherRun'] as const
+/** All later plans are aimed. In `bench:verify`, those refute nearly all false fixes that survive the first round. */
+const turns = [...round, ...round]
 
 /** The other plans come first, as they are. Then the sources take turns. */
 export function nearbyPlan(reproducer: Reproduced, seed: string): Plan {
@@ -83,7 +85,7 @@ export function nearbyPlan(reproducer: Reproduced, seed: string): Plan {
 }
 
 function newPlan(reproducer: Reproduced, turn: number, random: Random): Plan {
-  const own = sources[turns[turn % turns.length] ?? 'aimed'](reproducer, random)
+  const own = sources[turns[turn] ?? 'aimed'](reproducer, random)
   // A plan without faults has nothing to vary. One longer run of it is enough.
   const isWorthTrying = own && (faultsOf(own).length > 0 || turn === turns.indexOf('longer'))
   const plan = isWorthTrying ? own : (sources.aimed(reproducer, random) ?? varied(reproducer.plan, random))
