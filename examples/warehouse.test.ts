@@ -15,6 +15,8 @@ test.concurrent(
       system: warehouse,
       workload: inventory,
       faults,
+      // This seed compacts first, so the restart reads the compacted log. A server that is still starting cannot compact.
+      seed: 'v5-plain-2',
       durationMs: 6_000,
       calmMs: 1_000,
       signal,
