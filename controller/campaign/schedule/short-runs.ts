@@ -18,9 +18,12 @@ import { planOf } from '../../planning/planner/planner.ts'
 
 /**
  * The first run plays those of these scenarios that the system draws. A slow machine may get no further than the first two,
- * which cut the power, partition and kill.
+ * which cut the power, partition and kill. A fast one has time to repeat those that often miss their bugs.
  */
-const firstRow = ['blackout', 'latecomer', 'sleeper', 'lockstep', 'comeback', 'reboot', 'handover']
+const firstRow = [
+  ...['blackout', 'latecomer', 'sleeper', 'lockstep', 'comeback', 'reboot', 'handover'],
+  ...['latecomer', 'lockstep', 'latecomer'],
+]
 
 /**
  * The scenarios and faults that each later run plays first. Those that find most of the known bugs in their time come first.
@@ -58,8 +61,8 @@ const tracedFaults = Object.values(builtInFaults)
   .flatMap((fault) => (controlsOf(fault).some((control) => tracedControls.includes(control)) ? fault.name : []))
   .sort()
 const needTracer = [...tracedFaults, 'blackout', 'crash', 'stumble']
-/** These slow the nodes or their links, so the first run does without them. */
-const slowFaults = [...tracedFaults.filter((fault) => fault !== 'power'), 'weather']
+/** The first run does without the faults that slow the nodes or their links. With fixed members, the audit checks more. */
+const laterFaults = [...tracedFaults.filter((fault) => fault !== 'power'), 'weather', 'membership']
 
 /** Operations per second and client. */
 const quietRate = 8
@@ -90,7 +93,7 @@ export function shortRuns(first: PlanOptions): PlanOptions[] {
   }
   const candidatesOf = (row: readonly string[]): Candidate[] =>
     (row.some((name) => needTracer.includes(name)) ? traced : untraced).filter(({ names }) => names.has(row[0] ?? ''))
-  return [...runOf(firstRow, traced, slowFaults), ...rows.flatMap((row) => runOf(row, candidatesOf(row)))]
+  return [...runOf(firstRow, traced, laterFaults), ...rows.flatMap((row) => runOf(row, candidatesOf(row)))]
 }
 
 interface Candidate {
