@@ -35,6 +35,17 @@ function evidenceOf(tries: readonly Try[][], more: Partial<Evidence> = {}): Evid
 const rarely = `FF${'p'.repeat(58)}`
 const tenPasses = 'p'.repeat(10)
 
+test.for([
+  ['FFrp', 'ppp', ['3 of 4', '0 of 3']],
+  ['FFrp', 'rpF', ['3 of 4', '2 of 3']],
+  ['FFpp', 'rpF', ['2 of 4', '2 of 3']],
+  ['FFrp', 'rpp', undefined],
+  ['FFpp', 'ppF', undefined],
+] as const)('after %s and %s, the table has all forms of the bug if the rate has them', ([before, after, cells]) => {
+  const row = tableOf(stateOf(evidenceOf([old(before), now(after)]), hourMs)).find((each) => each.includes('any form'))
+  expect(row?.split(/ {2,}/).slice(-2)).toEqual(cells)
+})
+
 test('each row of the table counts the earlier calls with the same code', () => {
   const fixed = { codeFingerprint: 'fixed' }
   const tries = [

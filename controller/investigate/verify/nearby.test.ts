@@ -77,6 +77,12 @@ test('a true fix passes its reproducer and nearby plans, and the answer says wha
   ])
 })
 
+test('a simulated fix passes 30 new nearby plans, beside the plan of the failed run', async () => {
+  const { answer, text } = await verified(() => false, { given: { ...reproducer, mode: 'sim' }, tries: 200 })
+  expect(answer).toBe('fixed')
+  expect(text).toContain(' in 31 nearby plans')
+})
+
 describe.each([
   ['a fault that shrinking has removed', hasPause],
   ['another target', killsAnyNode],

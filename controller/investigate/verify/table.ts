@@ -5,7 +5,17 @@ import { isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
 import { isUnedited } from './code-text.ts'
-import { drawnFrom, hasKind, isFailed, isOnlyAside, isRarer, kindsIn, ratedTries, rateOf } from './comparison.ts'
+import {
+  drawnFrom,
+  hasKind,
+  hasOtherForm,
+  isFailed,
+  isOnlyAside,
+  isRarer,
+  kindsIn,
+  ratedTries,
+  rateOf,
+} from './comparison.ts'
 import { fewestInTable, type State, triesBefore } from './next.ts'
 import { ignoredError } from './reproducer.ts'
 import type { Try } from './tries.ts'
@@ -26,7 +36,9 @@ export function tableOf(state: State): string[] {
   const orAll = (rate: Rate, has: (each: Try) => boolean): Rate =>
     rate.hits === 0 && now.some(has) ? rateOf(now, has) : rate
   const forms = [rateOf(earlier, isOfBug), rateOf(tested, isOfBug)] as const
-  const isRateOfForms = forms[0].hits > earlier.filter(isNamed).length && !open.some(({ isRelated }) => isRelated)
+  // After a failure, the answer gives the rate for the next edit, in which all forms count again.
+  const rated = now.some(isFailed) ? [...earlier, ...tested] : hasOtherForm(state) ? [] : earlier
+  const isRateOfForms = rated.some((each) => isOfBug(each) && !isNamed(each))
   const others = kindsIn([...now, ...old], ({ signature }) => signature !== named).map(({ signature }) => {
     const has = (each: Try): boolean => hasKind(each, signature)
     // A try that ended early may lack this failure.
