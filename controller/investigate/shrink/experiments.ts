@@ -35,11 +35,16 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     tally: untried,
   }))
   if (attempts.mode === 'sim') {
-    for (const each of all)
+    const showsNeed = ({ tally, variation }: (typeof all)[number]): boolean =>
+      variation.type === 'without' && tally.hits === 0 && isBeyondChance(tally.passes, rate)
+    for (const each of all) {
+      // A failure that needs one kind of fault also needs a fault.
+      if (each.variation.type === 'no-faults' && all.some(showsNeed)) continue
       await attempts.addSideBySide(
         each,
         ({ hits, tries }, running) => hits >= enoughHits || tries + running >= mostTries,
       )
+    }
   } else {
     const left = [...all]
     await attempts.sideBySide(loop, () => {

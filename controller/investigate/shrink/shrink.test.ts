@@ -235,6 +235,14 @@ test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
       { type: 'no-faults', hits: 0, tries: 12, isNeeded: true },
     ],
   ],
+  [
+    'a kill and a partition',
+    (tried) => (has(tried, 'kill') && has(tried, 'partition') ? 'stuck' : 'valid'),
+    [
+      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 12, isNeeded: true },
+      { type: 'without', fault: 'partition', hits: 0, tries: 12, isNeeded: true },
+    ],
+  ],
   ['a partition, if the tries without one are vacuous', (tried) => (has(tried, 'partition') ? 'stuck' : 'vacuous'), []],
 ])('the experiments of a failure that needs %s', async (_what, outcomeOf, expected) => {
   expect((await shrink({ plan }, stuck, { forMs, trials: trialsWith(outcomeOf) })).experiments).toEqual(expected)
