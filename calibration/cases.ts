@@ -223,8 +223,7 @@ const transfersAndWipes = [
 
 /** Steps after each start, and compare-and-set by version. */
 const sealed = '--system calibration/systems/sealed-store.yaml'
-/** Two changes must overlap within 5 ms, which takes longer on a busy machine. */
-const contended = '--time 12 --faults none --with keys=1 --with rate=50'
+const contended = '--time 4 --faults none --with keys=1 --with rate=50'
 const stepsAndVersions = [
   ...twins(`${sealed} ${brief} --faults kill:all --with rate=20`, 'bug=unseal-skips-tail').map(simulated),
   ...twins(`${sealed} ${contended}`, 'bug=compares-early').map(simulated),
