@@ -87,6 +87,14 @@ test.for([
   expect(kindsOf([plan]).filter((kind) => ['crash-point', 'disk', 'disk-step'].includes(kind))).toEqual([])
 })
 
+test('the first run repeats scenarios with fixed members, and the fourth changes them', { tags: ['slow'] }, () => {
+  const plans = firstRuns('raft-kv', 4).map(({ plan }) => plan)
+  const opening = plans[0]!.scenarios!.list.slice(0, 10).map(({ name }) => name)
+  expect(opening.filter((name) => name === 'latecomer').length).toBeGreaterThanOrEqual(3)
+  expect(kindsOf([plans[0]!])).not.toContain('membership')
+  expect(kindsOf([plans[3]!])).toContain('membership')
+})
+
 test('only every fifth run keeps its long checks, and spreads its requests', { tags: ['slow'] }, () => {
   const runs = firstRuns(systemWith('protocol: raft'), 30)
   const whole = runs.filter((_run, at) => at % 5 === 4)

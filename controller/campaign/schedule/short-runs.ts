@@ -21,8 +21,16 @@ import { planOf } from '../../planning/planner/planner.ts'
  * which cut the power, partition and kill. A fast one has time to repeat those that often miss their bugs.
  */
 const firstRow = [
-  ...['blackout', 'latecomer', 'sleeper', 'lockstep', 'comeback', 'reboot', 'handover'],
-  ...['latecomer', 'lockstep', 'latecomer'],
+  'blackout',
+  'latecomer',
+  'sleeper',
+  'lockstep',
+  'comeback',
+  'reboot',
+  'handover',
+  'latecomer',
+  'lockstep',
+  'latecomer',
 ]
 
 /**
