@@ -241,6 +241,9 @@ export class MemoryBudget {
       }
       for (const child of children) visit(child, frames)
     }
+    // Each request collects the garbage. The first collection may only finish an incremental one, which keeps the objects
+    // that have died since it began. A full cache would then seem to grow.
+    this.#profiler.session.post('HeapProfiler.getSamplingProfile')
     // A session in this thread responds at once.
     this.#profiler.session.post('HeapProfiler.getSamplingProfile', (error, result) => {
       if (!error) visit(result.profile.head, [])
