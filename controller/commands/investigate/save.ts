@@ -3,9 +3,11 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { Command } from 'commander'
 import { storedOptions } from '../../../cluster/base/secrets.ts'
+import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { onMachine } from '../../../cluster/interfaces/runtime.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
+import type { Rate } from '../../../results/findings/finding.ts'
 import { runOrFinding } from '../../../results/findings/resolve.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
@@ -16,14 +18,22 @@ import { savedPassesNeeded } from '../../investigate/shrink/chance.ts'
 import { compare, standingOf } from '../../investigate/verify/comparison.ts'
 import { Experiments } from '../../investigate/verify/experiments.ts'
 import { type Assignments, runnablePlan } from '../../investigate/verify/options.ts'
-import { reproducerGiven } from '../../investigate/verify/reproducer.ts'
+import { distinct, type Reproducer, reproducerGiven } from '../../investigate/verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../../investigate/verify/reproducer-file.ts'
+import { knownBetter } from '../../investigate/verify/search.ts'
 import { setOption } from '../options.ts'
 import { bisectScript } from './bisect-script.ts'
 
 interface SaveOptions {
   readonly set: Assignments
   readonly root: string
+}
+
+interface Measured {
+  readonly reproducer: Reproducer
+  readonly rate: Rate
+  /** The options that differ from those of the reproducer. */
+  readonly changes: Options
 }
 
 export function saveCommand(): Command {
@@ -55,13 +65,14 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
       type: file.replace(/\.\w+$/, '-reproducer$&'),
     })
   }
-  const reproducer = reproducerGiven(root, given)
-  const { changes, evidence } = new Experiments(reproducer, {
-    trials: { root, signal: AbortSignal.abort() },
-    set: storedOptions(set),
-  })
-  const tries = isScript ? withoutOtherForms(evidence.tries) : evidence.tries
-  const { rate } = standingOf(compare({ ...evidence, tries }), evidence.candidates[0].id)
+  const named = reproducerGiven(root, given)
+  const measure = (each: Reproducer): Measured => measured(each, { isScript, root, set })
+  const own = measure(named)
+  // `verify` runs a better reproducer if it knows one, so the named one may never get a rate.
+  const [better] = own.rate.hits === 0 ? knownBetter(named, root) : []
+  const { changes, rate, reproducer } = better
+    ? measure({ ...better, otherPlans: distinct([...(named.otherPlans ?? []), named.plan], better.plan) })
+    : own
   if (rate.hits === 0) {
     throw new UsageError({
       given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
@@ -90,4 +101,15 @@ If the start command does not build your store, append the command that does, su
   command  npx faultline verify ${quoted(file)}
   test     const { answer, text } = await verify({ file: ${JSON.stringify(file)} })
            expect(answer, text).toBe('fixed')`)
+}
+
+/** Adds up the stored rate of a reproducer and the tries of `verify`. */
+function measured(reproducer: Reproducer, { isScript, root, set }: SaveOptions & { isScript: boolean }): Measured {
+  const { changes, evidence } = new Experiments(reproducer, {
+    trials: { root, signal: AbortSignal.abort() },
+    set: storedOptions(set),
+  })
+  const tries = isScript ? withoutOtherForms(evidence.tries) : evidence.tries
+  const { rate } = standingOf(compare({ ...evidence, tries }), evidence.candidates[0].id)
+  return { changes, rate, reproducer }
 }

@@ -2,6 +2,9 @@ import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { storeFindings } from '../../../results/findings/findings.fixture.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { readReproducer } from '../../investigate/verify/reproducer-file.ts'
 import { sharedProcess } from '../../tests/fixtures/launch.ts'
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-verify-')))
@@ -43,4 +46,38 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   shell.end()
   shell = sharedProcess(join(dir, 'moved'))
   expect(await typed('verify bug.yaml')).toEqual(said(0, /^fixed: /m))
+})
+
+test('a run without a rate is saved with the reproducer that verify would use', { tags: ['slow'] }, async () => {
+  const cwd = mkdtempSync(join(dir, 'unmeasured-'))
+  const shell = sharedProcess(cwd)
+  onTestFinished(() => shell.end())
+  const typed = (words: string) => shell.typed(...words.split(' '))
+  const bug = '--plain --bug follower-local-read --faults none --with rate=100 --with keys=1 --with anyReads=0.6'
+  await typed(`simulate ${bug} --time 3 --seed v2-1`)
+  const root = join(cwd, 'results/runs')
+  const unmeasured = '20200101-000000-earlier'
+  renameSync(realpathSync(join(root, 'latest')), join(root, unmeasured))
+  await typed(`simulate ${bug} --time 2 --seed v2-2`)
+  expect(await typed(`save ${unmeasured} bug.yaml`)).toMatchObject({ code: 254 })
+
+  await typed('shrink latest --for 5m')
+  expect(await typed(`save ${unmeasured} bug.yaml`)).toMatchObject({ code: 0 })
+  const finding = readFindings(root)[0]!
+  const { example, sightings, signature } = finding
+  const { otherPlans, plan, rate } = readReproducer(join(cwd, 'bug.yaml'))
+  expect([plan.seed, rate]).toEqual([example.plan?.seed, example.rate])
+  expect(otherPlans).toContainEqual(expect.objectContaining({ durationMs: 3000 }))
+
+  // A campaign has listed the run under a stale read with another role, and that finding has been fixed.
+  storeFindings(root, [
+    {
+      ...finding,
+      signature: 'raft-kv/illegal/stale-read-from-deposed-leader',
+      otherRuns: { [signature]: unmeasured },
+      sightings: [...sightings, { ...sightings[0]!, campaign: 'verify', status: 'gone', hits: 0, isFromCommand: true }],
+    },
+  ])
+  expect(await typed(`save ${signature} listed.yaml`)).toMatchObject({ code: 0 })
+  expect(readReproducer(join(cwd, 'listed.yaml')).rate).toEqual(example.rate)
 })

@@ -1,7 +1,7 @@
 /** Looks for a reproducer that needs fewer passes, with the kept code or with today's code and the reproducer's own options. */
 import { join } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { findingNamed } from '../../../results/findings/causes.ts'
+import { findingNamed, isAmong } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
@@ -80,7 +80,13 @@ export function knownBetter(given: Reproducer, root: string): Reproducer[] {
   const run = failsOften(given) ? undefined : runOf(given)
   if (run === undefined) return []
   const { finding, plan } = given
-  const stored = findingNamed(readFindings(root), finding.signature)
+  const findings = readFindings(root)
+  // One failure can have several names, so a campaign may have listed the run under another one.
+  const listing = findings.find(
+    ({ otherRuns = {}, signature }) =>
+      Object.values(otherRuns).includes(run.name) && isAmong(signature, [finding.signature]),
+  )
+  const stored = findingNamed(findings, finding.signature) ?? listing
   // An earlier reproducer of the finding may show a bug that was fixed before this run.
   const later = stored && (stored.example.run ?? '') > run.name ? reproducerOfFinding(root, stored) : undefined
   const better = shrunkFrom(given, root) ?? (later && failsOften(later) && isSameProgram(plan, later.plan) && later)
