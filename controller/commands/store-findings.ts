@@ -2,10 +2,11 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { findingNamed, isListed } from '../../results/findings/causes.ts'
+import { findingNamed } from '../../results/findings/causes.ts'
 import type { Example, Finding } from '../../results/findings/finding.ts'
-import { findingOf, isNamedAfter, isOwn } from '../../results/findings/grouping.ts'
+import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
 import type { FindingEvent } from '../../results/findings/life-cycle.ts'
+import { hasName, isSame } from '../../results/findings/relation.ts'
 import { failsOften, runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
 import { shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
@@ -51,16 +52,16 @@ export class OtherFindings {
 
 /**
  * Stores a failure that no campaign has seen as a new finding. A known finding gets the reproducer if it is better.
- * Returns the reproducer that the finding has now.
+ * Returns the reproducer that the finding has now. `owner` is the finding from whose reproducer the example was made.
  */
 export function storeExample(
   { finished: { plan, run }, failure }: Found,
   example: Example,
-  { root, campaign }: { root: string; campaign: string },
+  { root, campaign, owner }: { root: string; campaign: string; owner?: Finding | undefined },
 ): Example {
-  const known = findingOf(failure, readFindings(root))
+  const known = owner ?? findingOf(failure, readFindings(root))
   // A run with a weaker outcome or a joined cause would show the finding less well.
-  if (known !== undefined && !isNamedAfter(failure, known)) return known.example
+  if (known !== undefined && known !== owner && !isNamedAfter(failure, known)) return known.example
   const { signature } = known ?? failure
   const runs = [{ ...run, group: asWord(plan.workload.name), failures: [failure] }]
   const failed: FindingEvent = { type: 'failed', campaign: { name: campaign, isFromCommand: true, runs, finished: 1 } }
@@ -107,7 +108,7 @@ export function storeMoved(given: Reproducer, verification: Verification, afterw
   const hasPassed = isRefuted || (mode === 'sim' && hasMoved(verification))
   if (Object.keys(changes).length > 0 || !hasPassed || !stored || !dir) return
   const own = reproducerOfFinding(root, stored)
-  const found = failure.run.failures.find((each) => isOwn(each, stored))
+  const found = failure.run.failures.find((each) => isSame(each, stored))
   // A search of this call may have given the finding a better reproducer.
   const passing = isRefuted ? [idOf(given), ...now.map(({ reproducer }) => reproducer)] : [idOf(used)]
   if (own === undefined || !passing.includes(idOf(own)) || found === undefined) return
@@ -137,7 +138,7 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
   if (others.length === 0) return []
   const signatures = others.map(({ failure }) => failure.signature)
   const runs = now.flatMap(({ finished: { plan, run }, seed }) => {
-    const failures = run.failures.filter(({ signature }) => isListed(signature, signatures))
+    const failures = run.failures.filter(({ signature }) => hasName(signature, ...signatures))
     return failures.length === 0 ? [] : { ...run, id: seed, group: asWord(plan.workload.name), failures }
   })
   const [name, definition] = [verifyName(), systemNamed(used.plan.system.name).fieldHashes]
@@ -154,7 +155,7 @@ export async function storeRemaining(verification: Verification, afterwards: Aft
   )
   const found: string[] = []
   for (const other of others) {
-    const finding = seen.find((each) => isOwn(other.failure, each))
+    const finding = seen.find((each) => isSame(other.failure, each))
     if (finding === undefined) continue
     const { example: known, signature } = finding
     const measured = measuredIn(verification, other)

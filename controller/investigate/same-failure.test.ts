@@ -1,10 +1,10 @@
-/** Campaigns, `shrink` and `verify` agree with `relate` on which failures are the same. */
+/** Campaigns, `shrink` and `verify` agree with `isSame` on which failures are the same. */
 import { expect, test } from 'vitest'
 import { focusedOn, type RunFailure, withProblemNamed } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { seenFindings } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
-import { type Layer, relate } from '../../results/findings/relation.ts'
+import { isSame, type Layer } from '../../results/findings/relation.ts'
 import { failureNamed } from '../../results/findings/signatures.ts'
 import { reproduces, shows, soughtOf } from '../../results/findings/wanted.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
@@ -43,7 +43,7 @@ test.each(failures)('all commands take the same failures for $signature', (first
   const sought = soughtOf(first, known)
   const reproducer = { finding: sought.finding, title: '', mode: 'sim', plan, keepsSeed: false, faults: [] } as const
   for (const later of failures.flatMap((each) => [each, { ...each, isBeforeFaults: true, isTransient: true }])) {
-    const isSame = relate(failureNamed(later), failureNamed(first)) === 'same'
+    const isOne = isSame(later, first)
     const { isRelated = false, result } = judged(reproducer, runWith(later))
     const answers = {
       campaign: campaign('tuesday', later, known)[0]?.sightings.length === 2,
@@ -53,18 +53,18 @@ test.each(failures)('all commands take the same failures for $signature', (first
     }
     // The rates of `shrink` and `verify` also count the other forms of a bug.
     expect(answers, later.signature).toEqual({
-      campaign: isSame,
-      run: isSame,
-      verify: isSame,
-      shrink: isSame || isRelated,
+      campaign: isOne,
+      run: isOne,
+      verify: isOne,
+      shrink: isOne || isRelated,
     })
-    if (isSame && later.outcome === first.outcome) expect(reproduces(later, sought), later.signature).toBe(true)
+    if (isOne && later.outcome === first.outcome) expect(reproduces(later, sought), later.signature).toBe(true)
   }
 })
 
 test('all stale reads are the same failure', () => {
-  const reads = failures.slice(0, readers.length).map(failureNamed)
-  expect(new Set(reads.flatMap((a) => reads.map((b) => relate(a, b))))).toEqual(new Set(['same']))
+  const reads = failures.slice(0, readers.length)
+  expect(new Set(reads.flatMap((a) => reads.map((b) => isSame(a, b))))).toEqual(new Set([true]))
 })
 
 test('of several stale reads, the example has the role in the name', () => {

@@ -3,11 +3,10 @@
  * so these runs have different signatures. Their finding has the signature with the worst outcome, and all of them name it.
  */
 
-import type { OutcomeName } from '../store/outcome.ts'
+import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import type { Finding } from './finding.ts'
-import { relate, withAssumedRoles, worstOutcomeOf } from './relation.ts'
+import type { Failure } from './relation.ts'
 import { failureNamed, signatureOf } from './signatures.ts'
-import { generalStall } from './stalls.ts'
 
 export const worstFirst: readonly OutcomeName[] = [
   'illegal',
@@ -23,34 +22,18 @@ export function isWorse(one: Pick<Finding, 'outcome'>, other: Pick<Finding, 'out
   return worstFirst.indexOf(one.outcome) < worstFirst.indexOf(other.outcome)
 }
 
-/** The key under which a name is counted and stored. To compare failures, use `isAmong`. */
+/** The key under which a name is counted and stored. To compare failures, use `relation.ts`. */
 export function causeOf(signature: string): string {
   const failure = failureNamed({ signature })
   return signatureOf({ ...failure, outcome: worstOutcomeOf(failure) })
 }
 
-/** The keys that stand for a failure: its own, and then the general one if it is a kind of stall. */
-export function causesOf(signature: string): string[] {
-  const failure = failureNamed({ signature })
-  const general = generalStall(failure.cause)
-  return [causeOf(signature), ...(general ? [signatureOf({ ...failure, ...general })] : [])]
-}
-
-/** Whether the failure with this signature is the same as one of these. */
-export function isAmong(signature: string, names: readonly string[]): boolean {
-  const failure = failureNamed({ signature })
-  return names.some((name) => relate(failure, failureNamed({ signature: name })) === 'same')
-}
-
-/** The keys under which a known issue covers a failure. An issue about one observed role does not accept another one. */
-export function issueKeysOf(signature: string): string[] {
-  return [...causesOf(signature), ...withAssumedRoles(failureNamed({ signature })).map(signatureOf).map(causeOf)]
-}
-
-/** Whether a list has this very name, or its general one. */
-export function isListed(signature: string, names: readonly string[]): boolean {
-  const causes = causesOf(signature)
-  return names.some((name) => causes.includes(causeOf(name)))
+/**
+ * The worst outcome that the cause of a failure can have. A broken invariant stays hidden from clients in some runs, and
+ * gives wrong responses in others. A failure of the tester never becomes one of the system.
+ */
+export function worstOutcomeOf({ cause, outcome }: Failure): OutcomeName {
+  return cause !== '' && outcomes[outcome].exitCode === 1 ? 'illegal' : outcome
 }
 
 export function findingNamed(findings: readonly Finding[], signature: string | undefined): Finding | undefined {

@@ -9,7 +9,7 @@ import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/ou
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
 import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
-import { deepestFirst, type Failure, type Layer, relate } from './relation.ts'
+import { deepestFirst, explains, type Failure, isSame, type Layer } from './relation.ts'
 import { failureNamed, formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
@@ -81,7 +81,7 @@ export function focusedOn(
 /** The outcome with the problem of this signature as its headline, even if that is a symptom. Unchanged if there is none. */
 export function withProblemNamed(system: string, judged: Outcome, signature: string): Outcome {
   const named = failureNamed({ signature })
-  const same = judged.problems.filter((each) => relate(caused(system, each).failure, named) === 'same')
+  const same = judged.problems.filter((each) => isSame(signatureOf(caused(system, each).failure), signature))
   const problem = same.find((each) => causeOfProblem(each).name === named.cause) ?? same[0]
   return problem === undefined || problem === judged.problems[0] ? judged : withHeadline(judged, problem, problem)
 }
@@ -148,9 +148,9 @@ function rootOf(own: Caused, all: readonly Caused[]): Caused {
   if (same.some(({ cause, problem }) => cause.isTransient || isOwnMistake(problem))) return own
   const firstUs = Math.min(...same.map(({ problem }) => shownUs(problem)))
   const mayBeRoot = ({ failure, problem }: Caused): boolean => {
-    const relation = relate(failure, own.failure)
-    if (relation === 'peer') return failure.layer === 'rule' && shownUs(problem) < firstUs
-    return relation === 'deeper' && beganUs(problem) <= firstUs
+    if (isSame(signatureOf(failure), signatureOf(own.failure))) return false
+    if (failure.layer === 'rule' && own.failure.layer === 'rule') return shownUs(problem) < firstUs
+    return explains(failure, own.failure) && beganUs(problem) <= firstUs
   }
   const [root] = all
     .filter(mayBeRoot)

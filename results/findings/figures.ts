@@ -1,12 +1,13 @@
 /** Counts what the runs of a finding have in common. */
 import { count } from '../format/figures.ts'
 import { traits } from '../store/traits.ts'
-import { causeOf, isListed } from './causes.ts'
+import { causeOf } from './causes.ts'
 import { kindsOf } from './failures.ts'
 import { type CampaignRun, type Finding, idOf, type OtherKind, type Sighting } from './finding.ts'
-import { hasNameOf, joinedIn, type Member } from './grouping.ts'
+import { joinedIn, type Member } from './grouping.ts'
 
 import { workloadInGroup } from './older-releases.ts'
+import { hasName } from './relation.ts'
 
 export type Figures = Omit<Sighting, 'campaign' | 'status' | 'hits' | 'runs'>
 
@@ -17,7 +18,7 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
   const symptoms = members.flatMap(({ failures }) => [...new Set(failures.flatMap((failure) => failure.symptoms))])
   const joined: Record<string, number> = {}
   for (const { failures } of members)
-    for (const failure of failures.filter((each) => !hasNameOf(each, finding))) {
+    for (const failure of failures.filter((each) => !hasName(each, finding))) {
       const cause = causeOf(failure.signature)
       joined[cause] = (joined[cause] ?? 0) + Number(joinedIn(failures, finding).includes(failure))
     }
@@ -42,8 +43,8 @@ export function figuresOf(members: readonly Member[], finding: Finding): Figures
 /** The most frequent kind comes first. */
 function othersIn(members: readonly Member[], finding: Finding): Record<string, OtherKind> {
   const all = members.flatMap(({ failures }) => {
-    const own = failures.filter((each) => hasNameOf(each, finding)).map(({ signature }) => signature)
-    const kinds = kindsOf(failures).filter(({ signature }) => !isListed(signature, [finding.signature, ...own]))
+    const own = failures.filter((each) => hasName(each, finding)).map(({ signature }) => signature)
+    const kinds = kindsOf(failures).filter(({ signature }) => !hasName(signature, finding.signature, ...own))
     return kinds.map(({ signature }) => ({ signature, isAlone: own.length === 0, failures }))
   })
   const entries = [...Map.groupBy(all, ({ signature }) => causeOf(signature)).values()].map((same) => {

@@ -38,7 +38,7 @@ export interface Finding {
   readonly confirmation?: Confirmation
 }
 
-/** Decides which failures are a finding's own. See `isOwn`. */
+/** Decides which failures are a finding's own. See `relation.ts`. */
 export type FindingName = Pick<Finding, 'signature' | 'isBySymptom'>
 
 export interface Confirmation {

@@ -1,13 +1,14 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
-import { causeOf, findingNamed, isAmong, isListed, isWorse, worstFirst } from './causes.ts'
+import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
-import { type Group, groupsOf, hasNameOf, joinedCauses } from './grouping.ts'
+import { type Group, groupsOf } from './grouping.ts'
 import { type ListedIssues, listingOf } from './known-issues.ts'
+import { hasName } from './relation.ts'
 import { lastPassOf, type PassedCampaign } from './revisions.ts'
-import { anomalyWord, failureNamed, signatureOf, systemWord } from './signatures.ts'
+import { failureNamed, systemWord } from './signatures.ts'
 
 /** The runs of a campaign so far. */
 export interface CampaignRuns extends Pick<Sighting, 'isFromCommand' | 'startedAt' | 'revision'> {
@@ -124,11 +125,11 @@ function continued(
 
 /** Returns `undefined` if all runs of the group have only joined causes. */
 function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined): Named | undefined {
-  const own = members.filter(({ failures }) => hasNameOf(failures[0], stored ?? { signature: cause }))
+  const own = members.filter(({ failures }) => hasName(failures[0], stored ?? { signature: cause }))
   if (own.length === 0) return undefined
   const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
   const { signature, formerSignature = signature, outcome } = failures[0]
-  const kept = isListed(signature, [cause]) ? cause : formerSignature
+  const kept = hasName(signature, cause) ? cause : formerSignature
   return {
     signature: causeOf(signature) === cause ? signature : kept,
     outcome,
@@ -141,28 +142,6 @@ export function exampleIn(run: CampaignRun, { headline }: RunFailure): Example {
   const { repeat, mode = 'real' } = run
   const { title, cause, details, problemName } = headline ?? run
   return { mode, ...(title && { title }), cause, details, problemName, ...(repeat !== undefined && { repeat }) }
-}
-
-/** The finding that a user means: by its name, a joined cause, or a symptom or general name of no other open finding. */
-export function findingCalled(findings: readonly Finding[], name: string): Finding | undefined {
-  const cause = causeOf(name)
-  const withSymptom = findings.filter(
-    ({ signature, sightings }) =>
-      isAmong(signature, [name]) ||
-      sightings
-        .flatMap(({ symptoms = {} }) => Object.keys(symptoms))
-        .some(
-          (symptom) =>
-            signatureOf({ ...failureNamed({ signature }), outcome: 'illegal', cause: anomalyWord(symptom) }) === cause,
-        ),
-  )
-  const open = withSymptom.filter((finding) => statusOf(finding) !== 'gone')
-  const latest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
-  return (
-    findingNamed(findings, name) ??
-    findings.find((finding) => isListed(name, [finding.signature, ...joinedCauses(finding)])) ??
-    [open, latest].find(({ length }) => length === 1)?.[0]
-  )
 }
 
 /** Adds a sighting, or replaces that of the same campaign in its place. */

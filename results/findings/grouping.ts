@@ -1,14 +1,24 @@
 /**
  * Assigns the failures of a campaign to findings. Failures with one cause are one finding. The evidence of a bug differs
- * from run to run, so a cause is joined to a finding that can explain it. `explains` has the rules, and docs/findings.md
+ * from run to run, so a cause is joined to a finding that can explain it. `joins` has the rules, and docs/findings.md
  * their limits.
  */
 
-import { causeOf, findingNamed, isAmong, isListed, issueKeysOf } from './causes.ts'
+import { causeOf, findingNamed } from './causes.ts'
 import type { RunFailure } from './failures.ts'
-import type { CampaignRun, Finding, FindingName } from './finding.ts'
+import type { CampaignRun, Finding } from './finding.ts'
 import { mayAllBe } from './origins.ts'
-import { deepestFirst, type Failure, isStaleRead, isVague, relate, withAssumedRoles } from './relation.ts'
+import {
+  deepestFirst,
+  explains,
+  type Failure,
+  hasName,
+  isCovered,
+  isSame,
+  isStaleRead,
+  isVague,
+  namesWithRole,
+} from './relation.ts'
 import { failureNamed } from './signatures.ts'
 
 /** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
@@ -98,7 +108,7 @@ function occurrencesOf(
   })
   // A store whose followers serve stale reads does so in any role. A name in the user's file must keep matching, though.
   const roleRank = ({ cause, failure }: Occurred): number => {
-    if (withAssumedRoles(failure).length > 0) return 2
+    if (namesWithRole(failure.cause).length > 0) return 2
     return Number(isStaleRead(failure) && failure.cause !== 'stale-read-from-follower' && !listed.includes(cause))
   }
   return causes.sort(
@@ -129,9 +139,9 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
  */
 function targetOf(own: Occurred, findings: readonly Occurred[], known: readonly Finding[]): string | undefined {
   const keepsJoin = !own.isBeforeFaults && own.runs.size < enoughRuns
-  const earlier = keepsJoin && known.find((finding) => isAmong(own.cause, joinedCauses(finding)))
+  const earlier = keepsJoin && known.find((finding) => isSame(own.cause, ...joinedCauses(finding)))
   if (earlier) return causeOf(earlier.signature)
-  const same = known.find((finding) => isOpen(finding) && isAmong(own.cause, [finding.signature]))
+  const same = known.find((finding) => isOpen(finding) && isSame(own.cause, finding.signature))
   return explanationOf(own, findings)?.cause ?? (same && causeOf(same.signature))
 }
 
@@ -143,28 +153,25 @@ function isOpen({ sightings }: Finding): boolean {
 /** The finding that explains a cause: the one with which it shares most runs, or else the most frequent one. */
 function explanationOf(own: Occurred, findings: readonly Occurred[]): Occurred | undefined {
   return findings
-    .filter((finding) => explains(finding, own))
+    .filter((finding) => joins(finding, own))
     .sort((a, b) => shareWith(b, own) - shareWith(a, own) || b.runs.size - a.runs.size)[0]
 }
 
 /** The rules for joining a cause to a finding. */
-function explains(finding: Occurred, own: Occurred): boolean {
+function joins(finding: Occurred, own: Occurred): boolean {
   // A search reports only the failures that it has told apart from the one that it looks for.
   if ([...finding.runs].every(({ isFromShrinking }) => isFromShrinking)) return false
   const share = shareWith(finding, own)
   const isOutnumbered = (ratio: number): boolean => finding.runs.size >= own.runs.size * ratio
-  switch (relate(finding.failure, own.failure)) {
-    case 'deeper':
-      if (own.isBeforeFaults || lagsByItself(own, finding)) return false
-      return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
-    case 'same':
-      return true
-    case 'peer':
-      return isVague(own.failure) && isOutnumbered(leastRatio.peer)
-    default:
-      // A history that lacks a write can also show any other anomaly.
-      return finding.failure.layer === 'write' && own.failure.layer === 'anomaly' && !own.isBeforeFaults && share === 1
+  if (isSame(finding.cause, own.cause)) return true
+  if (explains(finding.failure, own.failure)) {
+    if (own.isBeforeFaults || lagsByItself(own, finding)) return false
+    return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
   }
+  if (finding.failure.system !== own.failure.system) return false
+  if (finding.failure.layer === own.failure.layer) return isVague(own.failure) && isOutnumbered(leastRatio.peer)
+  // A history that lacks a write can also show any other anomaly.
+  return finding.failure.layer === 'write' && own.failure.layer === 'anomaly' && !own.isBeforeFaults && share === 1
 }
 
 /** The share of the runs with a cause that also show the finding. */
@@ -187,34 +194,21 @@ export function findingOf(failure: RunFailure, findings: readonly Finding[]): Fi
   const cause = causeOf(failure.signature)
   return (
     findings.find((finding) => takesOver(failure, finding)) ??
-    findings.find((finding) => hasNameOf(failure, finding)) ??
+    findings.find((finding) => hasName(failure, finding)) ??
     findings.find(({ sightings }) => sightings.at(-1)?.joined?.[cause] !== undefined) ??
-    findings.find((finding) => isOpen(finding) && isOwn(failure, finding)) ??
-    findings.find((finding) => isAmong(cause, joinedCauses(finding)))
+    findings.find((finding) => isOpen(finding) && isSame(failure, finding)) ??
+    findings.find((finding) => isSame(cause, ...joinedCauses(finding)))
   )
 }
 
 /** Whether the finding has a more general name for this failure. It then comes before a finding of the exact cause. */
 function takesOver(failure: RunFailure, finding: Finding): boolean {
-  return (
-    hasNameOf(failure, finding) && (finding.isBySymptom || causeOf(finding.signature) !== causeOf(failure.signature))
-  )
-}
-
-/** Whether a failure is the same as that of a finding. */
-export function isOwn(failure: RunFailure, finding: FindingName): boolean {
-  return isAmong(failure.signature, [finding.signature]) || hasNameOf(failure, finding)
-}
-
-/** Whether a failure has the cause or symptom after which a finding is named. A general stall stands for all its kinds. */
-export function hasNameOf({ formerSignature, signature }: RunFailure, finding: FindingName): boolean {
-  const names = finding.isBySymptom && formerSignature !== undefined ? [signature, formerSignature] : [signature]
-  return names.some((name) => isListed(name, [finding.signature]))
+  return hasName(failure, finding) && (finding.isBySymptom || causeOf(finding.signature) !== causeOf(failure.signature))
 }
 
 /** The reproducer of a finding has the cause and the outcome in its name. */
 export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
-  return hasNameOf(failure, finding) && failure.outcome === finding.outcome
+  return hasName(failure, finding) && failure.outcome === finding.outcome
 }
 
 /**
@@ -222,9 +216,7 @@ export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
  * failed recovery beside the finding's own cause is only a symptom. A finding by symptom tolerates any anomaly beside it.
  */
 export function joinedIn(failures: readonly RunFailure[], finding: Finding): RunFailure[] {
-  const joined = failures.filter(
-    (failure) => !hasNameOf(failure, finding) && !issueKeysOf(failure.signature).includes(causeOf(finding.signature)),
-  )
+  const joined = failures.filter((failure) => !isCovered(failure, finding))
   return joined.length === failures.length
     ? joined
     : joined.filter(({ layer }) => !finding.isBySymptom && layer === 'anomaly')

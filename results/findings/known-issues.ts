@@ -1,9 +1,9 @@
 /** Decides which failures a known issue exempts. It comes from `issue --known`, or from the user's file. */
-import { isListed, issueKeysOf } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { type Figures, figuresOf } from './figures.ts'
 import type { CampaignRun, Finding, KnownIssue, Sighting } from './finding.ts'
-import { findingOf, hasNameOf, joinedCauses } from './grouping.ts'
+import { findingOf, joinedCauses } from './grouping.ts'
+import { hasName, isCovered, namesOf } from './relation.ts'
 
 /** The issues in the user's file, by the `causeOf` their findings. */
 export type ListedIssues = ReadonlyMap<string, string>
@@ -14,10 +14,10 @@ export function listingOf(
   seen: Sighting,
   issues: ListedIssues,
 ): Pick<Sighting, 'listedIssue' | 'outdatedIssue'> {
-  const [name] = issueKeysOf(finding.signature).flatMap((cause) => issues.get(cause) ?? [])
+  const [name] = namesOf(finding.signature).covering.flatMap((cause) => issues.get(cause) ?? [])
   if (name === undefined) return {}
   if (isOutdated(name, finding, seen)) return { outdatedIssue: name }
-  const joined = Object.keys(seen.joined ?? {}).filter((cause) => issueKeysOf(cause).some((key) => issues.has(key)))
+  const joined = Object.keys(seen.joined ?? {}).filter((cause) => isCovered(cause, ...issues.keys()))
   return { listedIssue: { name, workloads: seen.workloads, joined } }
 }
 
@@ -59,7 +59,7 @@ export function unexplainedBy(issue: KnownIssue, sighting: Figures): string[] {
     ...sighting.workloads.filter((workload) => !workloads.includes(workload)),
     ...(sighting.traits ?? []).filter((trait) => traits?.includes(trait) === false),
     ...Object.entries(sighting.joined ?? {}).flatMap(([cause, times]) =>
-      times === 0 || issueKeysOf(cause).some((key) => isListed(key, joined)) ? [] : `runs with ${cause}`,
+      times === 0 || isCovered(cause, ...joined) ? [] : `runs with ${cause}`,
     ),
   ]
 }
@@ -74,9 +74,7 @@ export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): R
   return [...Map.groupBy(run.failures, (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
     const issue = finding && issueOf(finding)
     if (finding === undefined || issue === undefined) return failures
-    const [first, ...others] = failures.toSorted(
-      (a, b) => Number(hasNameOf(b, finding)) - Number(hasNameOf(a, finding)),
-    )
+    const [first, ...others] = failures.toSorted((a, b) => Number(hasName(b, finding)) - Number(hasName(a, finding)))
     const figures = figuresOf(first ? [{ run, failures: [first, ...others] }] : [], finding)
     return unexplainedBy(issue, figures).length === 0 ? [] : failures
   })

@@ -17,8 +17,9 @@
 import { causeOf, findingNamed } from './causes.ts'
 import type { Confirmation, Example, Finding, Sighting } from './finding.ts'
 import { type CampaignRuns, isProvisional, seenFindings, withoutHits, withSighting } from './findings.ts'
-import { isOwn, joinedCauses } from './grouping.ts'
+import { joinedCauses } from './grouping.ts'
 import { knownIssue } from './known-issues.ts'
+import { isSame } from './relation.ts'
 import { isBetter } from './reproducers.ts'
 import { fixedSignature } from './signatures.ts'
 
@@ -73,7 +74,7 @@ function withFailures(findings: readonly Finding[], campaign: CampaignRuns): Fin
 
 function withRemaining(findings: readonly Finding[], campaign: CampaignRuns): Finding[] {
   const failures = campaign.runs.flatMap((run) => run.failures)
-  const own = findings.filter((finding) => failures.some((failure) => isOwn(failure, finding)))
+  const own = findings.filter((finding) => failures.some((failure) => isSame(failure, finding)))
   return [...withFailures(own, campaign), ...findings.filter((finding) => !own.includes(finding))]
 }
 

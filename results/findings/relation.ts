@@ -1,13 +1,18 @@
 /**
- * The one answer to "can these two failures be one bug?". Its users add only their evidence:
+ * Compares failures. `namesOf` resolves the aliases of a failure, and each question accepts more of them than the one before:
  *
- * - `failures.ts`, within a run: the times at which the failures began.
- * - `grouping.ts`, within a campaign: the runs in which they occurred.
- * - `relationTo` in `wanted.ts`, for `shrink` and `verify`: the other stored findings.
+ * - `hasName`: it is counted under this name, and can be the example of it.
+ * - `isCovered`: a known issue for this name exempts it.
+ * - `isSame`: it opens no second finding, and refutes a fix.
  *
- * Two failures that are the `same` never open two findings, but either may be the symptom of a deeper one.
+ * Between different failures, `explains` says which can lead to which. Its users add only their evidence: `failures.ts` the
+ * times within a run, `grouping.ts` the runs of a campaign, and `wanted.ts` the other stored findings.
  */
-import { type OutcomeName, outcomes } from '../store/outcome.ts'
+import type { OutcomeName } from '../store/outcome.ts'
+import { causeOf, worstOutcomeOf } from './causes.ts'
+import type { RunFailure } from './failures.ts'
+import type { FindingName } from './finding.ts'
+import { failureNamed, signatureOf } from './signatures.ts'
 import { generalStall } from './stalls.ts'
 
 /** What went wrong, apart from seed, version and workload. `signatures.ts` prints and parses its name. */
@@ -33,24 +38,53 @@ const effects: Readonly<Record<Layer, readonly Layer[]>> = {
   recovery: [],
 }
 
-/** `deeper`: the first failure can lead to the second. `peer`: they are two causes of one layer. */
-export type Relation = 'same' | 'deeper' | 'shallower' | 'peer' | 'unrelated'
+/** A failure of a run, or only its signature. */
+type Seen = string | Pick<RunFailure, 'signature' | 'formerSignature'>
+/** A finding, or any other stored or typed name. It can be more general than that of a failure. */
+type Name = string | FindingName
 
-/** `b` may be the name of a finding, which can be more general than that of a failure. */
-export function relate(a: Failure, b: Failure): Relation {
-  if (a.system !== b.system) return 'unrelated'
-  if (isSame(a, b)) return 'same'
-  if (a.layer === undefined || b.layer === undefined) return 'unrelated'
-  if (a.layer === b.layer) return 'peer'
-  if (effects[a.layer].includes(b.layer)) return 'deeper'
-  return effects[b.layer].includes(a.layer) ? 'shallower' : 'unrelated'
+export function hasName(failure: Seen, ...names: readonly Name[]): boolean {
+  return names.some((name) => isIn('own', failure, name))
 }
 
-/** One mistake, such as a local read, gives stale reads at followers and at old and new leaders. Chance picks the example. */
-function isSame(a: Failure, b: Failure): boolean {
-  const names = [a, { ...a, ...generalStall(a.cause) }, ...withAssumedRoles(a)]
-  const hasName = names.some((each) => each.cause === b.cause && worstOutcomeOf(each) === worstOutcomeOf(b))
-  return hasName || (isStaleRead(a) && isStaleRead(b))
+export function isCovered(failure: Seen, ...names: readonly Name[]): boolean {
+  return names.some((name) => isIn('covering', failure, name))
+}
+
+export function isSame(failure: Seen, ...names: readonly Name[]): boolean {
+  return names.some((name) => isIn('same', failure, name))
+}
+
+/** Whether the first failure can lead to the second. */
+export function explains(a: Failure, b: Failure): boolean {
+  return a.system === b.system && a.layer !== undefined && b.layer !== undefined && effects[a.layer].includes(b.layer)
+}
+
+/** The names of a failure as keys (`causeOf`), the most exact first. Each list includes the one before. */
+interface Names {
+  /** Its cause, and the general name of a stall. */
+  readonly own: readonly string[]
+  /** Releases up to 0.6.0 assumed a role that was not observed. An issue about one observed role accepts no other. */
+  readonly covering: readonly string[]
+  /** One mistake, such as a local read, gives stale reads at followers and at old and new leaders. */
+  readonly same: readonly string[]
+}
+
+export function namesOf(signature: string): Names {
+  const failure = failureNamed({ signature })
+  const keyOf = (cause: string): string => signatureOf({ ...failure, cause, outcome: worstOutcomeOf(failure) })
+  const general = generalStall(failure.cause)
+  const own = [keyOf(failure.cause), ...(general ? [signatureOf({ ...failure, ...general })] : [])]
+  const covering = [...own, ...namesWithRole(failure.cause).map(keyOf)]
+  return { own, covering, same: isStaleRead(failure) ? [...covering, ...staleReads.map(keyOf)] : covering }
+}
+
+/** A finding that is named after a symptom has all failures with that symptom. */
+function isIn(list: keyof Names, failure: Seen, name: Name): boolean {
+  const { signature, formerSignature } = typeof failure === 'string' ? { signature: failure } : failure
+  const finding = typeof name === 'string' ? { signature: name } : name
+  const symptoms = finding.isBySymptom && formerSignature !== undefined ? namesOf(formerSignature).own : []
+  return [...namesOf(signature)[list], ...symptoms].includes(causeOf(finding.signature))
 }
 
 const staleReads = [
@@ -73,24 +107,6 @@ const assumedRoles = new Map([
 /** For a cause that leaves a role open, its names with that role. Empty for all others. */
 export function namesWithRole(cause: string): readonly string[] {
   return assumedRoles.get(cause) ?? []
-}
-
-/** The names that a failure with an unobserved role may have in the findings and known issues of releases up to 0.6.0. */
-export function withAssumedRoles(failure: Failure): Failure[] {
-  return namesWithRole(failure.cause).map((cause) => ({ ...failure, cause }))
-}
-
-/** Whether a run may report `a` in place of `b`. It names one kind of stall, and one example of its lost writes or wrong reads. */
-export function mayReplace(a: Failure, b: Failure): boolean {
-  return (isVague(a) && a.layer === b.layer) || relate(a, { ...b, ...generalStall(b.cause) }) === 'same'
-}
-
-/**
- * The worst outcome that the cause of a failure can have. A broken invariant stays hidden from clients in some runs, and
- * gives wrong responses in others. A failure of the tester never becomes one of the system.
- */
-export function worstOutcomeOf({ cause, outcome }: Failure): OutcomeName {
-  return cause !== '' && outcomes[outcome].exitCode === 1 ? 'illegal' : outcome
 }
 
 /** Whether a failure says little about its bug. Chance decides whether clients see a lost write as such, or as a stale read. */

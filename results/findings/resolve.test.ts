@@ -36,6 +36,7 @@ test.each([
 test.each([
   ['store/illegal/lost', 'whose reproducer is not in'],
   ['store/illegal/other', 'one of store/illegal/lost, store/illegal/stale-read'],
+  ['store/ill', 'with which several names begin'],
   ['other', 'the run "other"'],
 ])('%s is refused', (given, message) => {
   expect(() => resolveRunOrFinding(root, given)).toThrow(message)
@@ -59,4 +60,19 @@ test('the size of a reproducer is that of its run, also if its finding has not s
   const size = { faults: faults.begun, operations: counts.ok + counts.fail + counts.info }
   expect(rowOf(findingOf('store/illegal/stale-read', 'found'), root)).toMatchObject(size)
   expect(rowOf(findingOf('store/illegal/lost', 'removed'), root)).not.toHaveProperty('operations')
+})
+
+test.each([
+  ['store/node-crash', 'store/node-crash/a-long-error', 'found'],
+  ['store/node-crash/a-long-error/f', 'store/node-crash/a-long-error', 'other'],
+  ['store/stuck/no-leader', 'store/stuck/no-leader', 'other'],
+  ['store/stu', 'store/stuck/no-leader', 'other'],
+])('%s stands for the failure %s in the run %s', (given, signature, run) => {
+  makeRun(root, { name: 'other', outcome: 'stuck' })
+  const crash = 'store/node-crash/a-long-error'
+  storeFindings(root, [
+    { ...findingOf(crash, 'found'), otherRuns: { 'store/stuck/no-leader': 'other' } },
+    { ...findingOf(`${crash}/fixed-1`, 'other'), originalSignature: crash },
+  ])
+  expect(resolveRunOrFinding(root, given)).toMatchObject({ named: { signature }, dir: join(root, run) })
 })

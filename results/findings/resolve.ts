@@ -1,4 +1,4 @@
-/** Resolves the argument of the commands that take a run. A finding stands for its reproducer. */
+/** Resolves the names that commands and pages take, so that all of them get the same finding and the same run. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -9,34 +9,49 @@ import { files, type LoadedRun } from '../store/run.ts'
 import { causeOf, findingNamed } from './causes.ts'
 import { failuresOf, focusedOn } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
-import { findingCalled } from './findings.ts'
-import { hasNameOf, isOwn } from './grouping.ts'
-import { failureNamed, labelOf, originalSignatureOf, word } from './signatures.ts'
+import { statusOf } from './findings.ts'
+import { joinedCauses } from './grouping.ts'
+import { hasName, isSame } from './relation.ts'
+import { anomalyWord, failureNamed, labelOf, originalSignatureOf, signatureOf, word } from './signatures.ts'
 import { readFindings } from './store.ts'
+import { type Wanted, wantedNamed } from './wanted.ts'
 
 /** The help for such an argument. */
 export const runOrFinding = 'name or directory of a run, or a finding such as raft-kv/illegal/stale-read'
 
-export interface Resolved {
-  readonly dir: string
-  /** Absent if a run was given. */
-  readonly finding?: Finding
+/** What the name of a failure stands for. */
+export interface Given {
+  readonly finding: Finding
+  /** The name is that of another failure which the finding lists with a stored run. */
+  readonly isListed: boolean
+  /** The failure to look for: the listed one, or that of the finding. */
+  readonly named: Wanted
+  /** The name of the listed run, or of the finding's reproducer. */
+  readonly run: string | undefined
 }
 
-/** Throws a `UsageError` for an unknown name, or a finding whose reproducer is not stored. */
+/** A run has only its directory. */
+export interface Resolved extends Partial<Given> {
+  readonly dir: string
+}
+
+/** Throws a `UsageError` for an unknown or ambiguous name, or a finding whose reproducer is not stored. */
 export function resolveRunOrFinding(root: string, given: string): Resolved {
-  const finding = findingGiven(root, given)
-  if (finding === undefined) {
-    const names = mayBeFinding(root, given) ? readFindings(root).map(({ signature }) => signature) : []
-    if (names.length === 0) return { dir: resolveRun(root, given) }
+  const found = findingGiven(root, given)
+  if (found === undefined) {
+    const findings = mayBeFinding(root, given) ? readFindings(root) : []
+    if (findings.length === 0) return { dir: resolveRun(root, given) }
+    const fitting = namesBeginning(given, [...findings, ...listedIn(findings, root).map(({ named }) => named)])
+    const names = fitting.length > 1 ? fitting : findings.map(({ signature }) => signature)
     throw new UsageError({
-      given: `the finding or run ${JSON.stringify(given)}`,
+      given: `the finding or run ${JSON.stringify(given)}${fitting.length > 1 ? ', with which several names begin' : ''}`,
       expected: `one of ${names.join(', ')}, or the name or directory of a run`,
       type: `${names[0]}`,
     })
   }
-  const { plan, repeat, run } = finding.example
-  if (run !== undefined && isRun(join(root, run))) return { dir: resolve(root, run), finding }
+  const { finding, run } = found
+  const { plan, repeat } = finding.example
+  if (run !== undefined && isRun(join(root, run))) return { ...found, dir: resolve(root, run) }
   throw new UsageError({
     given: `the finding ${finding.signature}, whose reproducer is not in ${resolve(root)}`,
     expected: 'a finding with a stored run',
@@ -48,8 +63,8 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
 /** The run with the failure of this finding as its headline. A run can have several failures. */
 export function headedBy(finding: FindingName, run: LoadedRun): LoadedRun {
   const { outcome, plan } = run
-  const hasName = outcome && failuresOf(labelOf(plan), outcome).some((each) => hasNameOf(each, finding))
-  const isWanted = hasName ? hasNameOf : isOwn
+  const isNamed = outcome && failuresOf(labelOf(plan), outcome).some((each) => hasName(each, finding))
+  const isWanted = isNamed ? hasName : isSame
   const focused = outcome && focusedOn(labelOf(plan), outcome, (failure) => isWanted(failure, finding))
   if (focused === undefined || focused === outcome) return run
   // A report expects the problem of its headline first.
@@ -73,17 +88,64 @@ export function isRunOrFinding(root: string, given: string): boolean {
   return isRunName(root, given) || findingGiven(root, given) !== undefined
 }
 
-export function findingGiven(root: string, given: string): Finding | undefined {
-  return mayBeFinding(root, given) ? findingCalled(readFindings(root), given) : undefined
+/** The first of these decides: the name of a finding, that of a listed failure, another name of a finding, a unique prefix. */
+export function findingGiven(root: string, given: string): Given | undefined {
+  const findings = mayBeFinding(root, given) ? readFindings(root) : []
+  const listed = listedIn(findings, root)
+  const called = (name: string): Given | undefined => {
+    const [other, finding] = [
+      listed.find(({ named }) => causeOf(named.signature) === causeOf(name)),
+      findingCalled(findings, name),
+    ]
+    if (other !== undefined || finding === undefined) return other
+    const named = { ...finding, signature: finding.originalSignature ?? finding.signature }
+    return { finding, isListed: false, named, run: finding.example.run }
+  }
+  const whole = completed(given, findings) ?? completed(given, [...findings, ...listed.map(({ named }) => named)])
+  return called(given) ?? called(whole ?? given)
 }
 
-/** The stored run of a failure that is no finding, because a campaign has listed it under another one. */
-export function otherRunGiven(root: string, given: string): string | undefined {
-  const findings = mayBeFinding(root, given) ? readFindings(root) : []
-  const named = findingNamed(findings, given)
-  const runs = findings.flatMap(({ otherRuns = {} }) => Object.entries(otherRuns))
-  const dirs = runs.flatMap(([kind, run]) => (causeOf(kind) === causeOf(given) ? resolve(root, run) : []))
-  return named ? undefined : dirs.find(isRun)
+/** The finding that a user means: by its name, a joined cause, or a symptom or general name of no other open finding. */
+export function findingCalled(findings: readonly Finding[], name: string): Finding | undefined {
+  const cause = causeOf(name)
+  const withSymptom = findings.filter(
+    ({ signature, sightings }) =>
+      isSame(signature, name) ||
+      sightings
+        .flatMap(({ symptoms = {} }) => Object.keys(symptoms))
+        .some(
+          (symptom) =>
+            signatureOf({ ...failureNamed({ signature }), outcome: 'illegal', cause: anomalyWord(symptom) }) === cause,
+        ),
+  )
+  const open = withSymptom.filter((finding) => statusOf(finding) !== 'gone')
+  const latest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
+  return (
+    findingNamed(findings, name) ??
+    findings.find((finding) => hasName(name, finding.signature, ...joinedCauses(finding))) ??
+    [open, latest].find(({ length }) => length === 1)?.[0]
+  )
+}
+
+/** The only one of these names that begins in this way. */
+export function completed(prefix: string, all: readonly FindingName[]): string | undefined {
+  const [name, ...others] = prefix.includes('/') ? namesBeginning(prefix, all) : []
+  return others.length === 0 ? name : undefined
+}
+
+/** `NAME/fixed-1` does not make the prefixes of `NAME` ambiguous. */
+function namesBeginning(prefix: string, all: readonly FindingName[]): string[] {
+  const names = new Set(all.map(({ signature }) => signature).filter((name) => name.startsWith(prefix)))
+  return [...names].filter((name) => name === originalSignatureOf(name) || !names.has(originalSignatureOf(name)))
+}
+
+/** The failures that have a stored run but are no findings, because a campaign has listed them under another one. */
+function listedIn(findings: readonly Finding[], root: string): Given[] {
+  return findings.flatMap((finding) =>
+    Object.entries(finding.otherRuns ?? {})
+      .filter(([kind, run]) => !findingNamed(findings, kind) && isRun(join(root, run)))
+      .map(([kind, run]) => ({ finding, isListed: true, named: wantedNamed(kind), run })),
+  )
 }
 
 /** The name of a finding has a slash. A run opens even if the file of the findings is damaged. */

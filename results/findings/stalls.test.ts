@@ -6,8 +6,9 @@ import { anomalyProblem, type Problem } from '../store/problems.ts'
 import { findingTitle } from './advice.ts'
 import { failuresOf } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
-import { findingCalled, findingsOf } from './findings.ts'
+import { findingsOf } from './findings.ts'
 import { isExplained, knownIssue, type ListedIssues } from './known-issues.ts'
+import { findingCalled } from './resolve.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
 const { anomaly, ...example } = illegalRun().outcome!

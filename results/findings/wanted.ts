@@ -1,11 +1,11 @@
 /** Decides whether a run shows a finding, for the commands that repeat or shrink a plan. `relationTo` has the rules. */
 
-import { causeOf, causesOf, isAmong, isWorse } from './causes.ts'
+import { causeOf, isWorse } from './causes.ts'
 import { kindsOf, type RunFailure } from './failures.ts'
 import type { Finding, FindingName } from './finding.ts'
-import { findingOf, isOwn, joinedCauses } from './grouping.ts'
-import { isVague, type Layer, type Relation, relate } from './relation.ts'
-import { failureNamed } from './signatures.ts'
+import { findingOf, joinedCauses } from './grouping.ts'
+import { explains, isSame, isVague, type Layer, namesOf } from './relation.ts'
+import { failureNamed, signatureOf } from './signatures.ts'
 
 /** A finding, which no campaign needs to have stored. */
 export interface Wanted extends FindingName, Pick<Finding, 'sightings'> {
@@ -45,10 +45,32 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
   return { failure, finding: { ...finding, symptomSignatures, otherCauses, ...kin } }
 }
 
+/**
+ * Keeps the name that a command was given. The run of that name may show its bug in another form, which then counts too.
+ * If the name is listed under another finding, the failures of that one do not count.
+ */
+export function soughtAs(named: Wanted | undefined, sought: Sought): Sought {
+  const { failure, finding } = sought
+  if (named === undefined || causeOf(named.signature) === causeOf(finding.signature)) return sought
+  const { layer, otherCauses = [], symptomSignatures = [] } = finding
+  return {
+    failure,
+    finding: {
+      ...named,
+      ...(layer && { layer }),
+      symptomSignatures: [...symptomSignatures, failure.signature],
+      otherCauses: [...otherCauses, causeOf(finding.signature)].filter((cause) => !isSame(failure, cause)),
+    },
+  }
+}
+
 /** A finding of which only the name is known. */
 export function wantedNamed(signature: string): Wanted {
   return { signature, sightings: [] }
 }
+
+/** `deeper`: the failure can lead to the finding. `peer`: they are two causes of one layer. */
+type Relation = 'same' | 'deeper' | 'shallower' | 'peer' | 'unrelated'
 
 /**
  * Says whether a failure is the `same` as a finding. With any other result than `unrelated`, it may be the same bug in
@@ -57,16 +79,16 @@ export function wantedNamed(signature: string): Wanted {
 export function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   const { otherCauses = [], symptomSignatures = [] } = wanted
   const { isTransient, signature } = tried
-  if (isOwn(tried, wanted)) return 'same'
-  if (wanted.countsAsSymptom && kindsOf([tried]).some((each) => isAmong(each.signature, [wanted.signature])))
+  if (isSame(tried, wanted)) return 'same'
+  if (wanted.countsAsSymptom && kindsOf([tried]).some((each) => isSame(each.signature, wanted.signature)))
     return 'deeper'
-  if (wanted.isNarrowed || isAmong(signature, otherCauses)) return 'unrelated'
+  if (wanted.isNarrowed || isSame(signature, ...otherCauses)) return 'unrelated'
   const relation = relationOfLayers(wanted, tried)
   if (relation !== 'unrelated') return relation
   // As within a run, a read from a node that was only behind is no symptom, although it may have the name of one.
   // One bug can stall a cluster in several ways.
-  const symptoms = isTransient ? [] : symptomSignatures.flatMap(causesOf)
-  return isAmong(signature, [...joinedCauses(wanted), ...symptoms]) ? 'shallower' : 'unrelated'
+  const symptoms = isTransient ? [] : symptomSignatures.flatMap((each) => namesOf(each).own)
+  return isSame(signature, ...joinedCauses(wanted), ...symptoms) ? 'shallower' : 'unrelated'
 }
 
 /** Whether a failure shows this finding, in any form. */
@@ -82,8 +104,8 @@ export function shows(failure: RunFailure, wanted: Wanted): boolean {
 export function reproduces(failure: RunFailure, sought: Sought, ofRun: readonly RunFailure[] = [failure]): boolean {
   const { finding } = sought
   const relation = relationTo(finding, failure)
-  const isSame = relation === 'same' || isAmong(failure.signature, [sought.failure.signature])
-  const keepsEvidence = isSame || relation === 'deeper' || (relation === 'peer' && sought.isAmbiguous === true)
+  const isSought = relation === 'same' || isSame(failure.signature, sought.failure.signature)
+  const keepsEvidence = isSought || relation === 'deeper' || (relation === 'peer' && sought.isAmbiguous === true)
   const isAsBad = (each: RunFailure): boolean =>
     (each === failure || shows(each, finding)) && !isWorse(sought.failure, each)
   return keepsEvidence && ofRun.some(isAsBad)
@@ -95,9 +117,11 @@ function relationOfLayers(wanted: Wanted, tried: RunFailure): Relation {
   const finding = failureNamed(wanted)
   // The definition may have been renamed since the finding was stored.
   const failure = { ...failureNamed(tried), system: finding.system }
-  const relation = relate(failure, finding)
-  if (relation === 'shallower' && tried.isTransient) return 'unrelated'
   // A broken rule or a missing write is evidence for the cause of a wrong read. Another anomaly is only another symptom.
   if (failure.layer === 'anomaly') return 'unrelated'
-  return isVague(relation === 'deeper' ? finding : failure) ? relation : 'unrelated'
+  if (isSame(signatureOf(failure), wanted)) return isVague(failure) ? 'same' : 'unrelated'
+  if (explains(failure, finding)) return isVague(finding) ? 'deeper' : 'unrelated'
+  if (!isVague(failure)) return 'unrelated'
+  if (failure.layer === finding.layer) return 'peer'
+  return explains(finding, failure) && !tried.isTransient ? 'shallower' : 'unrelated'
 }

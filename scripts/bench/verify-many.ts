@@ -10,7 +10,8 @@ import { hasKind } from '../../controller/investigate/verify/comparison.ts'
 import { reproducerOfRun } from '../../controller/investigate/verify/reproducer.ts'
 import { verificationText } from '../../controller/investigate/verify/text.ts'
 import { type FinishedRun, simulate } from '../../controller/run/parallel/finished-run.ts'
-import { causeOf, isAmong } from '../../results/findings/causes.ts'
+import { causeOf } from '../../results/findings/causes.ts'
+import { isSame } from '../../results/findings/relation.ts'
 import { wantedNamed } from '../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
@@ -110,11 +111,11 @@ async function runWith(
   dirs: { project: string; fixed: string },
 ): Promise<FinishedRun | undefined> {
   const isWanted = async (finished: FinishedRun): Promise<boolean> => {
-    if (!isAmong(signature, signaturesOf(finished))) return false
+    if (!isSame(signature, ...signaturesOf(finished))) return false
     const { plan } = finished
     const system = { ...plan.system, name: join(dirs.fixed, 'kv.yaml') }
     const again = await simulate({ id: '1', mode: 'sim', group: '', plan: { ...plan, system }, isTry: true })
-    return !isAmong(signature, signaturesOf(again)) || !isDeepStrictEqual(again.responses, finished.responses)
+    return !isSame(signature, ...signaturesOf(again)) || !isDeepStrictEqual(again.responses, finished.responses)
   }
   process.chdir(dirs.project)
   return firstRun({ flags: ['--first-seed', seed], runs: mostRuns, isWanted })

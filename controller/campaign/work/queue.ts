@@ -3,10 +3,11 @@
  * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { findingNamed, isListed } from '../../../results/findings/causes.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { hasName } from '../../../results/findings/relation.ts'
 import { StoreError } from '../../../results/store/disk.ts'
 import { keepingOthers, type Trials } from '../../investigate/try-plans.ts'
 import type { CampaignSettings } from '../../investigate/verify/options.ts'
@@ -161,7 +162,7 @@ export class WorkQueue {
         : await this.failedRuns.storedAsItIs(finding, root).catch(tolerate)
       if (example) events.push({ type: 'reproduced', signature, example })
       for (const kind of Object.keys(sightings.at(-1)?.others ?? {})) {
-        if (isListed(kind, Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
+        if (hasName(kind, ...Object.keys(otherRuns)) || findingNamed(seen, kind)) continue
         const run = await this.failedRuns.storedWith(kind, root).catch(tolerate)
         if (run !== undefined) events.push({ type: 'illustrated', signature, kind, run })
       }

@@ -5,8 +5,8 @@ import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { findingNamed } from '../../../results/findings/causes.ts'
 import { type CampaignRun, type Example, type Finding, isPlanned } from '../../../results/findings/finding.ts'
 import { isSeen, statusOf } from '../../../results/findings/findings.ts'
-import { isOwn } from '../../../results/findings/grouping.ts'
 import { apply, type FindingEvent, type Observer } from '../../../results/findings/life-cycle.ts'
+import { isSame } from '../../../results/findings/relation.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { visible } from '../../../results/format/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
@@ -133,7 +133,7 @@ function earlierOf(finding: Finding, results: Results): Finding | undefined {
 }
 
 function hasOwnCause(run: CampaignRun, finding: Finding): boolean {
-  return run.failures.some((failure) => isOwn(failure, finding))
+  return run.failures.some((failure) => isSame(failure, finding))
 }
 
 /** The other failures become findings of this campaign. Only a new crash prevents the answer: it may be an assertion that catches this bug. */

@@ -11,7 +11,13 @@ import type { Finding } from '../../../results/findings/finding.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
 import { issuesFile } from '../../../results/findings/issues-file.ts'
 import { workloadsOf } from '../../../results/findings/known-issues.ts'
-import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import {
+  completed,
+  findingGiven,
+  headedBy,
+  resolveRunOrFinding,
+  runOrFinding,
+} from '../../../results/findings/resolve.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings, record } from '../../../results/findings/store.ts'
 import type { LoadedRun } from '../../../results/store/run.ts'
@@ -38,8 +44,9 @@ export function issueCommand(): Command {
     .action((given: string, options: { root: string; known?: string; delete: boolean }) => {
       const { root, known } = options
       if (options.delete) return forget(root, given)
-      const { dir, finding: named } = resolveRunOrFinding(root, given)
-      if (named !== undefined) return known === undefined ? print(named, readRun(dir)) : remember(root, named, known)
+      const { dir, finding: stored, isListed, named } = resolveRunOrFinding(root, given)
+      if (stored !== undefined && known !== undefined) return remember(root, stored, known)
+      if (named !== undefined) return print(isListed ? undefined : stored, headedBy(named, readRun(dir)))
       const run = readJudged(dir)
       const finding = findingOf(firstFailureOf(run), readFindings(root))
       // The figures of a finding are about its own reproducer, not about this run.
@@ -75,10 +82,12 @@ function remember(root: string, { signature, sightings }: Finding, known: string
   )
 }
 
-/** Takes only the finding's own name. That of a symptom or a run could delete another finding than the user means. */
+/** Takes only the finding's own name, or a prefix. A symptom or a run could delete another finding than the user means. */
 function forget(root: string, given: string): void {
   const findings = readFindings(root)
-  const { signature } = findingNamed(findings, given) ?? {}
+  const whole = completed(given, findings)
+  const prefixed = findingGiven(root, given)?.named.signature === whole ? whole : undefined
+  const { signature } = findingNamed(findings, given) ?? findingNamed(findings, prefixed) ?? {}
   if (signature === undefined) {
     const names = findings.map((finding) => finding.signature)
     throw new UsageError({
@@ -92,7 +101,7 @@ function forget(root: string, given: string): void {
 
 function print(finding: Finding | undefined, run: LoadedRun): void {
   const { name, options } = run.plan.system
-  const text = issueText(finding, finding ? headedBy(finding, run) : run, optionsOf(name))
+  const text = issueText(finding, run, optionsOf(name))
   // Runs of version 0.1.0 have stored their passwords.
   const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
   process.stdout.write(safeJson(hasPasswords ? masked(text) : text))

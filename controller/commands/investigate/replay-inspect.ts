@@ -10,7 +10,7 @@ import type { Act } from '../../../cluster/interfaces/stacks.ts'
 import type { BrokenInvariant } from '../../../cluster/interfaces/system.ts'
 import { nodeNames } from '../../../nemesis/plan/plan.ts'
 import { withProblemNamed } from '../../../results/findings/failures.ts'
-import type { Finding } from '../../../results/findings/finding.ts'
+import type { FindingName } from '../../../results/findings/finding.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { brokeAt } from '../../../results/store/messages.ts'
@@ -29,7 +29,7 @@ export interface InspectOptions {
 interface Inspected {
   readonly run: LoadedRun
   /** The finding that was given instead of the run. */
-  readonly named: Finding | undefined
+  readonly named: FindingName | undefined
   /** Repeats the run. */
   simulate(options: SimulateOptions): Promise<SimulatedRun>
 }

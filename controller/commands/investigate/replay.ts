@@ -12,11 +12,11 @@ import { storedOptions } from '../../../cluster/base/secrets.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import type { Finding } from '../../../results/findings/finding.ts'
 import { rateText } from '../../../results/findings/findings.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { formerSignatureOf, labelOf } from '../../../results/findings/signatures.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
+import { soughtAs, type Wanted } from '../../../results/findings/wanted.ts'
 import { count, plural } from '../../../results/format/figures.ts'
 import { visible } from '../../../results/format/html.ts'
 import { commandOn, quoted } from '../../../results/format/shell.ts'
@@ -96,13 +96,13 @@ export function replayCommand(): Command {
     .addOption(setOption().conflicts('inspect'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
-      const { dir, finding } = resolveRunOrFinding(options.root, given)
+      const { dir, named } = resolveRunOrFinding(options.root, given)
       const run = relocated(readWithoutHistory(dir))
       requireObjects(run.plan, {}, join(run.dir, files.plan))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
       const replayed = {
         run,
-        named: finding,
+        named,
         changes: changesOf(run.plan, run.environment.mode, storedOptions(options.set)),
       }
       process.exitCode = await replay(replayed, options)
@@ -112,7 +112,7 @@ export function replayCommand(): Command {
 interface Replayed {
   readonly run: RunWithoutHistory
   /** The finding that was given instead of the run. */
-  readonly named: Finding | undefined
+  readonly named: Wanted | undefined
   /** The options that `--set` changes. */
   readonly changes: Options
 }
@@ -147,7 +147,7 @@ function refuseUnusedOptions(
 }
 
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
-async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: Finding): Promise<number> {
+async function replaySimulated(run: LoadedRun, options: ReplayOptions, named?: Wanted): Promise<number> {
   const simulate = (more?: SimulateOptions): Promise<SimulatedRun> => simulatedAgain(run, more)
   const again = await (options.inspect === undefined
     ? simulate()
@@ -337,7 +337,8 @@ function wantedIn(
   outcome: Outcome,
   root: string,
 ): { signature: string; isSame: TryOptions['isHit']; sought?: Sought } {
-  const sought = soughtIn(plan, outcome, root, named)
+  const shown = soughtIn(plan, outcome, root, named)
+  const sought = shown && soughtAs(named, shown)
   if (sought !== undefined) return { signature: sought.finding.signature, isSame: showing(sought.finding), sought }
   return {
     signature: formerSignatureOf(labelOf(plan), outcome),

@@ -3,17 +3,17 @@
 import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { isAmong } from '../../../results/findings/causes.ts'
 import { failuresOf } from '../../../results/findings/failures.ts'
 import type { Example, RunSize } from '../../../results/findings/finding.ts'
-import { findingCalled, rateText } from '../../../results/findings/findings.ts'
+import { rateText } from '../../../results/findings/findings.ts'
 import { findingOf } from '../../../results/findings/grouping.ts'
+import { isSame } from '../../../results/findings/relation.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
-import { resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { completed, findingGiven, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
-import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
+import { type Sought, soughtAs, soughtOf } from '../../../results/findings/wanted.ts'
 import { plural } from '../../../results/format/figures.ts'
 import { commandOn } from '../../../results/format/shell.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
@@ -72,7 +72,7 @@ export function shrinkCommand(): Command {
 async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const startMs = performance.now()
   const { root, jobs = 'auto' } = options
-  const { dir, finding: named } = resolveRunOrFinding(root, given)
+  const { dir, finding, isListed, named } = resolveRunOrFinding(root, given)
   const run = relocated(readWithoutHistory(dir))
   const { plan, outcome, environment } = run
   const { mode } = environment
@@ -85,7 +85,8 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
       type: 'npx faultline runs --outcome illegal,stuck',
     })
   }
-  const sought = options.finding === undefined ? headline : soughtByName(options.finding, { ...run, outcome }, root)
+  const sought =
+    options.finding === undefined ? soughtAs(named, headline) : soughtByName(options.finding, { ...run, outcome }, root)
   if (mode === 'real') runnablePlan(plan, mode, {}, join(run.dir, files.plan)) // Refuses faults that this machine lacks.
   let work = mode === 'sim' ? 'repeating the failed run' : 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
@@ -108,7 +109,8 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   }
   const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
   const campaign = `shrink ${run.name}`
-  const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign })
+  const owner = isListed || options.finding !== undefined ? undefined : finding
+  const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign, owner })
   noteShrunk(run.dir, sought.finding, example)
   await others.store(campaign)
   if (trials.signal.aborted) console.log('Interrupted. This is the best plan so far.')
@@ -144,9 +146,10 @@ function exampleFrom(run: RunWithoutHistory, sought: Sought, search: ShrinkSearc
 function soughtByName(name: string, run: RunWithoutHistory & { outcome: Outcome }, root: string): Sought {
   const findings = readFindings(root)
   const failures = failuresOf(labelOf(run.plan), run.outcome)
-  const finding = findingCalled(findings, name)
+  const finding = findingGiven(root, name)?.finding
   const failure =
-    failures.find(({ signature }) => isAmong(signature, [name])) ??
+    failures.find((each) => isSame(each, name)) ??
+    failures.find(({ signature }) => signature === completed(name, failures)) ??
     failures.find((each) => finding !== undefined && findingOf(each, findings) === finding)
   if (failure !== undefined) return soughtOf(failure, findings)
   const names = failures.map(({ signature }) => signature)
@@ -188,7 +191,7 @@ function resultText(
 /** The rate also counts other forms of the bug, such as a stale read for a lost write. A proof may not be able to. */
 export function otherForms(signature: string, failedTries: readonly FailedTry[] = []): string[] {
   const hits = failedTries.filter(({ isHit }) => isHit)
-  const others = hits.filter(({ failures }) => !failures.some((each) => isAmong(each.signature, [signature])))
+  const others = hits.filter(({ failures }) => !failures.some((each) => isSame(each.signature, signature)))
   const names = new Set(others.flatMap(({ failures }) => failures.slice(0, 1).map((each) => each.signature)))
   return others.length === 0
     ? []

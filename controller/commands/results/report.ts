@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { headedBy, otherRunGiven, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
+import { headedBy, resolveRunOrFinding, runOrFinding } from '../../../results/findings/resolve.ts'
 import { writeReport } from '../../../results/html/write-report.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { defaultRoot } from '../../../results/store/store.ts'
@@ -12,12 +12,10 @@ export function reportCommand(): Command {
     .argument('[run]', runOrFinding, 'latest')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root }: { root: string }) => {
-      // A failure that is listed under another finding has its own run.
-      const other = otherRunGiven(root, given)
-      const { dir, finding } = other ? { dir: other, finding: { signature: given } } : resolveRunOrFinding(root, given)
+      const { dir, named } = resolveRunOrFinding(root, given)
       const run = readJudged(dir)
-      const { text, paragraphs } = writeReport(dir, run, finding)
-      const shown = finding ? headedBy(finding, run) : run
+      const { text, paragraphs } = writeReport(dir, run, named)
+      const shown = named ? headedBy(named, run) : run
       console.log(shown.outcome === undefined ? text : coloured(paragraphs, shown.outcome.outcome))
       process.exitCode = run.outcome ? outcomes[run.outcome.outcome].exitCode : outcomes.unknown.exitCode
     })

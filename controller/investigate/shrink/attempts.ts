@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
 import { causeOf } from '../../../results/findings/causes.ts'
-import { hasNameOf } from '../../../results/findings/grouping.ts'
+import { hasName } from '../../../results/findings/relation.ts'
 import { reproduces, type Sought, shows } from '../../../results/findings/wanted.ts'
 import type { FailedTry } from '../../../results/store/experiments.ts'
 import { isFailure } from '../../../results/store/outcome.ts'
@@ -287,7 +287,7 @@ export class Attempts {
     if (other === undefined) return true
     const { failure, finding } = this.sought
     const isExact = ({ run }: FinishedRun): number =>
-      Number(run.failures.some((each) => hasNameOf(each, finding) && each.outcome === failure.outcome))
+      Number(run.failures.some((each) => hasName(each, finding) && each.outcome === failure.outcome))
     return (isExact(other) - isExact(finished) || finished.outcome.faults.begun - other.outcome.faults.begun) < 0
   }
 

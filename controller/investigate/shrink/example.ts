@@ -2,10 +2,9 @@
 
 import { basename } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { isAmong } from '../../../results/findings/causes.ts'
 import { failuresOf, focusedOn, type RunFailure } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
-import { hasNameOf, isOwn } from '../../../results/findings/grouping.ts'
+import { hasName, isSame } from '../../../results/findings/relation.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
 import { sizeOf } from '../../../results/findings/rows.ts'
 import { labelOf } from '../../../results/findings/signatures.ts'
@@ -59,9 +58,9 @@ export interface FailedPlan {
 export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
   const failures = failuresOf(labelOf(plan), outcome)
   const failure =
-    (named && failures.find((each) => hasNameOf(each, named))) ??
-    (named && failures.find((each) => isOwn(each, named))) ??
-    (named && failures.find(({ explains }) => explains.some((each) => isAmong(each, [named.signature])))) ??
+    (named && failures.find((each) => hasName(each, named))) ??
+    (named && failures.find((each) => isSame(each, named))) ??
+    (named && failures.find(({ explains }) => explains.some((each) => isSame(each, named.signature)))) ??
     failures[0]
   return failure && soughtOf(failure, readFindings(root))
 }
@@ -197,7 +196,7 @@ export function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk = { exp
   const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
   // A search that aims at a broken rule may end with a milder outcome.
   const isSought = (failure: RunFailure): boolean =>
-    reproduces(failure, sought) || (failure.layer === 'rule' && isOwn(failure, sought.finding))
+    reproduces(failure, sought) || (failure.layer === 'rule' && isSame(failure, sought.finding))
   const outcome = failed.outcome && focusedOn(labelOf(plan), failed.outcome, isSought, sought.failure.signature)
   return {
     mode,

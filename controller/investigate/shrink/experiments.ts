@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan/plan.ts'
 import { traitsOf } from '../../../nemesis/registry.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
-import { hasNameOf } from '../../../results/findings/grouping.ts'
+import { hasName } from '../../../results/findings/relation.ts'
 import type { Experiment, Variation } from '../../../results/store/experiments.ts'
 import { withoutKind, withTasks } from '../../planning/inputs/fewer-faults.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
@@ -58,7 +58,7 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     const counted = { ...variation, hits, tries: hits + passes }
     if (hits === 0) return passes === 0 ? [] : [{ ...counted, ...(isBeyondChance(passes, rate) && { isNeeded: true }) }]
     // A failure with another name may be another bug, so it neither shows nor refutes that the fault is needed.
-    if (!best?.run.failures.some((each) => hasNameOf(each, attempts.sought.finding))) return []
+    if (!best?.run.failures.some((each) => hasName(each, attempts.sought.finding))) return []
     const keptIn = best.run.dir === undefined ? `experiment-${kept.size + 1}.json` : basename(best.run.dir)
     kept.set(keptIn, best)
     return [{ ...counted, keptIn }]

@@ -37,11 +37,11 @@
  * rate as in 4, and `mostAfterFewTries` limits the passes that they add. The bound then holds for that joint rate.
  */
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
-import { causeOf, isAmong } from '../../../results/findings/causes.ts'
+import { causeOf } from '../../../results/findings/causes.ts'
 import type { Kind } from '../../../results/findings/failures.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
 import { wilson } from '../../../results/findings/findings.ts'
-import { isStaleRead, isVague, type Layer, relate } from '../../../results/findings/relation.ts'
+import { explains, isSame, isStaleRead, isVague, type Layer } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { passesNeeded, savedPassesNeeded, simulatedPassesNeeded } from '../shrink/chance.ts'
 import type { TriedKind, Try } from './tries.ts'
@@ -216,7 +216,7 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
   const known = before.filter(({ call, code }) => code === 'current' || unfixed.has(call))
   const older = kindsIn(known).map(({ signature }) => signature)
   const isOld = ({ alias = named, signature }: Kind): boolean =>
-    isAmong(signature, older) || (!isAmong(alias, [named]) && isAmong(alias, older))
+    isSame(signature, ...older) || (!isSame(alias, named) && isSame(alias, ...older))
   const all = tries.flatMap(({ failures }) => failures)
   const remaining = others.filter(({ signature }) => all.every((each) => each.signature !== signature || isOld(each)))
   // An old stale read stands for a rare one with another role, unless it may have been a form of the named failure.
@@ -233,7 +233,7 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
     isRarerThanNamed(showing.length, { known, tries })
   const isNew = (kind: Kind): boolean => {
     const showing = tries.filter((each) =>
-      each.failures.some((own) => !own.isAside && isAmong(own.signature, [kind.signature])),
+      each.failures.some((own) => !own.isAside && isSame(own.signature, kind.signature)),
     )
     const isRare = showing.length <= rareShare * tries.length
     if (remaining.includes(kind)) return hasNewRole(kind, { known, tries }) && !(isRare && hadReads)
@@ -247,7 +247,7 @@ function newerIn(tries: readonly Try[], before: readonly Try[], { layer, named }
 /** Chance decides the name of a lost write or a wrong read, so one that remains stands for the others that it can explain. */
 export function standsFor(remaining: Kind, other: Kind): boolean {
   const [a, b] = [failureNamed(remaining), failureNamed(other)]
-  return isVague(a) && isVague(b) && relate(a, b) !== 'shallower'
+  return isVague(a) && isVague(b) && !explains(b, a)
 }
 
 /** Whether the named failure had clearly more than so many hits, with the reproducers of these tries. */
@@ -265,7 +265,7 @@ function hasNewRole(kind: Kind, { known, tries }: Record<'known' | 'tries', read
   const { signature } = kind
   if (!isStaleRead(failureNamed(kind))) return false
   const namesIn = (some: readonly Try[]): string[] =>
-    some.flatMap(({ failures }) => failures.map((each) => each.signature)).filter((name) => isAmong(name, [signature]))
+    some.flatMap(({ failures }) => failures.map((each) => each.signature)).filter((name) => isSame(name, signature))
   const old = new Set(namesIn(known).map(causeOf))
   return old.size > 0 && !namesIn(tries).some((name) => old.has(causeOf(name)))
 }
@@ -275,7 +275,7 @@ export function kindsIn(tries: readonly Try[], isWanted: (kind: TriedKind) => bo
   const all = tries.flatMap(({ failures }) => failures.filter(isWanted))
   const distinct = [...Map.groupBy(all, ({ signature }) => signature).values()].flatMap((same) => same.slice(0, 1))
   const names = distinct.map(({ signature }) => signature)
-  return distinct.filter(({ signature }, at) => !isAmong(signature, names.slice(0, at)))
+  return distinct.filter(({ signature }, at) => !isSame(signature, ...names.slice(0, at)))
 }
 
 export function drawnFrom(tries: readonly Try[], reproducer: string): Try[] {
@@ -298,7 +298,7 @@ export function mayRefute({ failures }: Try): boolean {
 
 /** Whether only nearby plans had this failure, and it does not affect the answer. */
 export function isOnlyAside(tries: readonly Try[], signature: string): boolean {
-  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => isAmong(each.signature, [signature])))
+  const occurrences = tries.flatMap(({ failures }) => failures.filter((each) => isSame(each.signature, signature)))
   return occurrences.length > 0 && occurrences.every(({ isAside }) => isAside)
 }
 
@@ -307,5 +307,5 @@ export function isUnfinished(tried: Try): boolean {
 }
 
 export function hasKind({ failures }: Try, signature: string): boolean {
-  return failures.some((each) => each.signature === signature || isAmong(each.signature, [signature]))
+  return failures.some((each) => each.signature === signature || isSame(each.signature, signature))
 }

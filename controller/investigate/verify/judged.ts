@@ -1,8 +1,7 @@
 /** Says of one run whether the named failure occurred, and otherwise whether the run could have shown it. */
 import { planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
-import { isAmong } from '../../../results/findings/causes.ts'
 import { crashSignature, type Kind, kindNamed, kindsOf, type RunFailure } from '../../../results/findings/failures.ts'
-import { isVague, mayReplace } from '../../../results/findings/relation.ts'
+import { isSame, isVague, namesOf } from '../../../results/findings/relation.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { relationTo, shows } from '../../../results/findings/wanted.ts'
 import { headlineOf, warningText } from '../../../results/headline/headline.ts'
@@ -22,7 +21,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
   const { outcome, plan, run } = finished
   const found = run.failures
   const own = found.filter((each) => relationTo(finding, each) === 'same').map(({ signature }) => signature)
-  const isNamed = (signature: string): boolean => own.includes(signature) || isAmong(signature, [finding.signature])
+  const isNamed = (signature: string): boolean => own.includes(signature) || isSame(signature, finding.signature)
   // An edit may have turned the failure into a crash that the definition now tolerates.
   const tolerated = (outcome.expectedCrashes ?? []).map((name) => crashSignature(labelOf(plan), name))
   const exempt = tolerated.filter((each) => isNamed(each) || changedFields(reproducer).includes('expectedCrashes'))
@@ -35,7 +34,7 @@ export function judged(reproducer: Reproducer, finished: FinishedRun, beside: re
     return { ...seen, result: 'failed' }
   const isRelated = found.some((each) => shows(each, finding))
   const hiding = found.find(
-    (each) => displaces(each, reproducer, finished) || cutsOff(reproducer, finished, isAmong(each.signature, beside)),
+    (each) => displaces(each, reproducer, finished) || cutsOff(reproducer, finished, isSame(each.signature, ...beside)),
   )
   const hidden =
     hiding &&
@@ -72,17 +71,17 @@ export function judgedNearby(reproducer: Reproducer, finished: FinishedRun, besi
     { ...general, plan: finished.plan, faults: [], isFromFile: false },
     finished,
   )
-  const otherCauses = (finding.otherCauses ?? []).filter((cause) => older.some((each) => isAmong(each, [cause])))
+  const otherCauses = (finding.otherCauses ?? []).filter((cause) => older.some((each) => isSame(each, cause)))
   const isOtherForm = (failure: RunFailure): boolean => {
     const isAlike =
       failure.layer === layerOf(reproducer) &&
       (isVague(failureNamed(failure)) || shows(failure, { ...finding, otherCauses }))
     const isOfOtherBug =
-      isAmong(failure.signature, [...otherCauses, ...beside.now.map(({ signature }) => signature)]) ||
+      isSame(failure.signature, ...otherCauses, ...beside.now.map(({ signature }) => signature)) ||
       (!isAlike && beside.now.some((kind) => !kind.isSymptom && standsFor(kind, failure)))
     const leadsToRule =
-      layerOf(reproducer) === 'rule' && failure.explains.some((each) => isAmong(each, [finding.signature]))
-    return !isFromFile && !isOfOtherBug && (isAlike || leadsToRule || isAmong(failure.signature, beside.before))
+      layerOf(reproducer) === 'rule' && failure.explains.some((each) => isSame(each, finding.signature))
+    return !isFromFile && !isOfOtherBug && (isAlike || leadsToRule || isSame(failure.signature, ...beside.before))
   }
   const forms = finished.run.failures.filter((each) => isOfSystem(each) && isOtherForm(each))
   const failures = judgement.failures.map((kind): TriedKind => {
@@ -114,8 +113,10 @@ export function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
 
 /** Whether another failure has left the run unchecked, or may have taken the place of the named one. */
 function displaces(other: RunFailure, { finding }: Reproducer, { outcome }: FinishedRun): boolean {
-  const kinds = [other, ...other.explains.map(kindNamed)].map(failureNamed)
-  const isReplaced = kinds.some((kind) => mayReplace(kind, failureNamed(finding)))
+  // A run names one kind of stall, and one example of its lost writes or wrong reads.
+  const isReplaced =
+    (isVague(failureNamed(other)) && other.layer === finding.layer) ||
+    [other.signature, ...other.explains].some((each) => isSame(each, ...namesOf(finding.signature).own))
   return isReplaced || !isOfSystem(other) || outcome.verdict === 'unknown'
 }
 

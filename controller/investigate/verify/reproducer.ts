@@ -7,13 +7,12 @@ import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Mode } from '../../../cluster/interfaces/runtime.ts'
 import { historyTimeUs, planTimeUs } from '../../../nemesis/plan/liveness-check.ts'
 import { effectiveKinds, type Plan } from '../../../nemesis/plan/plan.ts'
-import { causeOf, causesOf, findingNamed, isAmong } from '../../../results/findings/causes.ts'
+import { causeOf, findingNamed } from '../../../results/findings/causes.ts'
 import { crashSignature, failuresOf, focusedOn, kindsOf, withProblemNamed } from '../../../results/findings/failures.ts'
 import type { Example, Finding, Rate, Sighting } from '../../../results/findings/finding.ts'
-import { isOwn } from '../../../results/findings/grouping.ts'
-import { isStaleRead, type Layer } from '../../../results/findings/relation.ts'
+import { isSame, isStaleRead, type Layer, namesOf } from '../../../results/findings/relation.ts'
 import { hasRecurred } from '../../../results/findings/reproducers.ts'
-import { findingGiven, otherRunGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
+import { findingGiven, resolveRunOrFinding } from '../../../results/findings/resolve.ts'
 import { failureNamed, labelOf } from '../../../results/findings/signatures.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { type Sought, shows, type Wanted, wantedNamed } from '../../../results/findings/wanted.ts'
@@ -86,12 +85,10 @@ export const ignoredError = 'an ignored uncaught error'
 
 /** Throws a `UsageError` unless a finding with a plan, a failure beside a finding, or a failed run has this name. */
 export function reproducerGiven(root: string, given: string): Reproducer {
-  const other = otherRunGiven(root, given)
-  const finding = other === undefined ? findingGiven(root, given) : undefined
-  const reproducer = finding && reproducerOfFinding(root, finding)
+  const found = findingGiven(root, given)
+  const reproducer = found && !found.isListed && reproducerOfFinding(root, found.finding)
   if (reproducer) return reproducer
-  const run = readWithoutHistory(other ?? resolveRunOrFinding(root, given).dir)
-  const own = reproducerOfRun(root, run, other === undefined ? undefined : wantedNamed(given))
+  const own = reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir), found?.named)
   const shrunk = shrunkFrom(own, root)
   return shrunk
     ? {
@@ -119,7 +116,7 @@ export function noteShrunk(dir: string, { signature }: Wanted, example: Example)
 /** The reproducer that a search has made from this one, if it is still stored. */
 export function shrunkFrom({ finding, plan, planFile }: Reproducer, root: string): Reproducer | undefined {
   const shrunk = planFile === undefined ? {} : shrunkRuns(dirname(planFile))
-  const [name] = causesOf(finding.signature).flatMap((cause) => shrunk[cause] ?? [])
+  const [name] = namesOf(finding.signature).own.flatMap((cause) => shrunk[cause] ?? [])
   if (!planFile || typeof name !== 'string') return undefined
   const dir = [root, dirname(dirname(planFile))]
     .map((parent) => join(parent, basename(name)))
@@ -224,10 +221,10 @@ function titleOf(plan: Plan, outcome: Outcome, { signature }: Pick<Wanted, 'sign
 
 /** The answer is about the failure that was named, even if a campaign has listed it under another finding. */
 function askedAbout({ failure, finding }: Sought, named: Wanted | undefined): Wanted {
-  const { signature } = named ?? (isOwn(failure, finding) ? finding : failure)
-  if (isAmong(signature, [finding.signature])) return finding
+  const { signature } = named ?? (isSame(failure, finding) ? finding : failure)
+  if (isSame(signature, finding.signature)) return finding
   const otherCauses = [...(finding.otherCauses ?? []), causeOf(finding.signature)]
-  const layer = isAmong(failure.signature, [signature]) ? failure.layer : undefined
+  const layer = isSame(failure.signature, signature) ? failure.layer : undefined
   return { ...(named ?? wantedNamed(signature)), otherCauses, ...(layer && { layer }) }
 }
 
@@ -299,7 +296,7 @@ function measuredAs(
   { counted, failedSeeds, failedTries, hits, keepsSeed = false, tries }: Partial<ReproducerFacts> = {},
 ): Pick<Reproducer, 'branch' | 'failedTries' | 'keepsSeed' | 'rate'> {
   // Releases up to 0.4.0 did not store which hit had which name.
-  const name = counted?.every((each) => isAmong(each, [signature])) ? signature : undefined
+  const name = counted?.every((each) => isSame(each, signature)) ? signature : undefined
   const branched = branch && { branch: { ...branch, failedTries: triesOfRate(branch.rate, name) } }
   if (!rate?.tries) return { keepsSeed: mode === 'real', ...branched }
   // A campaign can measure a finding again. The tries that its run lists then belong to the earlier rate.

@@ -1,9 +1,10 @@
 /** Looks for a reproducer that needs fewer passes, with the kept code or with today's code and the reproducer's own options. */
 import { join } from 'node:path'
 import type { Plan } from '../../../nemesis/plan/plan.ts'
-import { findingNamed, isAmong } from '../../../results/findings/causes.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example } from '../../../results/findings/finding.ts'
+import { isSame } from '../../../results/findings/relation.ts'
 import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import type { Sought } from '../../../results/findings/wanted.ts'
@@ -84,7 +85,7 @@ export function knownBetter(given: Reproducer, root: string): Reproducer[] {
   // One failure can have several names, so a campaign may have listed the run under another one.
   const listing = findings.find(
     ({ otherRuns = {}, signature }) =>
-      Object.values(otherRuns).includes(run.name) && isAmong(signature, [finding.signature]),
+      Object.values(otherRuns).includes(run.name) && isSame(signature, finding.signature),
   )
   const stored = findingNamed(findings, finding.signature) ?? listing
   // An earlier reproducer of the finding may show a bug that was fixed before this run.

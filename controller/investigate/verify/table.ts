@@ -1,7 +1,6 @@
 /** The table of a verification: how often each kind of failure occurred before the edit, and how often it occurs now. */
-import { isAmong } from '../../../results/findings/causes.ts'
 import type { Rate } from '../../../results/findings/finding.ts'
-import { isStaleRead } from '../../../results/findings/relation.ts'
+import { isSame, isStaleRead } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import { count, shortened } from '../../../results/format/figures.ts'
 import { isUnedited } from './code-text.ts'
@@ -45,12 +44,12 @@ export function tableOf(state: State): string[] {
     const wholeIn = (tries: readonly Try[]): Rate => rateOf(tries, has, ({ isCutShort }) => !isCutShort)
     const rateIn = (tries: readonly Try[]): Rate =>
       wholeIn(tries).hits >= fewestInTable ? wholeIn(tries) : rateOf(tries, has)
-    const isAlone = kindsIn(now, (kind) => isAmong(kind.signature, [signature]) && !kind.isSymptom).length > 0
+    const isAlone = kindsIn(now, (kind) => isSame(kind.signature, signature) && !kind.isSymptom).length > 0
     const trend = wholeIn(old).hits > 0 && isRarer(wholeIn(old), wholeIn(later)) ? ', and is more frequent' : ''
     const ofOtherBug = before.some(has) || isUnedited(state) ? `remains${trend}` : 'fits an old failure'
     const known = isOnlyAside(now, signature) ? 'in a nearby plan' : ofOtherBug
     const suspected = before.some(has) ? 'may be this bug' : 'new'
-    const status = isAmong(signature, newer) && !isUnedited(state) ? suspected : known
+    const status = isSame(signature, ...newer) && !isUnedited(state) ? suspected : known
     const remark = isAlone ? `${status}: ${signature}` : now.some(has) ? 'only after another failure' : ''
     // The old code has not run the nearby plans.
     const ofOld = isOnlyAside(now, signature) && !before.some(has) ? '-' : cell(rateIn(old), before.some(has))

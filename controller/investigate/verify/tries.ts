@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { fileLines } from '../../../cluster/base/file-pieces.ts'
 import type { Options } from '../../../cluster/base/settings.ts'
-import { isAmong } from '../../../results/findings/causes.ts'
 import { type Kind, kindNamed } from '../../../results/findings/failures.ts'
 import type { CampaignRun } from '../../../results/findings/finding.ts'
 import { statusOf } from '../../../results/findings/findings.ts'
+import { isSame } from '../../../results/findings/relation.ts'
 import { readFindings } from '../../../results/findings/store.ts'
 import { endsWithinLine, wrapStoreError } from '../../../results/store/disk.ts'
 import { isFields } from '../../../results/store/fields.ts'
@@ -137,7 +137,7 @@ export function readTries(root: string, { given, reproducers, changes }: Subject
   }
   noteCampaign(lastCampaignOf(given))
   const gone = readFindings(root).flatMap((finding) => (statusOf(finding) === 'gone' ? finding.signature : []))
-  return [sighting([...older].filter((each) => !isAmong(each, gone)).map(kindNamed)), ...tries]
+  return [sighting([...older].filter((each) => !isSame(each, ...gone)).map(kindNamed)), ...tries]
 }
 
 /** The stored run of a reproducer, the failures that were known beside it, and the tries of its stored rate. */
@@ -157,7 +157,7 @@ export function storedTries(reproducer: Reproducer): Try[] {
 
 /** One cause has several signatures, as its outcome differs between runs. */
 function withName(failures: readonly TriedKind[], signature: string): TriedKind[] {
-  return failures.map((kind) => (isAmong(kind.signature, [signature]) ? { ...kind, signature } : kind))
+  return failures.map((kind) => (isSame(kind.signature, signature) ? { ...kind, signature } : kind))
 }
 
 function sighting(failures: readonly Kind[]): Try {

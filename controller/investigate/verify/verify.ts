@@ -1,8 +1,7 @@
 /** `verify`: one loop that asks `next` for an experiment, announces it, and runs it, until there is an answer. */
 import type { Options } from '../../../cluster/base/settings.ts'
-import { isAmong } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
-import { deepestFirst } from '../../../results/findings/relation.ts'
+import { deepestFirst, isSame } from '../../../results/findings/relation.ts'
 import { failureNamed } from '../../../results/findings/signatures.ts'
 import type { FinishedRun } from '../../run/parallel/finished-run.ts'
 import { runSimulated } from '../../run/simulate/simulate.ts'
@@ -118,7 +117,7 @@ async function resultOf(
       .slice(0, 1)
       .map((other) => ({
         ...other,
-        isNew: isAmong(kind.signature, state.newer),
+        isNew: isSame(kind.signature, ...state.newer),
         isAside: isOnlyAside(now, kind.signature),
       })),
   )

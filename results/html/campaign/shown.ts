@@ -1,8 +1,9 @@
 /** Gathers what the pages show of a finding, from a campaign's summary, the stored findings and the reproducer. */
 import { lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { causeOf, findingNamed, isAmong } from '../../findings/causes.ts'
+import { causeOf, findingNamed } from '../../findings/causes.ts'
 import type { CampaignRun, Finding, FindingName, Sighting } from '../../findings/finding.ts'
+import { isSame } from '../../findings/relation.ts'
 import { headedBy } from '../../findings/resolve.ts'
 import type { FindingRow } from '../../findings/rows.ts'
 import type { Html } from '../../format/html.ts'
@@ -55,7 +56,7 @@ export function runsOf(signature: string, { runs, findings = [] }: CampaignSumma
   return runs.flatMap((run) => {
     if (names.includes(run.signature ?? '')) return run
     if (!run.findings?.some((name) => names.includes(name))) return []
-    const own = run.failures.find((failure) => isAmong(failure.signature, [signature]))
+    const own = run.failures.find((failure) => isSame(failure.signature, signature))
     return own === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
   })
 }

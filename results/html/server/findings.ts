@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { readRow } from '../../catalog/run-list.ts'
 import { findingTitle } from '../../findings/advice.ts'
 import type { Finding } from '../../findings/finding.ts'
-import { byImportance, findingCalled } from '../../findings/findings.ts'
+import { byImportance } from '../../findings/findings.ts'
+import { findingGiven } from '../../findings/resolve.ts'
 import { rowOf } from '../../findings/rows.ts'
 import { readFindings, readFindingsIfWhole } from '../../findings/store.ts'
 import { plural } from '../../format/figures.ts'
@@ -37,7 +38,7 @@ ${others.length === 0 ? undefined : html`<details><summary>${plural(others.lengt
 
 /** Takes the same names as the commands do. Returns `undefined` if there is no such finding. */
 export function currentFindingPage(served: Served, name: string): string | undefined {
-  const finding = findingCalled(readFindings(served.root), name)
+  const finding = findingGiven(served.root, name)?.finding
   if (finding === undefined) return undefined
   const summaryOf = summariesIn(served)
   const shown = shownNow(finding, served.root, summaryOf)
